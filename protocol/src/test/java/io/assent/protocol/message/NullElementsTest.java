@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A {@code null} in a JSON array is skipped, like any other entry that cannot be used. */
+/** Tests that a {@code null} in a message's JSON array is skipped, like any other unusable entry. */
 class NullElementsTest {
 
     private static final String ID = "0000bigqm7gdregh000000o00002k0000ntnrpim";

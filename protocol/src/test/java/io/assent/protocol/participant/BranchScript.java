@@ -20,7 +20,11 @@ import io.assent.protocol.participant.BranchEvent.TombstoneResult;
 import io.assent.protocol.states.Visits;
 import java.util.List;
 
-/** Plays events against one branch and checks every action that follows. */
+/**
+ * Drives one branch through the participant's state machine. Static methods create starting states, messages and
+ * expected replies. The {@code expect} methods check the actions of the last step. The {@code complete} methods check
+ * that the branch requested an operation on its resource, and then report the result to the branch.
+ */
 final class BranchScript {
 
     static final String BANK = "bank-a";
@@ -44,7 +48,7 @@ final class BranchScript {
                 new IncarnationKey(new byte[IncarnationKey.LENGTH]));
     }
 
-    // The rows of the table.
+    // Starting states: the rows of table 1.7 of the rules
 
     static BranchScript unknown() {
         return new BranchScript(ParticipantBranch.unknown(T, BANK, false));
@@ -58,60 +62,60 @@ final class BranchScript {
         return new BranchScript(ParticipantBranch.unknown(T, BANK, true));
     }
 
-    /** A live branch with one answered call. */
+    /** Returns a live branch that has completed one call. */
     static BranchScript working() {
-        return running().on(new BranchEvent.UnitEnded(true)).does();
+        return running().on(new BranchEvent.UnitEnded(true)).expectNoActions();
     }
 
-    /** A live branch without a row: its one call was declared read-only, and is answered. */
-    static BranchScript reading() {
-        return runningReading().on(new BranchEvent.UnitEnded(true)).does();
+    /** Returns a live branch that has completed one read-only call, and so has no branch row. */
+    static BranchScript workingReadOnly() {
+        return runningReadOnly().on(new BranchEvent.UnitEnded(true)).expectNoActions();
     }
 
-    /** A live branch without a row, in whose first call a unit runs. */
-    static BranchScript runningReading() {
+    /** Returns a live branch that is still running its first call, which is read-only. */
+    static BranchScript runningReadOnly() {
         return unknown()
                 .on(new BranchEvent.WorkRequested(null, true, false))
-                .does(new BranchAction.BeginWork(true, false))
+                .expectActions(new BranchAction.BeginWork(true, false))
                 .on(new BranchEvent.WorkBegan(TOKEN, 0))
-                .does(new BranchAction.GrantWork());
+                .expectActions(new BranchAction.GrantWork());
     }
 
-    /** A live branch in whose first call a unit runs. */
+    /** Returns a live branch that is still running a unit of work in its first call. */
     static BranchScript running() {
         return unknown()
                 .on(new BranchEvent.WorkRequested(null, true, true))
-                .does(new BranchAction.BeginWork(true, true))
+                .expectActions(new BranchAction.BeginWork(true, true))
                 .on(new BranchEvent.WorkBegan(TOKEN, 0))
-                .does(new BranchAction.GrantWork());
+                .expectActions(new BranchAction.GrantWork());
     }
 
     static BranchScript prepared() {
         return working()
-                .hears(prepare())
-                .does(new EndAndPrepare())
+                .receive(prepare())
+                .expectActions(new EndAndPrepare())
                 .on(new PrepareEnded(PrepareResult.PREPARED))
-                .does(voted(Vote.YES));
+                .expectActions(voted(Vote.YES));
     }
 
-    /** Prepared, found again after a restart without token and count. */
-    static BranchScript rebuilt() {
-        return unknown().on(new BranchEvent.FoundPrepared(null, null)).does();
+    /** Returns a prepared branch that was recovered after a restart, without its token and call count. */
+    static BranchScript recovered() {
+        return unknown().on(new BranchEvent.FoundPrepared(null, null)).expectNoActions();
     }
 
     static BranchScript committed() {
         return prepared()
-                .hears(commit())
-                .does(new BranchAction.CommitPrepared())
+                .receive(commit())
+                .expectActions(new BranchAction.CommitPrepared())
                 .on(new BranchEvent.CommitEnded(true))
-                .does(acknowledged());
+                .expectActions(acknowledged());
     }
 
     static BranchScript aborted() {
-        return unknown().hears(abort()).findsNothing().rollsBackAndBuries().does(acknowledged());
+        return unknown().receive(abort()).completeEmptyRead().completeRollbackAndTombstone().expectActions(acknowledged());
     }
 
-    // What happens.
+    // Events and assertions
 
     BranchScript on(BranchEvent event) {
         BranchStep step = branch.on(event);
@@ -121,51 +125,55 @@ final class BranchScript {
         return this;
     }
 
-    BranchScript hears(Message message) {
+    BranchScript receive(Message message) {
         return on(new BranchEvent.MessageReceived(message));
     }
 
-    BranchScript does(BranchAction... expected) {
+    BranchScript expectActions(BranchAction... expected) {
         assertThat(actions).containsExactly(expected);
         return this;
     }
 
-    BranchScript notes(Notice notice) {
-        return does(new BranchAction.ReportNotice(notice));
+    BranchScript expectNoActions() {
+        return expectActions();
     }
 
-    BranchScript finds(Facts facts) {
-        does(new BranchAction.ReadFacts(false));
+    BranchScript expectNotice(Notice notice) {
+        return expectActions(new BranchAction.ReportNotice(notice));
+    }
+
+    BranchScript completeRead(Facts facts) {
+        expectActions(new BranchAction.ReadFacts(false));
         return on(FactsRead.of(facts));
     }
 
-    BranchScript findsNothing() {
-        return finds(Facts.NONE);
+    BranchScript completeEmptyRead() {
+        return completeRead(Facts.NONE);
     }
 
-    /** RollBack, by id too, then the tombstone. */
-    BranchScript rollsBackAndBuries() {
-        return does(new BranchAction.RollBack())
+    /** Expects and completes a rollback of live or prepared work, and then the tombstone write. */
+    BranchScript completeRollbackAndTombstone() {
+        return expectActions(new BranchAction.RollBack())
                 .on(new BranchEvent.RollbackEnded())
-                .buries();
+                .completeTombstone();
     }
 
-    /** RollBackLive, then the tombstone. */
-    BranchScript rollsBackLiveAndBuries() {
-        return does(new BranchAction.RollBackLive())
+    /** Expects and completes a rollback of live work only, and then the tombstone write. */
+    BranchScript completeLiveRollbackAndTombstone() {
+        return expectActions(new BranchAction.RollBackLive())
                 .on(new BranchEvent.RollbackEnded())
-                .buries();
+                .completeTombstone();
     }
 
-    BranchScript buries() {
-        return does(new BranchAction.WriteTombstone()).on(new TombstoneEnded(TombstoneResult.STANDS));
+    BranchScript completeTombstone() {
+        return expectActions(new BranchAction.WriteTombstone()).on(new TombstoneEnded(TombstoneResult.STANDS));
     }
 
     ParticipantBranch branch() {
         return branch;
     }
 
-    // Messages, as a leader of the birth term sends them after one call was answered.
+    // Messages, as the leader of the birth term sends them after one completed call
 
     static Message prepare() {
         return prepare(TOKEN, 1);
@@ -209,14 +217,14 @@ final class BranchScript {
                 .toList();
     }
 
-    // Replies.
+    // Expected replies
 
     static BranchAction voted(Vote vote) {
         return new BranchAction.Reply(new Reply.Voted(T, BANK, vote, null));
     }
 
-    /** NO of a branch that stays prepared. */
-    static BranchAction staysPrepared(String why) {
+    /** Returns the NO vote of a branch that stays prepared. */
+    static BranchAction votedNoButPrepared(String why) {
         return new BranchAction.Reply(new Reply.Voted(
                 T,
                 BANK,
@@ -224,12 +232,12 @@ final class BranchScript {
                 "The branch remains prepared, but does not match the calls that the initiator made: " + why));
     }
 
-    /** NO of a branch that is rolled back. */
+    /** Returns the NO vote of a branch that has rolled back. */
     static BranchAction votedNo(String why) {
         return new BranchAction.Reply(new Reply.Voted(T, BANK, Vote.NO, "The branch was rolled back: " + why));
     }
 
-    /** ABORTED in answer to a one-phase commit. */
+    /** Returns the ABORTED reply to a one-phase commit. */
     static BranchAction abortedInOnePhase(String why) {
         return new BranchAction.Reply(
                 new Reply.OutcomeReported(T, BANK, Outcome.ABORTED, "The branch was rolled back: " + why));

@@ -46,7 +46,7 @@ import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Work in a branch, and messages that meet it. */
+/** Tests how a branch admits application work, and how it handles messages that arrive during that work. */
 @Tag("L8")
 @Tag("P3")
 @Tag("P5")
@@ -62,339 +62,339 @@ class BranchWorkTest {
     private static final WorkRequested NEXT_CALL = new WorkRequested(BranchScript.TOKEN, true, true);
 
     @Nested
-    class TheBranchThatCommitsIsTheBranchThatWorked_L8 {
+    class TokenAndCallCountChecks_L8 {
 
         @Test
-        void secondCallIsCounted() {
+        void secondCallIncrementsTheCallCount() {
             working()
                     .on(NEXT_CALL)
-                    .does(new GrantWork())
+                    .expectActions(new GrantWork())
                     .on(new UnitEnded(true))
-                    .hears(prepare(BranchScript.TOKEN, 2))
-                    .does(new EndAndPrepare());
+                    .receive(prepare(BranchScript.TOKEN, 2))
+                    .expectActions(new EndAndPrepare());
         }
 
         @Test
-        void secondUnitOfOneCallIsNot() {
+        void secondUnitOfWorkInTheSameCallKeepsTheCallCount() {
             WorkRequested sameCall = new WorkRequested(BranchScript.TOKEN, false, true);
             working()
                     .on(sameCall)
-                    .does(new GrantWork())
+                    .expectActions(new GrantWork())
                     .on(new UnitEnded(true))
-                    .hears(prepare())
-                    .does(new EndAndPrepare());
+                    .receive(prepare())
+                    .expectActions(new EndAndPrepare());
         }
 
         @Test
-        void callWhoseAnswerWasLostMakesTheVoteNo() {
+        void votesNoWhenTheInitiatorMissedTheResponseToACall() {
             working()
                     .on(NEXT_CALL)
                     .on(new UnitEnded(true))
-                    .hears(prepare())
-                    .rollsBackLiveAndBuries()
-                    .does(votedNo("its call count is 2, but the initiator's response count is 1"));
+                    .receive(prepare())
+                    .completeLiveRollbackAndTombstone()
+                    .expectActions(votedNo("its call count is 2, but the initiator's response count is 1"));
         }
 
         @Test
-        void tokenOfALostBranchMakesTheVoteNo() {
-            working().hears(prepare("lost", 1)).rollsBackLiveAndBuries().does(votedNo(OTHER_TOKEN));
+        void votesNoWhenPrepareHasTheTokenOfALostBranch() {
+            working().receive(prepare("lost", 1)).completeLiveRollbackAndTombstone().expectActions(votedNo(OTHER_TOKEN));
         }
 
         @Test
-        void prepareWithoutTokenOrCountGetsNoFromABranchThatHasAToken() {
-            working().hears(prepare(null, 1)).rollsBackLiveAndBuries().does(votedNo(NO_TOKEN));
+        void branchWithATokenVotesNoWhenPrepareLacksTheTokenOrCallCount() {
+            working().receive(prepare(null, 1)).completeLiveRollbackAndTombstone().expectActions(votedNo(NO_TOKEN));
             working()
-                    .hears(prepare(BranchScript.TOKEN, null))
-                    .rollsBackLiveAndBuries()
-                    .does(votedNo("its call count is 1, but the message has no call count"));
+                    .receive(prepare(BranchScript.TOKEN, null))
+                    .completeLiveRollbackAndTombstone()
+                    .expectActions(votedNo("its call count is 1, but the message has no call count"));
         }
 
         @Test
-        void onePhaseCommitIsComparedToo() {
+        void onePhaseCommitAbortsWhenTheCallCountDiffers() {
             working()
-                    .hears(onePhase(BranchScript.TOKEN, 2))
-                    .rollsBackLiveAndBuries()
-                    .does(abortedInOnePhase("its call count is 1, but the initiator's response count is 2"));
+                    .receive(onePhase(BranchScript.TOKEN, 2))
+                    .completeLiveRollbackAndTombstone()
+                    .expectActions(abortedInOnePhase("its call count is 1, but the initiator's response count is 2"));
         }
 
         @Test
-        void branchWithoutTokenComparesTheCountWhereItIsTold() {
-            durableWork().hears(prepare(null, null)).does(new EndAndPrepare());
-            durableWork().hears(prepare(null, 3)).does(new EndAndPrepare());
+        void branchWithoutATokenVotesNoOnlyIfPrepareHasATokenOrAWrongCallCount() {
+            durableWork().receive(prepare(null, null)).expectActions(new EndAndPrepare());
+            durableWork().receive(prepare(null, 3)).expectActions(new EndAndPrepare());
             durableWork()
-                    .hears(prepare(null, 2))
-                    .rollsBackLiveAndBuries()
-                    .does(votedNo("its call count is 3, but the initiator's response count is 2"));
-            durableWork().hears(prepare("k", 3)).rollsBackLiveAndBuries().does(votedNo(OTHER_TOKEN));
+                    .receive(prepare(null, 2))
+                    .completeLiveRollbackAndTombstone()
+                    .expectActions(votedNo("its call count is 3, but the initiator's response count is 2"));
+            durableWork().receive(prepare("k", 3)).completeLiveRollbackAndTombstone().expectActions(votedNo(OTHER_TOKEN));
         }
 
         @Test
-        void callThatKnowsALostBranchIsRefused() {
-            unknown().on(NEXT_CALL).does(new RefuseWork(Refusal.BRANCH_LOST));
-            working().on(new WorkRequested("lost", true, true)).does(new RefuseWork(Refusal.BRANCH_LOST));
+        void rejectsACallWithTheTokenOfALostBranch() {
+            unknown().on(NEXT_CALL).expectActions(new RefuseWork(Refusal.BRANCH_LOST));
+            working().on(new WorkRequested("lost", true, true)).expectActions(new RefuseWork(Refusal.BRANCH_LOST));
         }
 
-        /** A resource that keeps its work: no token, and two calls counted before. */
+        /** Returns a branch whose resource persists unprepared work. It has no token and has completed three calls. */
         private BranchScript durableWork() {
             return unknown()
                     .on(new WorkRequested(null, true, true))
                     .on(new WorkBegan(null, 2))
-                    .does(new GrantWork())
+                    .expectActions(new GrantWork())
                     .on(new UnitEnded(true))
-                    .does();
+                    .expectNoActions();
         }
     }
 
     @Nested
-    class WhileAUnitRuns {
+    class WhileWorkIsRunning {
 
         @Test
-        void abortCancelsItAndIsAcknowledgedAfterItsEnd() {
+        void abortCancelsRunningWorkAndIsAcknowledgedAfterTheWorkEnds() {
             running()
-                    .hears(BranchScript.abort())
-                    .does(new CancelUnit())
+                    .receive(BranchScript.abort())
+                    .expectActions(new CancelUnit())
                     .on(new UnitEnded(false))
-                    .rollsBackAndBuries()
-                    .does(acknowledged());
+                    .completeRollbackAndTombstone()
+                    .expectActions(acknowledged());
         }
 
         @Test
-        void prepareWaitsForItsEnd_L8() {
+        void prepareWaitsForRunningWorkToEnd_L8() {
             running()
-                    .hears(prepare())
-                    .does()
+                    .receive(prepare())
+                    .expectNoActions()
                     .on(new UnitEnded(true))
-                    .does(new EndAndPrepare())
+                    .expectActions(new EndAndPrepare())
                     .on(new PrepareEnded(PrepareResult.PREPARED))
-                    .does(voted(Vote.YES));
+                    .expectActions(voted(Vote.YES));
         }
 
         @Test
-        void onePhaseCommitWaitsForItsEnd_L8() {
+        void onePhaseCommitWaitsForRunningWorkToEnd_L8() {
             running()
-                    .hears(onePhase())
-                    .does()
+                    .receive(onePhase())
+                    .expectNoActions()
                     .on(new UnitEnded(true))
-                    .does(new CommitOnePhase())
+                    .expectActions(new CommitOnePhase())
                     .on(new CommitEnded(true))
-                    .does(outcome(Outcome.COMMITTED));
+                    .expectActions(outcome(Outcome.COMMITTED));
         }
 
         @Test
-        void prepareThatWaitedIsAnsweredNoWhenTheUnitFailed_P10() {
+        void votesNoWhenRunningWorkFailsWhilePrepareWaits_P10() {
             running()
-                    .hears(prepare())
-                    .does()
+                    .receive(prepare())
+                    .expectNoActions()
                     .on(new UnitEnded(false, "a lock was not free in time"))
-                    .rollsBackLiveAndBuries()
-                    .does(votedNo(AbortTexts.WORK_FAILED + ": a lock was not free in time"));
+                    .completeLiveRollbackAndTombstone()
+                    .expectActions(votedNo(AbortTexts.WORK_FAILED + ": a lock was not free in time"));
         }
 
         @Test
-        void prepareThatDoesNotKnowOfItsCallCancelsItAndIsAnsweredNo_L8() {
+        void cancelsWorkAndVotesNoWhenPrepareDoesNotCountTheRunningCall_L8() {
             running()
-                    .hears(prepare(BranchScript.TOKEN, 0))
-                    .does(new CancelUnit())
+                    .receive(prepare(BranchScript.TOKEN, 0))
+                    .expectActions(new CancelUnit())
                     .on(new UnitEnded(true))
-                    .rollsBackLiveAndBuries()
-                    .does(votedNo("its call count is 1, but the initiator's response count is 0"));
+                    .completeLiveRollbackAndTombstone()
+                    .expectActions(votedNo("its call count is 1, but the initiator's response count is 0"));
         }
 
         @Test
-        void prepareOfANewLeaderTakesThePlaceOfOneThatWaits_P6() {
+        void prepareFromANewLeaderReplacesAWaitingPrepare_P6() {
             running()
-                    .hears(prepare())
-                    .hears(BranchScript.prepareOfTerm(BranchScript.TERM + 1, BranchScript.TOKEN, 1))
-                    .does()
-                    .hears(prepare())
-                    .notes(Notice.STALE_TERM)
+                    .receive(prepare())
+                    .receive(BranchScript.prepareOfTerm(BranchScript.TERM + 1, BranchScript.TOKEN, 1))
+                    .expectNoActions()
+                    .receive(prepare())
+                    .expectNotice(Notice.STALE_TERM)
                     .on(new UnitEnded(true))
-                    .does(new EndAndPrepare());
+                    .expectActions(new EndAndPrepare());
         }
 
         @Test
-        void prepareWaitsNoLongerThanTheTransactionHasTime() {
+        void cancelsWorkAndVotesNoWhenTheDeadlinePassesWhilePrepareWaits() {
             running()
-                    .hears(prepare())
+                    .receive(prepare())
                     .on(new DeadlinePassed())
-                    .does(new CancelUnit())
+                    .expectActions(new CancelUnit())
                     .on(new UnitEnded(true))
-                    .rollsBackLiveAndBuries()
-                    .does(votedNo(AbortTexts.TIMED_OUT));
+                    .completeLiveRollbackAndTombstone()
+                    .expectActions(votedNo(AbortTexts.TIMED_OUT));
         }
 
         @Test
-        void shutdownDoesNotLetAPrepareWait() {
+        void cancelsWorkAndVotesNoOnShutdownWhilePrepareWaits() {
             running()
-                    .hears(prepare())
+                    .receive(prepare())
                     .on(new WorkAbandoned(BranchEvent.AbandonReason.SHUTDOWN))
-                    .does(new CancelUnit())
+                    .expectActions(new CancelUnit())
                     .on(new UnitEnded(false))
-                    .rollsBackLiveAndBuries()
-                    .does(votedNo(AbortTexts.SHUTTING_DOWN));
+                    .completeLiveRollbackAndTombstone()
+                    .expectActions(votedNo(AbortTexts.SHUTTING_DOWN));
         }
 
         @Test
         @Tag("P12")
-        void theEndOfTheTransactionCancelsTheCallAndIsTheReasonForLaterVotes() {
+        void cancelsWorkAndLaterVotesNoWhenTheTransactionHasEnded() {
             running()
                     .on(new WorkAbandoned(BranchEvent.AbandonReason.TRANSACTION_ENDED))
-                    .does(new CancelUnit())
+                    .expectActions(new CancelUnit())
                     .on(new UnitEnded(false))
-                    .rollsBackLiveAndBuries()
-                    .does()
-                    .hears(prepare())
-                    .does(votedNo(AbortTexts.COORDINATOR_ABORTED));
+                    .completeLiveRollbackAndTombstone()
+                    .expectNoActions()
+                    .receive(prepare())
+                    .expectActions(votedNo(AbortTexts.COORDINATOR_ABORTED));
         }
 
         @Test
         @Tag("P12")
-        void theEndOfTheTransactionDoesNotAffectABranchThatHasPreparedSinceTheLookup() {
+        void preparedBranchIgnoresALateReportThatTheTransactionEnded() {
             BranchScript.prepared()
                     .on(new WorkAbandoned(BranchEvent.AbandonReason.TRANSACTION_ENDED))
-                    .does();
+                    .expectNoActions();
         }
 
         @Test
-        void abortTakesThePlaceOfAPrepareThatWaits() {
+        void abortReplacesAWaitingPrepare() {
             running()
-                    .hears(prepare())
-                    .hears(BranchScript.abort())
-                    .does(new CancelUnit())
+                    .receive(prepare())
+                    .receive(BranchScript.abort())
+                    .expectActions(new CancelUnit())
                     .on(new UnitEnded(true))
-                    .rollsBackAndBuries()
-                    .does(acknowledged());
+                    .completeRollbackAndTombstone()
+                    .expectActions(acknowledged());
         }
 
         @Test
-        void prepareDoesNotTakeThePlaceOfAnAbortThatWaits() {
+        void prepareDoesNotReplaceAWaitingAbort() {
             running()
-                    .hears(BranchScript.abort())
-                    .hears(prepare())
-                    .notes(Notice.UNANSWERED)
+                    .receive(BranchScript.abort())
+                    .receive(prepare())
+                    .expectNotice(Notice.UNANSWERED)
                     .on(new UnitEnded(true))
-                    .rollsBackAndBuries()
-                    .does(acknowledged());
+                    .completeRollbackAndTombstone()
+                    .expectActions(acknowledged());
         }
 
         @Test
-        void inquiryIsAnsweredAtOnceUnlessItFences() {
-            running().hears(inquire(false)).does(state(BranchState.NOT_VOTED));
+        void plainInquiryReturnsImmediatelyButAFencingInquiryCancelsRunningWork() {
+            running().receive(inquire(false)).expectActions(state(BranchState.NOT_VOTED));
             running()
-                    .hears(inquire(true))
-                    .does(new CancelUnit())
+                    .receive(inquire(true))
+                    .expectActions(new CancelUnit())
                     .on(new UnitEnded(true))
-                    .rollsBackLiveAndBuries()
-                    .does(state(BranchState.ABORTED));
+                    .completeLiveRollbackAndTombstone()
+                    .expectActions(state(BranchState.ABORTED));
         }
 
         @Test
-        void deadlineWaitsForItsEnd() {
+        void deadlineRollsBackOnlyAfterRunningWorkEnds() {
             running()
                     .on(new DeadlinePassed())
-                    .does()
+                    .expectNoActions()
                     .on(new UnitEnded(true))
-                    .rollsBackLiveAndBuries()
-                    .does();
+                    .completeLiveRollbackAndTombstone()
+                    .expectNoActions();
         }
 
         @Test
-        void anotherOneIsTheCallersMistake() {
+        void throwsWhenASecondUnitOfWorkStartsConcurrently() {
             BranchScript script = running();
             assertThatThrownBy(() -> script.on(NEXT_CALL)).isInstanceOf(IllegalStateException.class);
         }
     }
 
     @Nested
-    class Work {
+    class StartingAndEndingWork {
 
         @Test
-        void unitThatFailedRollsTheBranchBack_P10() {
-            running().on(new UnitEnded(false)).rollsBackLiveAndBuries().does();
+        void failedUnitOfWorkRollsBackTheBranch_P10() {
+            running().on(new UnitEnded(false)).completeLiveRollbackAndTombstone().expectNoActions();
         }
 
         @Test
-        void readOnlyWorkLeavesNoRowUntilItWrites_P3() {
+        void insertsTheBranchRowOnlyWhenWorkFirstWrites_P3() {
             unknown()
                     .on(new WorkRequested(null, true, false))
-                    .does(new BeginWork(true, false))
+                    .expectActions(new BeginWork(true, false))
                     .on(new WorkBegan(BranchScript.TOKEN, 0))
                     .on(new UnitEnded(true))
                     .on(NEXT_CALL)
-                    .does(new BeginWork(false, true))
+                    .expectActions(new BeginWork(false, true))
                     .on(new WorkBegan(null, 0))
-                    .does(new GrantWork())
+                    .expectActions(new GrantWork())
                     .on(new UnitEnded(true))
-                    .hears(prepare(BranchScript.TOKEN, 2))
-                    .does(new EndAndPrepare());
+                    .receive(prepare(BranchScript.TOKEN, 2))
+                    .expectActions(new EndAndPrepare());
         }
 
         @Test
-        void readOnlyWorkIsNeverCommittedInOnePhaseBecauseNothingProvesIt() {
+        void onePhaseCommitAbortsAReadOnlyBranch() {
             unknown()
                     .on(new WorkRequested(null, true, false))
                     .on(new WorkBegan(BranchScript.TOKEN, 0))
                     .on(new UnitEnded(true))
-                    .hears(onePhase())
-                    .rollsBackLiveAndBuries()
-                    .does(abortedInOnePhase(AbortTexts.READ_ONLY_ONE_PHASE));
+                    .receive(onePhase())
+                    .completeLiveRollbackAndTombstone()
+                    .expectActions(abortedInOnePhase(AbortTexts.READ_ONLY_ONE_PHASE));
         }
 
         @Test
-        void tombstoneRefusesLateWork_P3() {
-            opening(Obstacle.TOMBSTONE)
-                    .does(new RefuseWork(Refusal.TRANSACTION_OVER))
-                    .hears(prepare())
-                    .does(votedNo(TOMBSTONE));
-            opening(Obstacle.COMMITTED).does(new RefuseWork(Refusal.TRANSACTION_OVER));
+        void rejectsLateWorkWhenTheResourceShowsTheBranchAbortedOrCommitted_P3() {
+            workBlockedBy(Obstacle.TOMBSTONE)
+                    .expectActions(new RefuseWork(Refusal.TRANSACTION_OVER))
+                    .receive(prepare())
+                    .expectActions(votedNo(TOMBSTONE));
+            workBlockedBy(Obstacle.COMMITTED).expectActions(new RefuseWork(Refusal.TRANSACTION_OVER));
         }
 
         @Test
-        void workIsRefusedBelowAHorizonThatAnotherInstanceWasTold_P7() {
-            BranchScript script = opening(Obstacle.FORGOTTEN).does(new RefuseWork(Refusal.TRANSACTION_OVER));
+        void rejectsWorkWhenTheResourceShowsTheTransactionExpired_P7() {
+            BranchScript script = workBlockedBy(Obstacle.FORGOTTEN).expectActions(new RefuseWork(Refusal.TRANSACTION_OVER));
             assertThat(script.branch().belowHorizon()).isTrue();
-            script.hears(prepare()).finds(Facts.FORGOTTEN).does(expired());
+            script.receive(prepare()).completeRead(Facts.FORGOTTEN).expectActions(expired());
         }
 
         @Test
-        void keyHeldByAnotherInstanceSendsTheCallerThere() {
-            opening(Obstacle.KEY_HELD).does(new RefuseWork(Refusal.BRANCH_ELSEWHERE));
+        void rejectsWorkWhenAnotherInstanceHoldsTheBranch() {
+            workBlockedBy(Obstacle.KEY_HELD).expectActions(new RefuseWork(Refusal.BRANCH_ELSEWHERE));
         }
 
         @Test
-        void resourceThatFailsRefusesAndLeavesNothing() {
-            BranchScript script = opening(Obstacle.FAILED).does(new RefuseWork(Refusal.UNAVAILABLE));
+        void rejectsWorkAndKeepsNoStateWhenTheResourceFails() {
+            BranchScript script = workBlockedBy(Obstacle.FAILED).expectActions(new RefuseWork(Refusal.UNAVAILABLE));
             assertThat(script.branch().mayBeDropped()).isTrue();
         }
 
         @Test
-        void openBranchThatCannotBeginToWriteIsRolledBack() {
+        void rollsBackAReadOnlyBranchWhenATombstoneBlocksItsFirstWrite() {
             unknown()
                     .on(new WorkRequested(null, true, false))
                     .on(new WorkBegan(BranchScript.TOKEN, 0))
                     .on(new UnitEnded(true))
                     .on(NEXT_CALL)
                     .on(new WorkNotBegun(Obstacle.TOMBSTONE))
-                    .does(new RefuseWork(Refusal.TRANSACTION_OVER), new RollBackLive())
+                    .expectActions(new RefuseWork(Refusal.TRANSACTION_OVER), new RollBackLive())
                     .on(new RollbackEnded())
-                    .buries()
-                    .does();
+                    .completeTombstone()
+                    .expectNoActions();
         }
 
         @Test
-        void isRefusedOnceTheBranchHasVotedOrIsOver() {
-            prepared().on(NEXT_CALL).does(new RefuseWork(Refusal.BRANCH_PREPARED));
-            working().hears(prepare()).on(NEXT_CALL).does(new RefuseWork(Refusal.BRANCH_PREPARED));
-            committed().on(NEXT_CALL).does(new RefuseWork(Refusal.TRANSACTION_OVER));
-            BranchScript.aborted().on(NEXT_CALL).does(new RefuseWork(Refusal.TRANSACTION_OVER));
-            belowHorizon().on(new WorkRequested(null, true, true)).does(new RefuseWork(Refusal.TRANSACTION_OVER));
+        void rejectsWorkOnceTheBranchIsPreparingOrTheTransactionHasEnded() {
+            prepared().on(NEXT_CALL).expectActions(new RefuseWork(Refusal.BRANCH_PREPARED));
+            working().receive(prepare()).on(NEXT_CALL).expectActions(new RefuseWork(Refusal.BRANCH_PREPARED));
+            committed().on(NEXT_CALL).expectActions(new RefuseWork(Refusal.TRANSACTION_OVER));
+            BranchScript.aborted().on(NEXT_CALL).expectActions(new RefuseWork(Refusal.TRANSACTION_OVER));
+            belowHorizon().on(new WorkRequested(null, true, true)).expectActions(new RefuseWork(Refusal.TRANSACTION_OVER));
             unknown()
                     .on(new DeadlinePassed())
                     .on(new WorkRequested(null, true, true))
-                    .does(new RefuseWork(Refusal.TRANSACTION_OVER));
+                    .expectActions(new RefuseWork(Refusal.TRANSACTION_OVER));
         }
 
-        private BranchScript opening(Obstacle obstacle) {
+        private BranchScript workBlockedBy(Obstacle obstacle) {
             return unknown().on(new WorkRequested(null, true, true)).on(new WorkNotBegun(obstacle));
         }
     }
@@ -403,36 +403,36 @@ class BranchWorkTest {
     class VoteBeforePrepare {
 
         @Test
-        void isReportedOnlyWhenPrepared_P1() {
+        void reportsAnEarlyYesVoteOnlyAfterPreparing_P1() {
             BranchScript script = working()
                     .on(new VoteRequested())
-                    .does(new EndAndPrepare())
+                    .expectActions(new EndAndPrepare())
                     .on(new PrepareEnded(PrepareResult.PREPARED))
-                    .does(new ReportVote(Vote.YES));
-            script.on(new VoteRequested()).does(new ReportVote(Vote.YES));
+                    .expectActions(new ReportVote(Vote.YES));
+            script.on(new VoteRequested()).expectActions(new ReportVote(Vote.YES));
         }
 
         @Test
-        void isNoWhenPrepareFails() {
+        void reportsAnEarlyNoVoteWhenPrepareFails() {
             working()
                     .on(new VoteRequested())
                     .on(new PrepareEnded(PrepareResult.FAILED))
-                    .rollsBackLiveAndBuries()
-                    .does(new ReportVote(Vote.NO));
+                    .completeLiveRollbackAndTombstone()
+                    .expectActions(new ReportVote(Vote.NO));
         }
 
         @Test
-        void isYesWhenTheFactsShowThatItIsPreparedAfterAll() {
+        void reportsAnEarlyYesVoteWhenStoredStateConfirmsAnUncertainPrepare() {
             working()
                     .on(new VoteRequested())
                     .on(new PrepareEnded(PrepareResult.UNKNOWN))
-                    .finds(Facts.PREPARED)
-                    .does(new ReportVote(Vote.YES));
+                    .completeRead(Facts.PREPARED)
+                    .expectActions(new ReportVote(Vote.YES));
         }
 
         @Test
-        void isNoWhereNothingIsLive() {
-            unknown().on(new VoteRequested()).does(new ReportVote(Vote.NO));
+        void reportsAnEarlyNoVoteWhenThereIsNoLiveBranch() {
+            unknown().on(new VoteRequested()).expectActions(new ReportVote(Vote.NO));
         }
     }
 }

@@ -46,7 +46,7 @@ import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Rules that are not a cell of table 1.7: uncertain results, terms, look-ups, horizons. */
+/** Tests how a branch handles uncertain resource operations, leader terms, outcome lookups and expiry. */
 @Tag("L2")
 @Tag("P1")
 @Tag("P2")
@@ -59,199 +59,199 @@ class ParticipantBranchTest {
     class UncertainResults {
 
         @Test
-        void prepareOfUnknownResultSaysNothingBeforeTheFactsAreRead_P1() {
+        void readsStoredStateBeforeVotingAfterAnUncertainPrepare_P1() {
             working()
-                    .hears(prepare())
+                    .receive(prepare())
                     .on(new PrepareEnded(PrepareResult.UNKNOWN))
-                    .finds(Facts.PREPARED)
-                    .does(voted(Vote.YES));
+                    .completeRead(Facts.PREPARED)
+                    .expectActions(voted(Vote.YES));
             working()
-                    .hears(prepare())
+                    .receive(prepare())
                     .on(new PrepareEnded(PrepareResult.UNKNOWN))
-                    .findsNothing()
-                    .rollsBackLiveAndBuries()
-                    .does(votedNo(AbortTexts.PREPARE_FAILED));
+                    .completeEmptyRead()
+                    .completeLiveRollbackAndTombstone()
+                    .expectActions(votedNo(AbortTexts.PREPARE_FAILED));
             working()
-                    .hears(prepare())
+                    .receive(prepare())
                     .on(new PrepareEnded(PrepareResult.UNKNOWN))
-                    .finds(Facts.ABORTED)
-                    .does(votedNo(AbortTexts.PREPARE_FAILED));
+                    .completeRead(Facts.ABORTED)
+                    .expectActions(votedNo(AbortTexts.PREPARE_FAILED));
         }
 
         @Test
-        void prepareOfUnknownResultAndUnreadableFactsIsAskedAgain_P1() {
+        void withholdsTheVoteAfterAnUncertainPrepareUntilStoredStateIsReadable_P1() {
             working()
-                    .hears(prepare())
+                    .receive(prepare())
                     .on(new PrepareEnded(PrepareResult.UNKNOWN))
-                    .finds(Facts.UNREADABLE)
-                    .notes(Notice.UNANSWERED)
-                    .hears(prepare())
-                    .finds(Facts.PREPARED)
-                    .does(voted(Vote.YES));
+                    .completeRead(Facts.UNREADABLE)
+                    .expectNotice(Notice.UNANSWERED)
+                    .receive(prepare())
+                    .completeRead(Facts.PREPARED)
+                    .expectActions(voted(Vote.YES));
         }
 
         @Test
-        void deadlineSettlesAPrepareOfUnknownResult() {
+        void deadlineResolvesAnUncertainPrepareFromStoredState() {
             BranchScript script = working()
-                    .hears(prepare())
+                    .receive(prepare())
                     .on(new PrepareEnded(PrepareResult.UNKNOWN))
-                    .finds(Facts.UNREADABLE)
+                    .completeRead(Facts.UNREADABLE)
                     .on(new DeadlinePassed())
-                    .finds(Facts.PREPARED)
-                    .does();
+                    .completeRead(Facts.PREPARED)
+                    .expectNoActions();
             assertThat(script.branch().isInDoubt()).isTrue();
         }
 
         @Test
-        void noAnswerIsGivenWhileTheKeyIsHeld_P2() {
+        void reportsNoAbortWhileAnotherConnectionLocksTheBranchRow_P2() {
             unknown()
-                    .hears(prepare())
-                    .findsNothing()
-                    .does(new WriteTombstone())
+                    .receive(prepare())
+                    .completeEmptyRead()
+                    .expectActions(new WriteTombstone())
                     .on(new TombstoneEnded(TombstoneResult.KEY_HELD))
-                    .notes(Notice.UNANSWERED);
+                    .expectNotice(Notice.UNANSWERED);
             unknown()
-                    .hears(inquire(true))
-                    .findsNothing()
+                    .receive(inquire(true))
+                    .completeEmptyRead()
                     .on(new TombstoneEnded(TombstoneResult.KEY_HELD))
-                    .does(state(BranchState.UNKNOWN));
+                    .expectActions(state(BranchState.UNKNOWN));
         }
 
         @Test
-        void abortRollsBackAgainWhileTheKeyIsHeld_P2() {
-            BranchScript script = unknown().hears(BranchScript.abort()).findsNothing();
+        void abortRetriesTheRollbackWhileTheBranchRowIsLocked_P2() {
+            BranchScript script = unknown().receive(BranchScript.abort()).completeEmptyRead();
             for (int i = 0; i < 4; i++) {
-                script.does(new RollBack())
+                script.expectActions(new RollBack())
                         .on(new RollbackEnded())
-                        .does(new WriteTombstone())
+                        .expectActions(new WriteTombstone())
                         .on(new TombstoneEnded(TombstoneResult.KEY_HELD));
             }
-            script.notes(Notice.UNANSWERED);
+            script.expectNotice(Notice.UNANSWERED);
         }
 
         @Test
-        void abortThatFindsTheRowCommittedIsAHeuristic_P2() {
+        void abortReportsAHeuristicCommitWhenTheBranchRowIsCommitted_P2() {
             unknown()
-                    .hears(BranchScript.abort())
-                    .findsNothing()
+                    .receive(BranchScript.abort())
+                    .completeEmptyRead()
                     .on(new RollbackEnded())
                     .on(new TombstoneEnded(TombstoneResult.COMMITTED))
-                    .does(heuristic(HeuristicKind.COMMIT), new BranchAction.ReportNotice(Notice.ABORT_AFTER_COMMIT));
+                    .expectActions(heuristic(HeuristicKind.COMMIT), new BranchAction.ReportNotice(Notice.ABORT_AFTER_COMMIT));
         }
 
         @Test
-        void errorOfACommitIsNeverReadAsSuccess_P4() {
-            BranchScript script = prepared().hears(commit()).on(new CommitEnded(false));
-            script.finds(Facts.COMMITTED).does(acknowledged());
+        void acknowledgesAfterACommitErrorOnlyOnceStoredStateShowsCommitted_P4() {
+            BranchScript script = prepared().receive(commit()).on(new CommitEnded(false));
+            script.completeRead(Facts.COMMITTED).expectActions(acknowledged());
         }
 
         @Test
-        void commitIsTriedAgainWhileTheBranchIsPrepared_P4() {
-            BranchScript script = prepared().hears(commit());
+        void retriesAFailedCommitWhileTheBranchIsStillPrepared_P4() {
+            BranchScript script = prepared().receive(commit());
             for (int i = 0; i < 3; i++) {
-                script.does(new CommitPrepared()).on(new CommitEnded(false)).finds(Facts.PREPARED);
+                script.expectActions(new CommitPrepared()).on(new CommitEnded(false)).completeRead(Facts.PREPARED);
             }
-            script.notes(Notice.UNANSWERED).hears(commit()).does(new CommitPrepared());
+            script.expectNotice(Notice.UNANSWERED).receive(commit()).expectActions(new CommitPrepared());
         }
 
         @Test
-        void commitThatFindsNothingIsAHazardAfterThreeReadings_P4() {
+        void failedCommitReportsAHeuristicHazardAfterThreeEmptyReads_P4() {
             prepared()
-                    .hears(commit())
+                    .receive(commit())
                     .on(new CommitEnded(false))
-                    .findsNothing()
-                    .does(new ReadFacts(true))
+                    .completeEmptyRead()
+                    .expectActions(new ReadFacts(true))
                     .on(FactsRead.of(Facts.NONE))
                     .on(FactsRead.of(Facts.NONE))
-                    .does(heuristic(HeuristicKind.HAZARD), new BranchAction.ReportNotice(Notice.COMMIT_WITHOUT_FACTS));
+                    .expectActions(heuristic(HeuristicKind.HAZARD), new BranchAction.ReportNotice(Notice.COMMIT_WITHOUT_FACTS));
         }
 
         @Test
-        void preparedBranchWhoseEndIsUncertainIsAskedForInTheFacts_P4() {
-            uncertainCommit().hears(prepare()).finds(Facts.PREPARED).does(voted(Vote.YES));
-            uncertainCommit().hears(inquire(true)).finds(Facts.COMMITTED).does(state(BranchState.COMMITTED));
-            uncertainRollback().hears(prepare()).finds(Facts.ABORTED).does(votedNo(AbortTexts.COORDINATOR_ABORTED));
+        void repliesFromStoredStateAfterAnUncertainCommitOrRollback_P4() {
+            uncertainCommit().receive(prepare()).completeRead(Facts.PREPARED).expectActions(voted(Vote.YES));
+            uncertainCommit().receive(inquire(true)).completeRead(Facts.COMMITTED).expectActions(state(BranchState.COMMITTED));
+            uncertainRollback().receive(prepare()).completeRead(Facts.ABORTED).expectActions(votedNo(AbortTexts.COORDINATOR_ABORTED));
         }
 
         @Test
-        void nobodyButAnOutcomeTouchesAPreparedBranchThatCannotBeSeen_P4() {
-            uncertainCommit().hears(prepare()).findsNothing().notes(Notice.UNANSWERED);
-            uncertainCommit().hears(inquire(false)).findsNothing().does(state(BranchState.UNKNOWN));
-            uncertainCommit().on(new DeadlinePassed()).does();
+        void preparedBranchMissingFromTheResourceRollsBackOnlyOnAnAbortDecision_P4() {
+            uncertainCommit().receive(prepare()).completeEmptyRead().expectNotice(Notice.UNANSWERED);
+            uncertainCommit().receive(inquire(false)).completeEmptyRead().expectActions(state(BranchState.UNKNOWN));
+            uncertainCommit().on(new DeadlinePassed()).expectNoActions();
             uncertainRollback()
-                    .hears(BranchScript.abort())
-                    .findsNothing()
-                    .rollsBackAndBuries()
-                    .does(acknowledged());
+                    .receive(BranchScript.abort())
+                    .completeEmptyRead()
+                    .completeRollbackAndTombstone()
+                    .expectActions(acknowledged());
         }
 
         @Test
-        void fenceFindsOutOfAPreparedBranchThatCannotBeSeen_P2() {
-            fencedUnseen(TombstoneResult.STANDS).does(state(BranchState.ABORTED));
-            fencedUnseen(TombstoneResult.COMMITTED).does(state(BranchState.COMMITTED));
-            fencedUnseen(TombstoneResult.KEY_HELD).does(state(BranchState.UNKNOWN));
+        void fencingInquiryDeterminesTheStateOfAMissingBranchByWritingATombstone_P2() {
+            fenceMissingBranch(TombstoneResult.STANDS).expectActions(state(BranchState.ABORTED));
+            fenceMissingBranch(TombstoneResult.COMMITTED).expectActions(state(BranchState.COMMITTED));
+            fenceMissingBranch(TombstoneResult.KEY_HELD).expectActions(state(BranchState.UNKNOWN));
         }
 
-        /** The branch is not rolled back: were it prepared after all, only its outcome might end it. */
-        private BranchScript fencedUnseen(TombstoneResult found) {
+        /** Expects no rollback: the branch may still be prepared, and then only the outcome may end it. */
+        private BranchScript fenceMissingBranch(TombstoneResult found) {
             return uncertainCommit()
-                    .hears(inquire(true))
-                    .findsNothing()
-                    .does(new BranchAction.WriteTombstone())
+                    .receive(inquire(true))
+                    .completeEmptyRead()
+                    .expectActions(new BranchAction.WriteTombstone())
                     .on(new TombstoneEnded(found));
         }
 
         private BranchScript uncertainCommit() {
-            return prepared().hears(commit()).on(new CommitEnded(false)).finds(Facts.UNREADABLE);
+            return prepared().receive(commit()).on(new CommitEnded(false)).completeRead(Facts.UNREADABLE);
         }
 
         private BranchScript uncertainRollback() {
             return prepared()
-                    .hears(BranchScript.abort())
+                    .receive(BranchScript.abort())
                     .on(new RollbackEnded())
                     .on(new TombstoneEnded(TombstoneResult.UNKNOWN));
         }
 
         @Test
-        void onePhaseCommitOfUnknownResultIsToldByTheFacts_P4() {
-            onePhaseUnknown().finds(Facts.COMMITTED).does(outcome(Outcome.COMMITTED));
+        void resolvesAnUncertainOnePhaseCommitFromStoredState_P4() {
+            onePhaseUnknown().completeRead(Facts.COMMITTED).expectActions(outcome(Outcome.COMMITTED));
             onePhaseUnknown()
-                    .findsNothing()
-                    .rollsBackLiveAndBuries()
-                    .does(abortedInOnePhase(AbortTexts.ONE_PHASE_COMMIT_FAILED));
+                    .completeEmptyRead()
+                    .completeLiveRollbackAndTombstone()
+                    .expectActions(abortedInOnePhase(AbortTexts.ONE_PHASE_COMMIT_FAILED));
             onePhaseUnknown()
-                    .findsNothing()
+                    .completeEmptyRead()
                     .on(new RollbackEnded())
                     .on(new TombstoneEnded(TombstoneResult.KEY_HELD))
-                    .notes(Notice.UNANSWERED);
+                    .expectNotice(Notice.UNANSWERED);
             onePhaseUnknown()
-                    .findsNothing()
+                    .completeEmptyRead()
                     .on(new RollbackEnded())
                     .on(new TombstoneEnded(TombstoneResult.COMMITTED))
-                    .does(outcome(Outcome.COMMITTED));
+                    .expectActions(outcome(Outcome.COMMITTED));
         }
 
         private BranchScript onePhaseUnknown() {
-            return working().hears(onePhase()).does(new CommitOnePhase()).on(new CommitEnded(false));
+            return working().receive(onePhase()).expectActions(new CommitOnePhase()).on(new CommitEnded(false));
         }
     }
 
     @Nested
-    class Terms {
+    class LeaderTerms {
 
         @Test
         void prepareOfAnOlderTermGetsNoReply_P6() {
             prepared()
-                    .hears(prepareOfTerm(6, BranchScript.TOKEN, 1))
-                    .does(voted(Vote.YES))
-                    .hears(prepareOfTerm(5, BranchScript.TOKEN, 1))
-                    .notes(Notice.STALE_TERM);
+                    .receive(prepareOfTerm(6, BranchScript.TOKEN, 1))
+                    .expectActions(voted(Vote.YES))
+                    .receive(prepareOfTerm(5, BranchScript.TOKEN, 1))
+                    .expectNotice(Notice.STALE_TERM);
         }
 
         @Test
-        void membersOfTheHighestTermAreKept() {
+        void keepsTheTermAndMembersOfTheNewestPrepare() {
             ParticipantBranch branch =
-                    prepared().hears(prepareOfTerm(6, BranchScript.TOKEN, 1)).branch();
+                    prepared().receive(prepareOfTerm(6, BranchScript.TOKEN, 1)).branch();
             assertThat(branch.seenTerm()).isEqualTo(6);
             assertThat(branch.members())
                     .extracting(io.assent.protocol.Member::participant)
@@ -260,58 +260,58 @@ class ParticipantBranchTest {
     }
 
     @Nested
-    class LookUps {
+    class OutcomeLookups {
 
         @Test
-        void committedCommitsAndAnswersNobody() {
+        void committedLookupCommitsTheBranchWithoutSendingAReply() {
             learned(LookupOutcome.COMMITTED)
-                    .does(new CommitPrepared())
+                    .expectActions(new CommitPrepared())
                     .on(new CommitEnded(true))
-                    .does();
+                    .expectNoActions();
             learned(LookupOutcome.COMMITTED)
                     .on(new CommitEnded(false))
-                    .finds(Facts.PREPARED)
-                    .does(new CommitPrepared());
+                    .completeRead(Facts.PREPARED)
+                    .expectActions(new CommitPrepared());
         }
 
         @Test
-        void abortedRollsBackAndAnswersNobody() {
-            learned(LookupOutcome.ABORTED).rollsBackAndBuries().does();
+        void abortedLookupRollsBackTheBranchWithoutSendingAReply() {
+            learned(LookupOutcome.ABORTED).completeRollbackAndTombstone().expectNoActions();
         }
 
         @Test
-        void pendingIsAskedAgain() {
-            BranchScript script = learned(LookupOutcome.PENDING).does();
+        void pendingLookupLeavesTheBranchInDoubt() {
+            BranchScript script = learned(LookupOutcome.PENDING).expectNoActions();
             assertThat(script.branch().isInDoubt()).isTrue();
         }
 
         @Test
-        void expiredDecidesNothingAndRaisesAnAlert_P7() {
+        void expiredLookupRaisesAnAlertAndLeavesTheBranchInDoubt_P7() {
             BranchScript script =
-                    learned(LookupOutcome.EXPIRED).finds(Facts.PREPARED).notes(Notice.EXPIRED_IN_DOUBT);
+                    learned(LookupOutcome.EXPIRED).completeRead(Facts.PREPARED).expectNotice(Notice.EXPIRED_IN_DOUBT);
             assertThat(script.branch().isInDoubt()).isTrue();
         }
 
         @Test
-        void expiredIsNoAlertWhenAnotherInstanceHasFinishedTheBranch_P9() {
-            learned(LookupOutcome.EXPIRED).finds(Facts.COMMITTED).does();
+        void expiredLookupRaisesNoAlertWhenAnotherInstanceFinishedTheBranch_P9() {
+            learned(LookupOutcome.EXPIRED).completeRead(Facts.COMMITTED).expectNoActions();
             BranchScript script =
-                    learned(LookupOutcome.EXPIRED).finds(Facts.FORGOTTEN).does();
+                    learned(LookupOutcome.EXPIRED).completeRead(Facts.FORGOTTEN).expectNoActions();
             assertThat(script.branch().isInDoubt()).isFalse();
         }
 
         @Test
-        void committedIsNoAlertWhenAnotherInstanceHasFinishedAndForgottenTheBranch_P9() {
+        void committedLookupRaisesNoAlertWhenAnotherInstanceFinishedAndDeletedTheBranch_P9() {
             BranchScript script = learned(LookupOutcome.COMMITTED)
                     .on(new CommitEnded(false))
-                    .finds(Facts.FORGOTTEN)
-                    .does();
+                    .completeRead(Facts.FORGOTTEN)
+                    .expectNoActions();
             assertThat(script.branch().isInDoubt()).isFalse();
         }
 
         @Test
-        void nobodyButAPreparedBranchObeysThem() {
-            working().on(new OutcomeLearned(LookupOutcome.COMMITTED)).does();
+        void unpreparedBranchIgnoresACommittedLookup() {
+            working().on(new OutcomeLearned(LookupOutcome.COMMITTED)).expectNoActions();
         }
 
         private BranchScript learned(LookupOutcome outcome) {
@@ -320,93 +320,93 @@ class ParticipantBranchTest {
     }
 
     @Nested
-    class Horizons {
+    class ExpiredTransactions {
 
         @Test
-        void aBranchThatIsRolledBackAgainBelowAHorizonIsForgotten_P7() {
+        void repliesExpiredWhenTheTransactionExpiresDuringARetriedRollback_P7() {
             prepared()
-                    .hears(BranchScript.abort())
-                    .does(new BranchAction.RollBack())
+                    .receive(BranchScript.abort())
+                    .expectActions(new BranchAction.RollBack())
                     .on(new BranchEvent.RollbackEnded())
-                    .does(new BranchAction.WriteTombstone())
+                    .expectActions(new BranchAction.WriteTombstone())
                     .on(new HorizonPassed())
                     .on(new TombstoneEnded(TombstoneResult.KEY_HELD))
-                    .does(new BranchAction.RollBack())
+                    .expectActions(new BranchAction.RollBack())
                     .on(new BranchEvent.RollbackEnded())
-                    .does(expired());
+                    .expectActions(expired());
         }
 
         @Test
-        void workThatWasLeftInDoubtDoesNotReadTheFactsForEver_P7() {
+        void rollsBackLiveWorkAndRepliesExpiredWhenAnUncertainPrepareHasExpired_P7() {
             BranchScript.working()
-                    .hears(prepare())
+                    .receive(prepare())
                     .on(new PrepareEnded(PrepareResult.UNKNOWN))
-                    .finds(Facts.UNREADABLE)
-                    .hears(commit())
-                    .finds(Facts.FORGOTTEN)
-                    .does(new BranchAction.RollBackLive())
+                    .completeRead(Facts.UNREADABLE)
+                    .receive(commit())
+                    .completeRead(Facts.FORGOTTEN)
+                    .expectActions(new BranchAction.RollBackLive())
                     .on(new BranchEvent.RollbackEnded())
-                    .does(expired());
+                    .expectActions(expired());
         }
 
         @Test
-        void whatIsForgottenIsAnsweredExpiredAndWritesNothing_P7() {
+        void repliesExpiredToEveryMessageForAnExpiredTransactionAndWritesNothing_P7() {
             for (Message message :
                     new Message[] {prepare(), commit(), onePhase(), BranchScript.abort(), inquire(true)}) {
-                belowHorizon().hears(message).findsNothing().does(expired());
+                belowHorizon().receive(message).completeEmptyRead().expectActions(expired());
             }
         }
 
         @Test
-        void horizonThatTheResourceKeepsCountsAlsoWhereThisInstanceHasNotHeardOfIt_P7() {
-            unknown().hears(prepare()).finds(Facts.FORGOTTEN).does(expired());
+        void repliesExpiredWhenOnlyTheResourceKnowsThatTheTransactionExpired_P7() {
+            unknown().receive(prepare()).completeRead(Facts.FORGOTTEN).expectActions(expired());
         }
 
         @Test
-        void preparedBranchRaisesAnAlertAndStaysInDoubt_P7() {
+        void preparedBranchRaisesAnAlertAndStaysInDoubtWhenTheTransactionExpires_P7() {
             BranchScript script =
-                    prepared().on(new HorizonPassed()).finds(Facts.PREPARED).notes(Notice.EXPIRED_IN_DOUBT);
+                    prepared().on(new HorizonPassed()).completeRead(Facts.PREPARED).expectNotice(Notice.EXPIRED_IN_DOUBT);
             assertThat(script.branch().isInDoubt()).isTrue();
-            script.hears(commit()).on(new CommitEnded(true)).does(acknowledged());
+            script.receive(commit()).on(new CommitEnded(true)).expectActions(acknowledged());
         }
 
         @Test
-        void liveWorkIsRolledBackWithoutATombstone_P7() {
+        void rollsBackLiveWorkWithoutATombstoneWhenTheTransactionExpires_P7() {
             working()
                     .on(new HorizonPassed())
-                    .does(new RollBackLive())
+                    .expectActions(new RollBackLive())
                     .on(new RollbackEnded())
-                    .does();
+                    .expectNoActions();
         }
     }
 
     @Test
-    void messageOfAnotherBranchIsTheCallersMistake() {
+    void throwsOnAMessageAddressedToAnotherBranch() {
         BranchScript script = unknown();
         Message other = new Message.Abort(BranchScript.T, "bank-b", 5);
-        assertThatThrownBy(() -> script.hears(other)).isInstanceOf(IllegalArgumentException.class);
+        assertThatThrownBy(() -> script.receive(other)).isInstanceOf(IllegalArgumentException.class);
     }
 
     @Test
-    void reportThatNothingWaitsForIsTheCallersMistake() {
+    void throwsOnTheResultOfAnOperationThatWasNotRequested() {
         BranchScript script = working();
         assertThatThrownBy(() -> script.on(new CommitEnded(true))).isInstanceOf(IllegalStateException.class);
     }
 
     @Test
-    void messageThatComesWhileAnActionIsUnderWayIsLeftToBeRepeated_P5() {
-        working().hears(prepare()).hears(BranchScript.abort()).notes(Notice.UNANSWERED);
+    void doesNotReplyToAMessageWhileAResourceOperationIsRunning_P5() {
+        working().receive(prepare()).receive(BranchScript.abort()).expectNotice(Notice.UNANSWERED);
     }
 
     @Test
-    void commitThatNamesNoMembersIsMalformed_P5() {
-        prepared().hears(commit(new String[0])).notes(Notice.UNANSWERED);
+    void ignoresACommitWithoutMembers_P5() {
+        prepared().receive(commit(new String[0])).expectNotice(Notice.UNANSWERED);
     }
 
     @Test
-    void peerIsNotAnsweredInTwoPhase_T1() {
+    void ignoresAPeerInquiryInTwoPhaseCommit_T1() {
         working()
-                .hears(new Message.Inquire(BranchScript.T, BranchScript.BANK, 5, false, "bank-b"))
-                .notes(Notice.UNANSWERED);
+                .receive(new Message.Inquire(BranchScript.T, BranchScript.BANK, 5, false, "bank-b"))
+                .expectNotice(Notice.UNANSWERED);
     }
 }

@@ -20,10 +20,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Any order of messages, work, time and restarts, with a resource that fails and loses answers: what a branch says is
- * true of the resource when it says it, and what it does to a prepared branch somebody told it to do. The model knows
- * facts only, nothing of the role. A failure names its seed and everything that happened up to it;
- * {@code -Dassent.property.seed} and {@code -Dassent.property.runs} choose others.
+ * Tests that a branch's replies match the state of its resource, and that a prepared branch ends only on a decision.
+ * Each run mixes messages, work, deadlines and restarts at random, against a model resource that fails and loses
+ * responses. A failure reports its seed and event history. Set {@code -Dassent.property.seed} and
+ * {@code -Dassent.property.runs} to run other seeds.
  */
 @Tag("P1")
 @Tag("P2")
@@ -37,29 +37,29 @@ class ParticipantPropertyTest {
     private static final List<LookupOutcome> OUTCOMES = List.of(LookupOutcome.values());
 
     @Test
-    void whatABranchSaysIsTrueAndWhatItDoesItWasTold() {
+    void repliesMatchTheResourceAndPreparedWorkEndsOnlyOnADecisionUnderRandomFaults() {
         for (long seed = FIRST; seed < FIRST + RUNS; seed++) {
             new Run(seed).play();
         }
     }
 
-    /** One branch, its resource, and who talks to it. */
+    /** One random run with a branch, its model resource and the messages sent to it. */
     private static final class Run {
         private final long seed;
         private final Random random;
-        private final List<Object> story = new ArrayList<>();
+        private final List<Object> history = new ArrayList<>();
         private ParticipantBranch branch = ParticipantBranch.unknown(BranchScript.T, BranchScript.BANK, false);
 
         // The resource.
         private boolean live;
         private boolean prepared;
         private boolean committed;
-        private boolean buried;
+        private boolean tombstoned;
 
-        // What was said.
-        private boolean toldCommit;
-        private boolean toldOnePhase;
-        private boolean toldAbort;
+        // The decisions and the last message that the branch has received.
+        private boolean commitReceived;
+        private boolean onePhaseReceived;
+        private boolean abortReceived;
         private Message last = BranchScript.inquire(false);
 
         Run(long seed) {
@@ -76,23 +76,23 @@ class ParticipantPropertyTest {
                 if (event == null) {
                     restart();
                 } else {
-                    happen(event);
+                    handle(event);
                 }
             }
         }
 
-        /** Most runs start behind a vote: what comes before it ends most branches. */
+        /** Tries to prepare the branch. Most runs start here, because random events rarely lead to a YES vote. */
         private void prepared() {
-            happen(new BranchEvent.WorkRequested(null, true, true));
+            handle(new BranchEvent.WorkRequested(null, true, true));
             Work work = branch.work();
             if (work != null && work.running()) {
-                happen(new BranchEvent.UnitEnded(true));
+                handle(new BranchEvent.UnitEnded(true));
                 last = BranchScript.prepare();
-                happen(new BranchEvent.MessageReceived(last));
+                handle(new BranchEvent.MessageReceived(last));
             }
         }
 
-        /** Something from outside, or null for a restart. */
+        /** Returns a random external event, or null for a restart. */
         private BranchEvent next() {
             Work work = branch.work();
             if (work != null && work.running() && random.nextInt(3) > 0) {
@@ -117,8 +117,8 @@ class ParticipantPropertyTest {
 
         private BranchEvent learned() {
             LookupOutcome outcome = OUTCOMES.get(random.nextInt(OUTCOMES.size()));
-            toldCommit |= outcome == LookupOutcome.COMMITTED;
-            toldAbort |= outcome == LookupOutcome.ABORTED;
+            commitReceived |= outcome == LookupOutcome.COMMITTED;
+            abortReceived |= outcome == LookupOutcome.ABORTED;
             return new BranchEvent.OutcomeLearned(outcome);
         }
 
@@ -132,39 +132,39 @@ class ParticipantPropertyTest {
                 case 6 -> BranchScript.inquire(random.nextBoolean());
                 default -> BranchScript.commit("bank-b");
             };
-            toldCommit |= message.equals(BranchScript.commit());
-            toldOnePhase |= message instanceof Message.CommitOnePhase;
-            toldAbort |= message instanceof Message.Abort || message.equals(BranchScript.commit("bank-b"));
+            commitReceived |= message.equals(BranchScript.commit());
+            onePhaseReceived |= message instanceof Message.CommitOnePhase;
+            abortReceived |= message instanceof Message.Abort || message.equals(BranchScript.commit("bank-b"));
             last = message;
             return new BranchEvent.MessageReceived(message);
         }
 
         private void restart() {
-            story.add("restart");
+            history.add("restart");
             live = false;
             branch = ParticipantBranch.unknown(BranchScript.T, BranchScript.BANK, false);
         }
 
-        private void happen(BranchEvent first) {
+        private void handle(BranchEvent first) {
             BranchEvent event = first;
             while (event != null) {
-                story.add(event);
+                history.add(event);
                 BranchStep step = branch.on(event);
                 Visits.step(branch, event, step);
                 branch = step.next();
-                event = carryOut(step.actions());
+                event = execute(step.actions());
             }
         }
 
-        /** The report of the last action, or null when there is none to wait for, or the process died over it. */
-        private BranchEvent carryOut(List<BranchAction> actions) {
+        /** Runs the actions and returns the last result, or null if there is none or the process crashed. */
+        private BranchEvent execute(List<BranchAction> actions) {
             BranchEvent report = null;
             for (BranchAction action : actions) {
                 check(report == null, "an action follows one that reports");
-                story.add(action);
+                history.add(action);
                 switch (action) {
                     case BranchAction.Reporting reporting -> report = resource(reporting);
-                    case BranchAction.Reply reply -> said(reply.reply());
+                    case BranchAction.Reply reply -> checkReply(reply.reply());
                     case BranchAction.ReportVote vote -> check(vote.vote() != Vote.YES || prepared, "a vote of YES");
                     default -> {}
                 }
@@ -179,33 +179,33 @@ class ParticipantPropertyTest {
         // The resource.
 
         private BranchEvent resource(BranchAction.Reporting action) {
-            boolean happens = random.nextInt(8) > 0;
-            boolean heard = random.nextInt(8) > 0;
+            boolean succeeds = random.nextInt(8) > 0;
+            boolean responseArrives = random.nextInt(8) > 0;
             return switch (action) {
-                case BranchAction.BeginWork a -> begin(happens);
-                case BranchAction.EndAndPrepare a -> prepare(happens, heard);
-                case BranchAction.CommitPrepared a -> new BranchEvent.CommitEnded(commit(happens) && heard);
-                case BranchAction.CommitOnePhase a -> new BranchEvent.CommitEnded(commitOnePhase(happens) && heard);
+                case BranchAction.BeginWork a -> begin(succeeds);
+                case BranchAction.EndAndPrepare a -> prepare(succeeds, responseArrives);
+                case BranchAction.CommitPrepared a -> new BranchEvent.CommitEnded(commit(succeeds) && responseArrives);
+                case BranchAction.CommitOnePhase a -> new BranchEvent.CommitEnded(commitOnePhase(succeeds) && responseArrives);
                 case BranchAction.RollBackLive a -> {
                     live = false;
                     yield new BranchEvent.RollbackEnded();
                 }
                 case BranchAction.RollBack a -> {
                     live = false;
-                    check(!prepared || toldAbort || toldOnePhase, "a prepared branch is rolled back unasked");
-                    prepared &= !happens;
+                    check(!prepared || abortReceived || onePhaseReceived, "a prepared branch is rolled back without a decision");
+                    prepared &= !succeeds;
                     yield new BranchEvent.RollbackEnded();
                 }
-                case BranchAction.WriteTombstone a -> new BranchEvent.TombstoneEnded(bury(happens, heard));
+                case BranchAction.WriteTombstone a -> new BranchEvent.TombstoneEnded(writeTombstone(succeeds, responseArrives));
                 case BranchAction.WriteKnown a -> throw new AssertionError("not in two-phase commit: " + a);
-                case BranchAction.ReadFacts a -> BranchEvent.FactsRead.of(heard ? facts() : Facts.UNREADABLE);
+                case BranchAction.ReadFacts a -> BranchEvent.FactsRead.of(responseArrives ? facts() : Facts.UNREADABLE);
             };
         }
 
-        private BranchEvent begin(boolean happens) {
-            Obstacle obstacle = happens ? null : Obstacle.FAILED;
-            if (committed || buried || prepared) {
-                obstacle = committed ? Obstacle.COMMITTED : buried ? Obstacle.TOMBSTONE : Obstacle.KEY_HELD;
+        private BranchEvent begin(boolean succeeds) {
+            Obstacle obstacle = succeeds ? null : Obstacle.FAILED;
+            if (committed || tombstoned || prepared) {
+                obstacle = committed ? Obstacle.COMMITTED : tombstoned ? Obstacle.TOMBSTONE : Obstacle.KEY_HELD;
             }
             live |= obstacle == null;
             return obstacle == null
@@ -213,76 +213,76 @@ class ParticipantPropertyTest {
                     : new BranchEvent.WorkNotBegun(obstacle);
         }
 
-        private BranchEvent prepare(boolean happens, boolean heard) {
-            check(live, "a branch is prepared that does not live");
+        private BranchEvent prepare(boolean succeeds, boolean responseArrives) {
+            check(live, "prepare without a live branch");
             live = false;
-            prepared = happens;
-            PrepareResult certain = happens ? PrepareResult.PREPARED : PrepareResult.FAILED;
-            return new BranchEvent.PrepareEnded(heard ? certain : PrepareResult.UNKNOWN);
+            prepared = succeeds;
+            PrepareResult certain = succeeds ? PrepareResult.PREPARED : PrepareResult.FAILED;
+            return new BranchEvent.PrepareEnded(responseArrives ? certain : PrepareResult.UNKNOWN);
         }
 
-        private boolean commit(boolean happens) {
-            check(toldCommit || toldOnePhase, "a prepared branch commits unasked");
-            boolean commits = prepared && happens;
+        private boolean commit(boolean succeeds) {
+            check(commitReceived || onePhaseReceived, "a prepared branch commits without a decision");
+            boolean commits = prepared && succeeds;
             prepared &= !commits;
             committed |= commits;
             return commits;
         }
 
-        private boolean commitOnePhase(boolean happens) {
-            check(toldOnePhase && live, "a branch commits in one phase unasked");
+        private boolean commitOnePhase(boolean succeeds) {
+            check(onePhaseReceived && live, "a branch commits in one phase without a decision");
             live = false;
-            committed |= happens;
-            return happens;
+            committed |= succeeds;
+            return succeeds;
         }
 
-        private TombstoneResult bury(boolean happens, boolean heard) {
+        private TombstoneResult writeTombstone(boolean succeeds, boolean responseArrives) {
             if (committed || prepared || live) {
                 return committed ? TombstoneResult.COMMITTED : TombstoneResult.KEY_HELD;
             }
-            buried |= happens;
-            return happens && heard ? TombstoneResult.STANDS : TombstoneResult.UNKNOWN;
+            tombstoned |= succeeds;
+            return succeeds && responseArrives ? TombstoneResult.STANDS : TombstoneResult.UNKNOWN;
         }
 
         private Facts facts() {
             if (prepared) {
                 return Facts.PREPARED;
             }
-            return committed ? Facts.COMMITTED : buried ? Facts.ABORTED : Facts.NONE;
+            return committed ? Facts.COMMITTED : tombstoned ? Facts.ABORTED : Facts.NONE;
         }
 
-        // What is said.
+        // Checks of the replies.
 
-        private void said(Reply reply) {
-            check(!(committed && buried), "the branch is committed and aborted");
+        private void checkReply(Reply reply) {
+            check(!(committed && tombstoned), "the branch is committed and aborted");
             switch (reply) {
-                case Reply.Voted r -> check(r.vote() == Vote.YES ? prepared : buried || prepared, "the vote");
+                case Reply.Voted r -> check(r.vote() == Vote.YES ? prepared : tombstoned || prepared, "the vote");
                 case Reply.Acknowledged r ->
-                    check(last instanceof Message.Commit ? committed || buried : buried, "ACK");
+                    check(last instanceof Message.Commit ? committed || tombstoned : tombstoned, "ACK");
                 case Reply.OutcomeReported r ->
-                    check(r.outcome() == Outcome.COMMITTED ? committed : buried, "the outcome");
-                case Reply.StateReported r -> check(isTrue(r.state()), "the state");
-                case Reply.Heuristic r -> check(committed || buried || !prepared, "the heuristic outcome");
+                    check(r.outcome() == Outcome.COMMITTED ? committed : tombstoned, "the outcome");
+                case Reply.StateReported r -> check(matchesResource(r.state()), "the state");
+                case Reply.Heuristic r -> check(committed || tombstoned || !prepared, "the heuristic outcome");
                 case Reply.Expired r -> check(false, "EXPIRED above every horizon");
             }
         }
 
-        private boolean isTrue(BranchState state) {
+        private boolean matchesResource(BranchState state) {
             boolean fence = last instanceof Message.Inquire inquire && inquire.fence();
             return switch (state) {
                 case NOT_VOTED -> !fence;
                 case PREPARED -> prepared;
                 case PRE_COMMITTED -> false;
                 case COMMITTED -> committed;
-                case ABORTED -> buried;
+                case ABORTED -> tombstoned;
                 case UNKNOWN -> true;
             };
         }
 
         private void check(boolean holds, String what) {
             if (!holds) {
-                String lines = story.stream().map(Object::toString).collect(Collectors.joining("\n"));
-                fail("seed %s: %s is not true, after%n%s", seed, what, lines);
+                String lines = history.stream().map(Object::toString).collect(Collectors.joining("\n"));
+                fail("seed %s: check failed (%s) after%n%s", seed, what, lines);
             }
         }
     }

@@ -31,17 +31,20 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Paxos Commit at a participant: two-phase commit without its shortcuts (Q7), and without three-phase commit's peers. */
+/**
+ * Tests a participant's branch in Paxos Commit. It behaves as in two-phase commit, but has no read-only vote or
+ * one-phase commit (rule Q7). It does not use peers.
+ */
 @Tag("Q5")
 @Tag("Q7")
 class PaxosCommitBranchTest {
 
     private static final TransactionId T = BranchScript.id(Protocol.PAXOS_COMMIT);
-    private static final List<Member> J = members(BANK, "bank-b");
+    private static final List<Member> MEMBERS = members(BANK, "bank-b");
     private static final List<AcceptorList.Entry> ACCEPTORS =
             List.of(new AcceptorList.Entry(new AcceptorId("n1", 1), "http://127.0.0.1:1"));
 
-    private static final Message COMMIT = new Message.Commit(T, BANK, TERM, J);
+    private static final Message COMMIT = new Message.Commit(T, BANK, TERM, MEMBERS);
     private static final Message ABORT = new Message.Abort(T, BANK, TERM);
     private static final Message ONE_PHASE = new Message.CommitOnePhase(T, BANK, TERM, TOKEN, 1);
 
@@ -49,124 +52,124 @@ class PaxosCommitBranchTest {
     private static final BranchAction YES = new BranchAction.Reply(new Reply.Voted(T, BANK, Vote.YES, null));
 
     private static Message prepare(int calls) {
-        return new Message.Prepare(T, BANK, TERM, J, 10_000, TOKEN, calls, ACCEPTORS);
+        return new Message.Prepare(T, BANK, TERM, MEMBERS, 10_000, TOKEN, calls, ACCEPTORS);
     }
 
     private static BranchScript working(boolean declaredWriting) {
         return BranchScript.unknown(T)
                 .on(new BranchEvent.WorkRequested(null, true, declaredWriting))
-                .does(new BeginWork(true, true))
+                .expectActions(new BeginWork(true, true))
                 .on(new BranchEvent.WorkBegan(TOKEN, 0))
-                .does(new BranchAction.GrantWork())
+                .expectActions(new BranchAction.GrantWork())
                 .on(new BranchEvent.UnitEnded(true))
-                .does();
+                .expectNoActions();
     }
 
     private static BranchScript prepared() {
         return working(true)
-                .hears(prepare(1))
-                .does(new EndAndPrepare())
+                .receive(prepare(1))
+                .expectActions(new EndAndPrepare())
                 .on(new PrepareEnded(PrepareResult.PREPARED))
-                .does(YES);
+                .expectActions(YES);
     }
 
     @Test
-    void workThatIsDeclaredReadOnlyHasItsRowVotesYesAndGetsItsCommit_P3() {
+    void workDeclaredReadOnlyInsertsABranchRowVotesYesAndCommits_P3() {
         working(false)
-                .hears(prepare(1))
-                .does(new EndAndPrepare())
+                .receive(prepare(1))
+                .expectActions(new EndAndPrepare())
                 .on(new PrepareEnded(PrepareResult.PREPARED))
-                .does(YES)
-                .hears(COMMIT)
-                .does(new CommitPrepared())
+                .expectActions(YES)
+                .receive(COMMIT)
+                .expectActions(new CommitPrepared())
                 .on(new CommitEnded(true))
-                .does(ACK);
+                .expectActions(ACK);
     }
 
     @Test
-    void nobodyLeavesWithReadOnly_Q7() {
+    void rollsBackInsteadOfVotingReadOnly_Q7() {
         working(true)
-                .hears(prepare(1))
-                .does(new EndAndPrepare())
+                .receive(prepare(1))
+                .expectActions(new EndAndPrepare())
                 .on(new PrepareEnded(PrepareResult.READ_ONLY))
-                .rollsBackLiveAndBuries();
+                .completeLiveRollbackAndTombstone();
     }
 
     @Test
     void aRepeatedPrepareRepeatsTheVote() {
-        prepared().hears(prepare(1)).does(YES);
+        prepared().receive(prepare(1)).expectActions(YES);
     }
 
     @Test
-    void onePhaseCommitIsNeverObeyed_Q7() {
-        BranchScript.unknown(T).hears(ONE_PHASE).notes(Notice.UNANSWERED);
-        working(true).hears(ONE_PHASE).notes(Notice.UNANSWERED);
-        BranchScript prepared = prepared().hears(ONE_PHASE).notes(Notice.UNANSWERED);
+    void ignoresOnePhaseCommit_Q7() {
+        BranchScript.unknown(T).receive(ONE_PHASE).expectNotice(Notice.UNANSWERED);
+        working(true).receive(ONE_PHASE).expectNotice(Notice.UNANSWERED);
+        BranchScript prepared = prepared().receive(ONE_PHASE).expectNotice(Notice.UNANSWERED);
         assertThat(prepared.branch().isInDoubt()).isTrue();
     }
 
     @Test
-    void preCommitIsOfAnotherProtocol() {
-        prepared().hears(new Message.PreCommit(T, BANK, TERM, J)).notes(Notice.UNANSWERED);
+    void ignoresPreCommit() {
+        prepared().receive(new Message.PreCommit(T, BANK, TERM, MEMBERS)).expectNotice(Notice.UNANSWERED);
     }
 
     @Test
-    void aPeerIsNotAnswered_T1() {
-        working(true).hears(new Message.Inquire(T, BANK, TERM, false, "bank-b")).notes(Notice.UNANSWERED);
+    void ignoresAPeerInquiry_T1() {
+        working(true).receive(new Message.Inquire(T, BANK, TERM, false, "bank-b")).expectNotice(Notice.UNANSWERED);
     }
 
     @Test
-    void whatAPeerSaysCountsForNothing_T1() {
-        Reply.StateReported told = new Reply.StateReported(T, "bank-b", BranchState.COMMITTED, List.of(BANK, "bank-b"));
-        BranchScript prepared = prepared().on(new PeerReplied(TERM, told)).does();
+    void ignoresAnOutcomeReportedByAPeer_T1() {
+        Reply.StateReported peerReply = new Reply.StateReported(T, "bank-b", BranchState.COMMITTED, List.of(BANK, "bank-b"));
+        BranchScript prepared = prepared().on(new PeerReplied(TERM, peerReply)).expectNoActions();
         assertThat(prepared.branch().isInDoubt()).isTrue();
     }
 
     @Test
-    void aPreparedBranchWaitsForTheRecoveryBallotHoweverLateItIs() {
+    void preparedBranchStaysInDoubtAfterTheDeadlineAndInconclusiveLookups() {
         BranchScript prepared = prepared()
                 .on(new DeadlinePassed())
-                .does()
+                .expectNoActions()
                 .on(new OutcomeNotLearned(true))
-                .does()
+                .expectNoActions()
                 .on(new OutcomeNotLearned(false))
-                .does()
+                .expectNoActions()
                 .on(new OutcomeLearned(LookupOutcome.PENDING))
-                .does();
+                .expectNoActions();
         assertThat(prepared.branch().isInDoubt()).isTrue();
     }
 
     @Test
-    void aPreparedBranchObeysALookUp() {
-        prepared().on(new OutcomeLearned(LookupOutcome.COMMITTED)).does(new CommitPrepared());
-        prepared().on(new OutcomeLearned(LookupOutcome.ABORTED)).does(new RollBack());
+    void preparedBranchAppliesTheOutcomeOfALookup() {
+        prepared().on(new OutcomeLearned(LookupOutcome.COMMITTED)).expectActions(new CommitPrepared());
+        prepared().on(new OutcomeLearned(LookupOutcome.ABORTED)).expectActions(new RollBack());
     }
 
     @Test
-    void aPreparedBranchObeysItsCoordinators() {
+    void preparedBranchAppliesAndAcknowledgesTheCoordinatorsDecision() {
         prepared()
-                .hears(COMMIT)
-                .does(new CommitPrepared())
+                .receive(COMMIT)
+                .expectActions(new CommitPrepared())
                 .on(new CommitEnded(true))
-                .does(ACK);
-        prepared().hears(ABORT).rollsBackAndBuries().does(ACK);
+                .expectActions(ACK);
+        prepared().receive(ABORT).completeRollbackAndTombstone().expectActions(ACK);
     }
 
     @Test
-    void theCommitOfOthersIsAnAbort_L2() {
+    void rollsBackWhenCommitDoesNotListTheBranchAsAMember_L2() {
         prepared()
-                .hears(new Message.Commit(T, BANK, TERM, members("bank-b")))
-                .rollsBackAndBuries()
-                .does(ACK);
+                .receive(new Message.Commit(T, BANK, TERM, members("bank-b")))
+                .completeRollbackAndTombstone()
+                .expectActions(ACK);
     }
 
     @Test
-    void aNoIsFinalBecauseItsTombstoneStands() {
+    void rejectsNewWorkAfterVotingNo() {
         working(true)
-                .hears(prepare(2))
-                .rollsBackLiveAndBuries()
-                .hears(prepare(1))
+                .receive(prepare(2))
+                .completeLiveRollbackAndTombstone()
+                .receive(prepare(1))
                 .on(new BranchEvent.WorkRequested(null, true, true))
-                .does(new BranchAction.RefuseWork(Refusal.TRANSACTION_OVER));
+                .expectActions(new BranchAction.RefuseWork(Refusal.TRANSACTION_OVER));
     }
 }

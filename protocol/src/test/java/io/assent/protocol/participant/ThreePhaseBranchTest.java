@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Three-phase commit at a participant: the rows of table 1.7 that it adds, section 2, and its peers (section 4). */
+/** Tests a branch in three-phase commit, including recovery through peers (sections 1.7, 2 and 4 of the rules). */
 @Tag("1.7")
 @Tag("2")
 @Tag("F4")
@@ -45,14 +45,14 @@ import org.junit.jupiter.api.Test;
 class ThreePhaseBranchTest {
 
     private static final TransactionId T = BranchScript.id(Protocol.THREE_PHASE);
-    private static final List<Member> J = members(BANK, "bank-b");
+    private static final List<Member> MEMBERS = members(BANK, "bank-b");
     private static final List<Member> PEERS = members("bank-b");
 
-    private static final Message PREPARE = new Message.Prepare(T, BANK, TERM, J, 10_000, TOKEN, 1);
-    private static final Message PRE_COMMIT = new Message.PreCommit(T, BANK, TERM, J);
-    private static final Message COMMIT = new Message.Commit(T, BANK, TERM, J);
+    private static final Message PREPARE = new Message.Prepare(T, BANK, TERM, MEMBERS, 10_000, TOKEN, 1);
+    private static final Message PRE_COMMIT = new Message.PreCommit(T, BANK, TERM, MEMBERS);
+    private static final Message COMMIT = new Message.Commit(T, BANK, TERM, MEMBERS);
     private static final Message ABORT = new Message.Abort(T, BANK, TERM);
-    private static final Message PEER_ASKS = new Message.Inquire(T, BANK, 99, false, "bank-b");
+    private static final Message PEER_INQUIRY = new Message.Inquire(T, BANK, 99, false, "bank-b");
 
     private static final BranchAction ACK = new BranchAction.Reply(new Reply.Acknowledged(T, BANK));
     private static final BranchAction YES = new BranchAction.Reply(new Reply.Voted(T, BANK, Vote.YES, null));
@@ -60,49 +60,49 @@ class ThreePhaseBranchTest {
     private static BranchScript working() {
         return BranchScript.unknown(T)
                 .on(new BranchEvent.WorkRequested(null, true, false))
-                .does(new BranchAction.BeginWork(true, true))
+                .expectActions(new BranchAction.BeginWork(true, true))
                 .on(new BranchEvent.WorkBegan(TOKEN, 0))
-                .does(new BranchAction.GrantWork())
+                .expectActions(new BranchAction.GrantWork())
                 .on(new BranchEvent.UnitEnded(true))
-                .does();
+                .expectNoActions();
     }
 
     private static BranchScript prepared() {
         return working()
-                .hears(PREPARE)
-                .does(new EndAndPrepare())
+                .receive(PREPARE)
+                .expectActions(new EndAndPrepare())
                 .on(new PrepareEnded(PrepareResult.PREPARED))
-                .does(YES);
+                .expectActions(YES);
     }
 
     private static BranchScript preCommitted() {
         return prepared()
-                .hears(PRE_COMMIT)
-                .does(new WriteKnown(J))
+                .receive(PRE_COMMIT)
+                .expectActions(new WriteKnown(MEMBERS))
                 .on(new KnownWritten(true))
-                .does(ACK);
+                .expectActions(ACK);
     }
 
     private static BranchScript committed() {
         return preCommitted()
-                .hears(COMMIT)
-                .does(new CommitPrepared())
+                .receive(COMMIT)
+                .expectActions(new CommitPrepared())
                 .on(new CommitEnded(true))
-                .does(ACK);
+                .expectActions(ACK);
     }
 
     private static BranchScript aborted() {
-        return prepared().hears(ABORT).rollsBackAndBuries().does(ACK);
+        return prepared().receive(ABORT).completeRollbackAndTombstone().expectActions(ACK);
     }
 
-    private static BranchScript rebuilt() {
+    private static BranchScript recovered() {
         return BranchScript.unknown(T)
                 .on(new BranchEvent.FoundPrepared(null, null))
-                .does();
+                .expectNoActions();
     }
 
-    private static FactsRead known(Facts facts) {
-        return new FactsRead(facts, null, null, J);
+    private static FactsRead storedWithMembers(Facts facts) {
+        return new FactsRead(facts, null, null, MEMBERS);
     }
 
     private static BranchAction state(BranchState state, String... participants) {
@@ -114,71 +114,71 @@ class ThreePhaseBranchTest {
     }
 
     @Test
-    void workDeclaredReadOnlyHasItsRowAllTheSame_P3() {
+    void insertsABranchRowEvenForWorkDeclaredReadOnly_P3() {
         working();
     }
 
     @Test
-    void nobodyLeavesWithReadOnly_T1() {
-        working().hears(PREPARE).on(new PrepareEnded(PrepareResult.READ_ONLY)).rollsBackLiveAndBuries();
+    void rollsBackInsteadOfVotingReadOnly_T1() {
+        working().receive(PREPARE).on(new PrepareEnded(PrepareResult.READ_ONLY)).completeLiveRollbackAndTombstone();
     }
 
     @Nested
     class PreCommit {
 
         @Test
-        void isAcknowledgedOnlyWhenItIsWrittenDown_F4() {
-            BranchScript script = prepared().hears(PRE_COMMIT).does(new WriteKnown(J));
-            script.on(new KnownWritten(true)).does(ACK);
+        void persistsPreCommitBeforeAcknowledging_F4() {
+            BranchScript script = prepared().receive(PRE_COMMIT).expectActions(new WriteKnown(MEMBERS));
+            script.on(new KnownWritten(true)).expectActions(ACK);
             assertThat(script.branch().isInDoubt()).isTrue();
         }
 
         @Test
-        void isReadBackWhenItIsNotCertainThatItWasWritten() {
+        void readsStoredStateAfterAnUncertainPreCommitWrite() {
             prepared()
-                    .hears(PRE_COMMIT)
+                    .receive(PRE_COMMIT)
                     .on(new KnownWritten(false))
-                    .does(new BranchAction.ReadFacts(false))
-                    .on(known(Facts.PRE_COMMITTED))
-                    .does(ACK);
+                    .expectActions(new BranchAction.ReadFacts(false))
+                    .on(storedWithMembers(Facts.PRE_COMMITTED))
+                    .expectActions(ACK);
         }
 
         @Test
-        void isWrittenAgainWhenTheFactsDoNotHoldIt() {
+        void retriesAPreCommitWriteThatWasNotPersisted() {
             prepared()
-                    .hears(PRE_COMMIT)
+                    .receive(PRE_COMMIT)
                     .on(new KnownWritten(false))
-                    .finds(Facts.PREPARED)
-                    .does(new WriteKnown(J))
+                    .completeRead(Facts.PREPARED)
+                    .expectActions(new WriteKnown(MEMBERS))
                     .on(new KnownWritten(true))
-                    .does(ACK);
+                    .expectActions(ACK);
         }
 
         @Test
-        void isAcknowledgedAgain() {
-            preCommitted().hears(PRE_COMMIT).does(ACK);
-            committed().hears(PRE_COMMIT).does(ACK);
+        void acknowledgesARepeatedPreCommit() {
+            preCommitted().receive(PRE_COMMIT).expectActions(ACK);
+            committed().receive(PRE_COMMIT).expectActions(ACK);
         }
 
         @Test
-        void beforeTheVoteGetsNoReplyAndAnAlert_P11() {
-            working().hears(PRE_COMMIT).notes(Notice.PRE_COMMIT_BEFORE_VOTE);
-            aborted().hears(PRE_COMMIT).notes(Notice.PRE_COMMIT_BEFORE_VOTE);
-            BranchScript.unknown(T).hears(PRE_COMMIT).findsNothing().notes(Notice.PRE_COMMIT_BEFORE_VOTE);
+        void preCommitWithoutAYesVoteRaisesAnAlertAndGetsNoReply_P11() {
+            working().receive(PRE_COMMIT).expectNotice(Notice.PRE_COMMIT_BEFORE_VOTE);
+            aborted().receive(PRE_COMMIT).expectNotice(Notice.PRE_COMMIT_BEFORE_VOTE);
+            BranchScript.unknown(T).receive(PRE_COMMIT).completeEmptyRead().expectNotice(Notice.PRE_COMMIT_BEFORE_VOTE);
         }
 
         @Test
-        void toABranchOutsideIsAnAbort_L2() {
+        void rollsBackWhenPreCommitDoesNotListTheBranchAsAMember_L2() {
             prepared()
-                    .hears(new Message.PreCommit(T, BANK, TERM, PEERS))
-                    .rollsBackAndBuries()
-                    .does(ACK);
+                    .receive(new Message.PreCommit(T, BANK, TERM, PEERS))
+                    .completeRollbackAndTombstone()
+                    .expectActions(ACK);
         }
 
         @Test
-        void ofAnotherProtocolMakesNoSense() {
-            Message stray = new Message.PreCommit(BranchScript.T, BANK, TERM, J);
-            BranchScript.prepared().hears(stray).notes(Notice.UNANSWERED);
+        void twoPhaseBranchIgnoresPreCommit() {
+            Message stray = new Message.PreCommit(BranchScript.T, BANK, TERM, MEMBERS);
+            BranchScript.prepared().receive(stray).expectNotice(Notice.UNANSWERED);
         }
     }
 
@@ -186,85 +186,85 @@ class ThreePhaseBranchTest {
     class PreCommitted {
 
         @Test
-        void repeatsYes() {
-            preCommitted().hears(PREPARE).does(YES);
+        void preCommittedBranchRepeatsItsYesVote() {
+            preCommitted().receive(PREPARE).expectActions(YES);
         }
 
         @Test
-        void commitsBeforeItAcknowledges() {
+        void preCommittedBranchCommitsBeforeAcknowledging() {
             committed();
         }
 
         @Test
-        void refusesAnAbort_P11() {
-            preCommitted().hears(ABORT).notes(Notice.ABORT_AFTER_PRE_COMMIT);
-            preCommitted().on(new OutcomeLearned(LookupOutcome.ABORTED)).notes(Notice.ABORT_AFTER_PRE_COMMIT);
+        void preCommittedBranchRejectsAnAbort_P11() {
+            preCommitted().receive(ABORT).expectNotice(Notice.ABORT_AFTER_PRE_COMMIT);
+            preCommitted().on(new OutcomeLearned(LookupOutcome.ABORTED)).expectNotice(Notice.ABORT_AFTER_PRE_COMMIT);
         }
 
         @Test
-        void refusesACommitInOnePhase_P11() {
+        void preCommittedBranchRejectsOnePhaseCommit_P11() {
             preCommitted()
-                    .hears(new Message.CommitOnePhase(T, BANK, TERM, TOKEN, 1))
-                    .notes(Notice.ONE_PHASE_AFTER_PRE_COMMIT);
+                    .receive(new Message.CommitOnePhase(T, BANK, TERM, TOKEN, 1))
+                    .expectNotice(Notice.ONE_PHASE_AFTER_PRE_COMMIT);
         }
 
         @Test
-        void takesNoMoreWork() {
+        void preCommittedBranchRejectsNewWork() {
             preCommitted()
                     .on(new BranchEvent.WorkRequested(TOKEN, true, true))
-                    .does(new BranchAction.RefuseWork(Refusal.BRANCH_PREPARED));
+                    .expectActions(new BranchAction.RefuseWork(Refusal.BRANCH_PREPARED));
         }
 
         @Test
-        void doesNotShowItBecauseALookUpTellsTheDecision_V() {
-            preCommitted().on(new OutcomeLearned(LookupOutcome.COMMITTED)).does();
+        void committedLookupDoesNotCommitBeforeThePreCommitTimeout_V() {
+            preCommitted().on(new OutcomeLearned(LookupOutcome.COMMITTED)).expectNoActions();
         }
 
         @Test
-        void showsItWhenNoCoordinatorCanBeWaitingForOthers() {
+        void committedLookupCommitsAfterThePreCommitTimeout() {
             preCommitted()
                     .on(new PreCommitTimedOut())
-                    .does()
+                    .expectNoActions()
                     .on(new OutcomeLearned(LookupOutcome.COMMITTED))
-                    .does(new CommitPrepared());
+                    .expectActions(new CommitPrepared());
         }
 
         @Test
-        void finishesAloneWhenNoReplicaAnswers() {
+        void preCommittedBranchCommitsWhenNoCoordinatorIsReachable() {
             preCommitted()
                     .on(new OutcomeNotLearned(false))
-                    .does(new BranchAction.ReadFacts(false))
-                    .on(known(Facts.PRE_COMMITTED))
-                    .does(new CommitPrepared())
+                    .expectActions(new BranchAction.ReadFacts(false))
+                    .on(storedWithMembers(Facts.PRE_COMMITTED))
+                    .expectActions(new CommitPrepared())
                     .on(new CommitEnded(true))
-                    .does();
+                    .expectNoActions();
         }
 
         @Test
-        void finishesAloneAfterARestart() {
-            rebuilt()
+        void recoveredPreCommittedBranchCommitsWhenNoCoordinatorIsReachable() {
+            recovered()
                     .on(new OutcomeNotLearned(false))
-                    .does(new BranchAction.ReadFacts(false))
-                    .on(known(Facts.PRE_COMMITTED))
-                    .does(new CommitPrepared());
+                    .expectActions(new BranchAction.ReadFacts(false))
+                    .on(storedWithMembers(Facts.PRE_COMMITTED))
+                    .expectActions(new CommitPrepared());
         }
 
         @Test
-        void waitsWhileAReplicaAnswers() {
+        void preCommittedBranchWaitsWhileACoordinatorIsReachable() {
             preCommitted()
                     .on(new OutcomeNotLearned(true))
-                    .on(known(Facts.PRE_COMMITTED))
-                    .does();
+                    .on(storedWithMembers(Facts.PRE_COMMITTED))
+                    .expectNoActions();
         }
 
         @Test
-        void triesAgainAfterAnUncertainCommit() {
+        void retriesAFailedCommitWhileTheBranchIsStillPreCommitted() {
             preCommitted()
-                    .hears(COMMIT)
+                    .receive(COMMIT)
                     .on(new CommitEnded(false))
-                    .does(new BranchAction.ReadFacts(false))
-                    .on(known(Facts.PRE_COMMITTED))
-                    .does(new CommitPrepared());
+                    .expectActions(new BranchAction.ReadFacts(false))
+                    .on(storedWithMembers(Facts.PRE_COMMITTED))
+                    .expectActions(new CommitPrepared());
         }
     }
 
@@ -272,175 +272,175 @@ class ThreePhaseBranchTest {
     class Prepared {
 
         @Test
-        void firstWritesDownWhatALookUpTells_V() {
+        void committedLookupPersistsTheDecisionWithoutCommitting_V() {
             prepared()
                     .on(new OutcomeLearned(LookupOutcome.COMMITTED))
-                    .does(new WriteKnown(J))
+                    .expectActions(new WriteKnown(MEMBERS))
                     .on(new KnownWritten(true))
-                    .does();
+                    .expectNoActions();
         }
 
         @Test
-        void neverDecidesAlone_T2() {
-            BranchScript script = prepared().on(new OutcomeNotLearned(false)).finds(Facts.PREPARED);
-            script.does(new QueryPeers(PEERS, TERM));
-            script.on(peer(BranchState.PREPARED)).does();
-            script.on(peer(BranchState.UNKNOWN)).does();
-            script.on(peer(BranchState.NOT_VOTED)).does();
+        void staysInDoubtWhenNoCoordinatorOrPeerProvidesTheOutcome_T2() {
+            BranchScript script = prepared().on(new OutcomeNotLearned(false)).completeRead(Facts.PREPARED);
+            script.expectActions(new QueryPeers(PEERS, TERM));
+            script.on(peer(BranchState.PREPARED)).expectNoActions();
+            script.on(peer(BranchState.UNKNOWN)).expectNoActions();
+            script.on(peer(BranchState.NOT_VOTED)).expectNoActions();
             assertThat(script.branch().isInDoubt()).isTrue();
         }
 
         @Test
-        void doesNotDisturbItsPeersWhileAReplicaAnswersInTime() {
-            prepared().on(new OutcomeNotLearned(true)).finds(Facts.PREPARED).does();
+        void queriesNoPeersBeforeTheDeadlineWhileACoordinatorIsReachable() {
+            prepared().on(new OutcomeNotLearned(true)).completeRead(Facts.PREPARED).expectNoActions();
         }
 
         @Test
-        void asksItsPeersWhenItsTimeIsUp() {
+        void queriesPeersAfterTheDeadline() {
             prepared()
                     .on(new BranchEvent.DeadlinePassed())
                     .on(new OutcomeNotLearned(true))
-                    .finds(Facts.PREPARED)
-                    .does(new QueryPeers(PEERS, TERM));
+                    .completeRead(Facts.PREPARED)
+                    .expectActions(new QueryPeers(PEERS, TERM));
         }
 
         @Test
-        void hasNoPeersAfterARestartThoughALatePrepareNamesSome() {
-            rebuilt().on(new OutcomeNotLearned(false)).finds(Facts.PREPARED).does();
+        void recoveredBranchQueriesNoPeersEvenIfALatePrepareListsMembers() {
+            recovered().on(new OutcomeNotLearned(false)).completeRead(Facts.PREPARED).expectNoActions();
             FactsRead durable = new FactsRead(Facts.PREPARED, TOKEN, 1, List.of());
-            rebuilt()
-                    .hears(PREPARE)
-                    .does(new BranchAction.ReadFacts(false))
+            recovered()
+                    .receive(PREPARE)
+                    .expectActions(new BranchAction.ReadFacts(false))
                     .on(durable)
-                    .does(YES)
+                    .expectActions(YES)
                     .on(new OutcomeNotLearned(false))
                     .on(durable)
-                    .does();
+                    .expectNoActions();
         }
 
         @Test
-        void whatALookUpTellsNamesNobodyAfterARestartThoughALatePrepareNamedSome_T4() {
-            rebuilt()
-                    .hears(PREPARE)
+        void recoveredBranchPersistsALookupResultWithoutTheMembersOfALatePrepare_T4() {
+            recovered()
+                    .receive(PREPARE)
                     .on(new FactsRead(Facts.PREPARED, "another", 1, List.of()))
                     .on(new OutcomeLearned(LookupOutcome.COMMITTED))
-                    .does(new WriteKnown(List.of()))
+                    .expectActions(new WriteKnown(List.of()))
                     .on(new KnownWritten(true))
-                    .does()
-                    .hears(PEER_ASKS)
-                    .does(state(BranchState.PRE_COMMITTED));
+                    .expectNoActions()
+                    .receive(PEER_INQUIRY)
+                    .expectActions(state(BranchState.PRE_COMMITTED));
         }
 
         @Test
-        void aPreCommitNamesWhomALookUpDidNot() {
-            rebuilt()
+        void preCommitAddsTheMemberListToADecisionLearnedByLookup() {
+            recovered()
                     .on(new OutcomeLearned(LookupOutcome.COMMITTED))
                     .on(new KnownWritten(true))
-                    .hears(PRE_COMMIT)
-                    .does(new WriteKnown(J))
+                    .receive(PRE_COMMIT)
+                    .expectActions(new WriteKnown(MEMBERS))
                     .on(new KnownWritten(true))
-                    .does(ACK)
-                    .hears(PEER_ASKS)
-                    .does(state(BranchState.PRE_COMMITTED, BANK, "bank-b"));
+                    .expectActions(ACK)
+                    .receive(PEER_INQUIRY)
+                    .expectActions(state(BranchState.PRE_COMMITTED, BANK, "bank-b"));
         }
 
         @Test
-        void asksNobodyWhenALaterLeaderIsAtWork() {
+        void queriesNoPeersAfterAPreCommitFromALaterLeader() {
             prepared()
-                    .hears(new Message.PreCommit(T, BANK, TERM + 1, J))
+                    .receive(new Message.PreCommit(T, BANK, TERM + 1, MEMBERS))
                     .on(new KnownWritten(false))
-                    .finds(Facts.PREPARED)
+                    .completeRead(Facts.PREPARED)
                     .on(new KnownWritten(false))
-                    .finds(Facts.UNREADABLE)
+                    .completeRead(Facts.UNREADABLE)
                     .on(new OutcomeNotLearned(false))
-                    .finds(Facts.PREPARED)
-                    .does();
+                    .completeRead(Facts.PREPARED)
+                    .expectNoActions();
         }
 
         @Test
-        void anAnswerAboutTheMembersOfAnEarlierLeaderDoesNotCount() {
-            Message later = new Message.Prepare(T, BANK, TERM + 1, J, 10_000, TOKEN, 1);
-            BranchScript script = prepared().hears(later).does(YES);
-            script.on(peer(BranchState.ABORTED)).does();
-            script.on(new OutcomeNotLearned(false)).finds(Facts.PREPARED).does(new QueryPeers(PEERS, TERM + 1));
+        void ignoresAPeerReplyToAQueryFromAnEarlierTerm() {
+            Message later = new Message.Prepare(T, BANK, TERM + 1, MEMBERS, 10_000, TOKEN, 1);
+            BranchScript script = prepared().receive(later).expectActions(YES);
+            script.on(peer(BranchState.ABORTED)).expectNoActions();
+            script.on(new OutcomeNotLearned(false)).completeRead(Facts.PREPARED).expectActions(new QueryPeers(PEERS, TERM + 1));
         }
 
         @Test
-        void writesTheDecisionDownForItsPeersBeforeItCommits() {
+        void persistsTheDecisionForPeersBeforeCommitting() {
             prepared()
-                    .hears(COMMIT)
-                    .does(new WriteKnown(J))
+                    .receive(COMMIT)
+                    .expectActions(new WriteKnown(MEMBERS))
                     .on(new KnownWritten(true))
-                    .does(new CommitPrepared())
+                    .expectActions(new CommitPrepared())
                     .on(new CommitEnded(true))
-                    .does(ACK);
+                    .expectActions(ACK);
         }
 
         @Test
-        void takesADecisionFromAPeerIfItIsInIt_T4() {
-            prepared().on(peer(BranchState.PRE_COMMITTED, BANK, "bank-b")).does(new WriteKnown(J));
-            prepared().on(peer(BranchState.COMMITTED, BANK, "bank-b")).does(new WriteKnown(J));
-            prepared().on(peer(BranchState.COMMITTED, "bank-b")).does();
-            prepared().on(peer(BranchState.COMMITTED)).does();
+        void acceptsAPeersCommitDecisionOnlyIfItListsThisBranch_T4() {
+            prepared().on(peer(BranchState.PRE_COMMITTED, BANK, "bank-b")).expectActions(new WriteKnown(MEMBERS));
+            prepared().on(peer(BranchState.COMMITTED, BANK, "bank-b")).expectActions(new WriteKnown(MEMBERS));
+            prepared().on(peer(BranchState.COMMITTED, "bank-b")).expectNoActions();
+            prepared().on(peer(BranchState.COMMITTED)).expectNoActions();
         }
 
         @Test
-        void abortsBecauseAPeerIsAborted() {
-            prepared().on(peer(BranchState.ABORTED)).rollsBackAndBuries().does();
+        void rollsBackWhenAPeerReportsAborted() {
+            prepared().on(peer(BranchState.ABORTED)).completeRollbackAndTombstone().expectNoActions();
         }
 
         @Test
-        void ofTwoPhaseCommitAsksNobody_T1() {
-            BranchScript.prepared().on(new OutcomeNotLearned(false)).does();
+        void twoPhaseBranchNeitherQueriesPeersNorActsOnTheirReplies_T1() {
+            BranchScript.prepared().on(new OutcomeNotLearned(false)).expectNoActions();
             BranchScript.prepared()
                     .on(new PeerReplied(
                             TERM, new Reply.StateReported(BranchScript.T, "bank-b", BranchState.ABORTED, List.of())))
-                    .does();
+                    .expectNoActions();
         }
     }
 
     @Nested
-    class AskedByAPeer {
+    class PeerInquiries {
 
         @Test
-        void whoHasNotVotedWritesItsTombstoneFirst() {
-            BranchScript.unknown(T).hears(PEER_ASKS).findsNothing().buries().does(state(BranchState.ABORTED));
-            working().hears(PEER_ASKS).rollsBackLiveAndBuries().does(state(BranchState.ABORTED));
+        void branchThatHasNotVotedPersistsAnAbortBeforeReplyingToAPeer() {
+            BranchScript.unknown(T).receive(PEER_INQUIRY).completeEmptyRead().completeTombstone().expectActions(state(BranchState.ABORTED));
+            working().receive(PEER_INQUIRY).completeLiveRollbackAndTombstone().expectActions(state(BranchState.ABORTED));
         }
 
         @Test
-        void whoHasVotedTellsWhatItKnows() {
-            prepared().hears(PEER_ASKS).does(state(BranchState.PREPARED));
-            preCommitted().hears(PEER_ASKS).does(state(BranchState.PRE_COMMITTED, BANK, "bank-b"));
-            committed().hears(PEER_ASKS).does(state(BranchState.COMMITTED, BANK, "bank-b"));
-            aborted().hears(PEER_ASKS).does(state(BranchState.ABORTED));
+        void branchThatHasVotedReportsItsStateToAPeer() {
+            prepared().receive(PEER_INQUIRY).expectActions(state(BranchState.PREPARED));
+            preCommitted().receive(PEER_INQUIRY).expectActions(state(BranchState.PRE_COMMITTED, BANK, "bank-b"));
+            committed().receive(PEER_INQUIRY).expectActions(state(BranchState.COMMITTED, BANK, "bank-b"));
+            aborted().receive(PEER_INQUIRY).expectActions(state(BranchState.ABORTED));
         }
 
         @Test
-        void whoStartedAgainReadsWhatItHadWrittenDown() {
-            rebuilt()
-                    .hears(PEER_ASKS)
-                    .does(new BranchAction.ReadFacts(false))
-                    .on(known(Facts.PRE_COMMITTED))
-                    .does(state(BranchState.PRE_COMMITTED, BANK, "bank-b"));
+        void repliesToAPeerFromStoredStateAfterARestart() {
+            recovered()
+                    .receive(PEER_INQUIRY)
+                    .expectActions(new BranchAction.ReadFacts(false))
+                    .on(storedWithMembers(Facts.PRE_COMMITTED))
+                    .expectActions(state(BranchState.PRE_COMMITTED, BANK, "bank-b"));
             BranchScript.unknown(T)
-                    .hears(PEER_ASKS)
-                    .does(new BranchAction.ReadFacts(false))
-                    .on(known(Facts.COMMITTED))
-                    .does(state(BranchState.COMMITTED, BANK, "bank-b"));
+                    .receive(PEER_INQUIRY)
+                    .expectActions(new BranchAction.ReadFacts(false))
+                    .on(storedWithMembers(Facts.COMMITTED))
+                    .expectActions(state(BranchState.COMMITTED, BANK, "bank-b"));
         }
 
         @Test
-        void belowAHorizonIsExpiredAndNeverAborted_T3() {
+        void reportsAnExpiredTransactionToAPeerAsExpiredRatherThanAborted_T3() {
             BranchScript.unknown(T)
-                    .hears(PEER_ASKS)
-                    .finds(Facts.FORGOTTEN)
-                    .does(new BranchAction.Reply(new Reply.Expired(T, BANK)));
+                    .receive(PEER_INQUIRY)
+                    .completeRead(Facts.FORGOTTEN)
+                    .expectActions(new BranchAction.Reply(new Reply.Expired(T, BANK)));
         }
 
         @Test
-        void aPeersTermIsNotThatOfALeader_P6() {
-            prepared().hears(PEER_ASKS).hears(PREPARE).does(YES);
+        void higherTermInAPeerInquiryDoesNotMakeTheLeadersPrepareStale_P6() {
+            prepared().receive(PEER_INQUIRY).receive(PREPARE).expectActions(YES);
         }
     }
 }

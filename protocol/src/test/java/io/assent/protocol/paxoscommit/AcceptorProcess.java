@@ -1,6 +1,6 @@
 package io.assent.protocol.paxoscommit;
 
-import static io.assent.protocol.paxoscommit.PaxosScript.T;
+import static io.assent.protocol.paxoscommit.PaxosFixtures.T;
 
 import io.assent.protocol.AcceptorId;
 import io.assent.protocol.Births;
@@ -8,23 +8,23 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** An acceptor with a disk: replies wait for it, and a crash leaves nothing but what is on it. */
+/** Simulates an acceptor with a disk. Replies wait for a sync, and a crash loses all unsynced records. */
 final class AcceptorProcess {
 
     private final AcceptorId id;
     private final Rules rules;
-    private final Truth truth;
+    private final InvariantChecker checker;
     private final List<byte[]> disk = new ArrayList<>();
     private final List<AcceptorRecord> written = new ArrayList<>();
     private final List<Runnable> waiting = new ArrayList<>();
     private Acceptor acceptor;
-    private Ballot told = Ballot.ZERO;
-    private boolean toldVotes;
+    private Ballot highestPromiseSent = Ballot.ZERO;
+    private boolean acknowledgedVotes;
 
-    AcceptorProcess(AcceptorId id, Rules rules, Truth truth) {
+    AcceptorProcess(AcceptorId id, Rules rules, InvariantChecker checker) {
         this.id = id;
         this.rules = rules;
-        this.truth = truth;
+        this.checker = checker;
         this.acceptor = new Acceptor(id, Births.GROUP);
     }
 
@@ -32,9 +32,9 @@ final class AcceptorProcess {
         return id;
     }
 
-    /** Whether it ever said that it accepted votes. */
-    boolean toldVotes() {
-        return toldVotes;
+    /** Returns whether this acceptor has ever acknowledged a vote. */
+    boolean acknowledgedVotes() {
+        return acknowledgedVotes;
     }
 
     void on(AcceptorRequest request, Consumer<AcceptorReply> replyTo) {
@@ -44,7 +44,7 @@ final class AcceptorProcess {
             written.add(step.record());
             check(step.record());
         }
-        Runnable reply = () -> tell(step.reply(), replyTo);
+        Runnable reply = () -> sendReply(step.reply(), replyTo);
         if (rules.awaitsDisk()) {
             waiting.add(reply);
         } else {
@@ -52,51 +52,51 @@ final class AcceptorProcess {
         }
     }
 
-    /** I17: what is accepted is not below what was ever told as promised. */
+    /** Checks that no value is accepted in a ballot below a promise that was already sent (I17). */
     private void check(AcceptorRecord record) {
         switch (record) {
             case AcceptorRecord.Accepted r -> {
                 checkNotBelow(r.ballot());
-                truth.accepted("r0", r.ballot(), r.proposal().registrar());
-                r.proposal().branches().forEach((p, value) -> truth.accepted(p, r.ballot(), value));
+                checker.accepted("r0", r.ballot(), r.proposal().registrar());
+                r.proposal().branches().forEach((p, value) -> checker.accepted(p, r.ballot(), value));
             }
             case AcceptorRecord.Voted r -> {
                 checkNotBelow(Ballot.ZERO);
                 if (r.registered() != null) {
-                    truth.accepted("r0", Ballot.ZERO, r.registered());
+                    checker.accepted("r0", Ballot.ZERO, r.registered());
                 }
-                r.prepared().forEach(p -> truth.accepted(p, Ballot.ZERO, BranchValue.PREPARED));
+                r.prepared().forEach(p -> checker.accepted(p, Ballot.ZERO, BranchValue.PREPARED));
             }
             case AcceptorRecord.FullState r -> {
                 if (r.state().registrar() != null) {
-                    truth.accepted(
+                    checker.accepted(
                             "r0",
                             r.state().registrar().ballot(),
                             r.state().registrar().value());
                 }
-                r.state().branches().forEach((p, it) -> truth.accepted(p, it.ballot(), it.value()));
+                r.state().branches().forEach((p, it) -> checker.accepted(p, it.ballot(), it.value()));
             }
             default -> {}
         }
     }
 
     private void checkNotBelow(Ballot ballot) {
-        if (told.isAbove(ballot)) {
-            throw new Truth.Broken("I17", id + " accepts " + ballot + " after it told " + told);
+        if (highestPromiseSent.isAbove(ballot)) {
+            throw new InvariantChecker.Violation("I17", id + " accepts " + ballot + " after it promised " + highestPromiseSent);
         }
     }
 
-    private void tell(AcceptorReply reply, Consumer<AcceptorReply> replyTo) {
+    private void sendReply(AcceptorReply reply, Consumer<AcceptorReply> replyTo) {
         switch (reply) {
-            case AcceptorReply.Phase1b r -> told = Ballot.max(told, r.ballot());
-            case AcceptorReply.Phase2b r -> told = Ballot.max(told, r.ballot());
-            case AcceptorReply.VotesAccepted ignored -> toldVotes = true;
+            case AcceptorReply.Phase1b r -> highestPromiseSent = Ballot.max(highestPromiseSent, r.ballot());
+            case AcceptorReply.Phase2b r -> highestPromiseSent = Ballot.max(highestPromiseSent, r.ballot());
+            case AcceptorReply.VotesAccepted ignored -> acknowledgedVotes = true;
             default -> {}
         }
         replyTo.accept(reply);
     }
 
-    /** A NO at ballot 0, which no request of production code can express. */
+    /** Accepts a NO vote in ballot 0, which no production request can express. */
     void onRelayedNo(String participant, Runnable accepted) {
         AcceptorState state = acceptor.state(T);
         if (state.promised().isZero() && !state.branches().containsKey(participant)) {
@@ -110,7 +110,7 @@ final class AcceptorProcess {
         }
     }
 
-    /** The disk has everything; what waited is told. */
+    /** Persists the written records and sends the replies that waited for them. */
     void sync() {
         if (!written.isEmpty()) {
             disk.add(AcceptorRecordCodec.encode(written));
@@ -130,10 +130,10 @@ final class AcceptorProcess {
         acceptor = new Acceptor(id, Births.GROUP);
         disk.forEach(batch -> AcceptorRecordCodec.decode(batch).forEach(acceptor::apply));
         boolean deleted = acceptor.state(T).learned() || acceptor.isForgotten(T) && acceptor.kept(T) == null;
-        if (!deleted && told.isAbove(acceptor.state(T).promised())) {
-            throw new Truth.Broken(
+        if (!deleted && highestPromiseSent.isAbove(acceptor.state(T).promised())) {
+            throw new InvariantChecker.Violation(
                     "I17",
-                    id + " told " + told + " and knows " + acceptor.state(T).promised() + " after a restart");
+                    id + " promised " + highestPromiseSent + " and knows " + acceptor.state(T).promised() + " after a restart");
         }
     }
 }

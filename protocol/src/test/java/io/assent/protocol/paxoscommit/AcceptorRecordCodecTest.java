@@ -2,16 +2,16 @@ package io.assent.protocol.paxoscommit;
 
 import static io.assent.protocol.paxoscommit.BranchValue.ABORTED;
 import static io.assent.protocol.paxoscommit.BranchValue.PREPARED;
-import static io.assent.protocol.paxoscommit.PaxosScript.A;
-import static io.assent.protocol.paxoscommit.PaxosScript.J;
-import static io.assent.protocol.paxoscommit.PaxosScript.T;
-import static io.assent.protocol.paxoscommit.PaxosScript.acceptor;
-import static io.assent.protocol.paxoscommit.PaxosScript.ballot;
-import static io.assent.protocol.paxoscommit.PaxosScript.phase1a;
-import static io.assent.protocol.paxoscommit.PaxosScript.phase2a;
-import static io.assent.protocol.paxoscommit.PaxosScript.proposal;
-import static io.assent.protocol.paxoscommit.PaxosScript.seal;
-import static io.assent.protocol.paxoscommit.PaxosScript.votes;
+import static io.assent.protocol.paxoscommit.PaxosFixtures.A;
+import static io.assent.protocol.paxoscommit.PaxosFixtures.PARTICIPANTS;
+import static io.assent.protocol.paxoscommit.PaxosFixtures.T;
+import static io.assent.protocol.paxoscommit.PaxosFixtures.acceptor;
+import static io.assent.protocol.paxoscommit.PaxosFixtures.ballot;
+import static io.assent.protocol.paxoscommit.PaxosFixtures.phase1a;
+import static io.assent.protocol.paxoscommit.PaxosFixtures.phase2a;
+import static io.assent.protocol.paxoscommit.PaxosFixtures.proposal;
+import static io.assent.protocol.paxoscommit.PaxosFixtures.seal;
+import static io.assent.protocol.paxoscommit.PaxosFixtures.votes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -24,12 +24,13 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+/** Tests the binary format of the records that an acceptor persists. */
 @Tag("3.1")
 class AcceptorRecordCodecTest {
 
     private static final List<AcceptorRecord> EVERY_KIND = List.of(
             new AcceptorRecord.Promised(T, ballot(4)),
-            new AcceptorRecord.Voted(T, J, List.of("bank-a")),
+            new AcceptorRecord.Voted(T, PARTICIPANTS, List.of("bank-a")),
             new AcceptorRecord.Voted(T, null, List.of("bank-a", "bank-b")),
             new AcceptorRecord.Accepted(T, ballot(7), proposal(PREPARED, ABORTED)),
             new AcceptorRecord.Accepted(T, ballot(8), Proposal.ABORT),
@@ -43,7 +44,7 @@ class AcceptorRecordCodecTest {
             new AcceptorRecord.RoundsUsed(99));
 
     @Test
-    void readsWhatItWrote() {
+    void roundTripsEveryRecordType() {
         assertThat(AcceptorRecordCodec.decode(AcceptorRecordCodec.encode(EVERY_KIND)))
                 .isEqualTo(EVERY_KIND);
         assertThat(AcceptorRecordCodec.decode(AcceptorRecordCodec.encode(List.of())))
@@ -51,22 +52,22 @@ class AcceptorRecordCodecTest {
     }
 
     @Test
-    void readsASealThatNamesNoLeadersTerm() {
+    void decodesALegacySealRecordWithoutALeaderTerm() {
         String incarnation = HexFormat.of().toHexDigits(Births.INCARNATION);
         byte[] kindSix = HexFormat.of()
                 .parseHex("01" + "00000001" + "06" + incarnation + "0000000000000001" + "0000000000000005"
                         + "000000000000000a" + "0000000000000003");
         assertThat(AcceptorRecordCodec.decode(kindSix))
-                .containsExactly(new AcceptorRecord.SealSet(PaxosScript.seal(0, 3)));
+                .containsExactly(new AcceptorRecord.SealSet(PaxosFixtures.seal(0, 3)));
     }
 
-    /** The format of stored records: when this fails, records of the version before cannot be read. */
+    /** A failure means that the records of an earlier version can no longer be read. */
     @Test
-    void theFormatDoesNotChange() {
+    void encodedRecordsMatchTheGoldenBytes() {
         assertThat(HexFormat.of()
                         .formatHex(AcceptorRecordCodec.encode(List.of(
                                 new AcceptorRecord.Promised(T, ballot(4)),
-                                new AcceptorRecord.Voted(T, PaxosScript.registered("p"), List.of("p")),
+                                new AcceptorRecord.Voted(T, PaxosFixtures.registered("p"), List.of("p")),
                                 new AcceptorRecord.RoundsUsed(9)))))
                 .isEqualTo(GOLDEN.replace("<id>", HexFormat.of().formatHex(T.toByteArray())));
     }
@@ -76,7 +77,7 @@ class AcceptorRecordCodecTest {
             + "080000000000000009";
 
     @Test
-    void saysWhatItCannotRead() {
+    void rejectsTruncatedInputTrailingBytesAndUnknownVersionsOrTypes() {
         byte[] bytes = AcceptorRecordCodec.encode(EVERY_KIND);
         for (int length = 0; length < bytes.length; length++) {
             byte[] cut = Arrays.copyOf(bytes, length);

@@ -1,6 +1,6 @@
 package io.assent.protocol.paxoscommit;
 
-import static io.assent.protocol.paxoscommit.PaxosScript.T;
+import static io.assent.protocol.paxoscommit.PaxosFixtures.T;
 
 import io.assent.protocol.AcceptorId;
 import io.assent.protocol.AcceptorList;
@@ -16,29 +16,29 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One transaction under a seed: participants that vote, a leader that counts ballot 0, proposers that compete, a FORGET;
- * messages are lost, repeated, late and in any order, and acceptors die with what is not on their disks. At the end all
- * is healed, and one proposer must come to an outcome.
+ * Simulates one Paxos Commit transaction from a seed, with voting participants, a leader that counts ballot 0,
+ * competing proposers and a FORGET. The network loses, duplicates, delays and reorders messages, and acceptors crash.
+ * The faults stop at the end, and one proposer must then reach an outcome.
  */
 final class AcceptorSimulation {
 
-    private static final int MOST_MESSAGES = 400;
+    private static final int MAX_MESSAGES = 400;
 
     private final Random random;
     private final Rules rules;
-    private final Truth truth = new Truth();
+    private final InvariantChecker checker = new InvariantChecker();
     private final AcceptorList acceptors;
     private final Registered registered;
     private final List<AcceptorProcess> processes = new ArrayList<>();
     private final List<Proposer> proposers = new ArrayList<>();
     private final List<Runnable> network = new ArrayList<>();
-    private final Set<String> saidNo = new HashSet<>();
-    private final Set<String> saidYes = new HashSet<>();
+    private final Set<String> noVoters = new HashSet<>();
+    private final Set<String> yesVoters = new HashSet<>();
     private final TreeMap<String, Set<AcceptorId>> relayed = new TreeMap<>();
     private final boolean forgets;
     private final boolean faults;
-    private final boolean strangers;
-    private long term = PaxosScript.LEADER_TERM;
+    private final boolean sendsConflictingLists;
+    private long term = PaxosFixtures.LEADER_TERM;
     private Tally leader;
     private @Nullable Outcome learned;
     private boolean forgotten;
@@ -47,16 +47,16 @@ final class AcceptorSimulation {
         this.random = new Random(seed * 0x9e37_79b9L);
         this.rules = rules;
         this.faults = faults;
-        this.acceptors = PaxosScript.acceptors(random.nextInt(4) == 0 ? 5 : 3);
+        this.acceptors = PaxosFixtures.acceptors(random.nextInt(4) == 0 ? 5 : 3);
         String[] names = IntStream.rangeClosed(1, 1 + random.nextInt(3))
                 .mapToObj(i -> "bank-" + i)
                 .toArray(String[]::new);
-        this.registered = PaxosScript.registered(names);
+        this.registered = PaxosFixtures.registered(names);
         this.forgets = faults && random.nextInt(3) == 0;
-        this.strangers = faults && random.nextInt(8) == 0;
+        this.sendsConflictingLists = faults && random.nextInt(8) == 0;
         this.leader = Tally.of(acceptors);
         for (AcceptorList.Entry entry : acceptors.acceptors()) {
-            processes.add(new AcceptorProcess(entry.id(), rules, truth));
+            processes.add(new AcceptorProcess(entry.id(), rules, checker));
         }
         for (int i = 0; i < acceptors.size(); i++) {
             int proposer = i;
@@ -64,7 +64,7 @@ final class AcceptorSimulation {
                     acceptors,
                     i,
                     rules,
-                    truth,
+                    checker,
                     processes.get(i),
                     (to, request) ->
                             send(to, request, reply -> proposers.get(proposer).on(to, reply))));
@@ -75,22 +75,22 @@ final class AcceptorSimulation {
         void accept(AcceptorReply reply);
     }
 
-    /** To an acceptor and back. */
+    /** Sends a request to an acceptor, and its reply back, over the simulated network. */
     private void send(AcceptorId to, AcceptorRequest request, ReplyTo replyTo) {
         AcceptorProcess process = processes.get(acceptors.indexOf(to));
         post(() -> process.on(request, reply -> post(() -> replyTo.accept(reply))));
     }
 
     private void post(Runnable delivery) {
-        if (network.size() < MOST_MESSAGES) {
+        if (network.size() < MAX_MESSAGES) {
             network.add(delivery);
         }
     }
 
-    /** Runs it. */
+    /** Runs the given number of random events, recovers, and returns the outcome if there is one. */
     @Nullable
     Outcome run(int events) {
-        int appetite = 1 + random.nextInt(8);
+        int ballotFrequency = 1 + random.nextInt(8);
         for (int i = 0; i < events; i++) {
             int choice = random.nextInt(100);
             if (choice < 45) {
@@ -100,15 +100,15 @@ final class AcceptorSimulation {
             } else if (choice < 82) {
                 vote(any(registered.participants()).participant());
             } else if (faults) {
-                disturb(choice - 82, appetite);
+                injectFault(choice - 82, ballotFrequency);
             }
         }
         heal();
-        return truth.outcome();
+        return checker.outcome();
     }
 
-    private void disturb(int choice, int appetite) {
-        if (choice < appetite) {
+    private void injectFault(int choice, int ballotFrequency) {
+        if (choice < ballotFrequency) {
             start(any(proposers));
         } else if (choice < 10) {
             forget();
@@ -119,13 +119,13 @@ final class AcceptorSimulation {
         } else if (choice < 15) {
             learn();
         } else if (choice < 16) {
-            otherList();
+            sendConflictingList();
         } else {
             restoredFromBackup(any(registered.participants()).participant());
         }
     }
 
-    /** As the leader of a new term, or of its old one, deposed perhaps and not knowing it. */
+    /** Starts a ballot in a new term or in the proposer's old term, in which it may already be deposed. */
     private void start(Proposer proposer) {
         boolean elected = proposer.term() == 0 || random.nextBoolean();
         proposer.start(forgets && random.nextInt(3) == 0, elected ? ++term : proposer.term());
@@ -151,36 +151,36 @@ final class AcceptorSimulation {
     }
 
     private void vote(String participant) {
-        if (saidNo.contains(participant)) {
+        if (noVoters.contains(participant)) {
             return;
         }
-        if (faults && !saidYes.contains(participant) && random.nextInt(6) == 0) {
-            saidNo.add(participant);
+        if (faults && !yesVoters.contains(participant) && random.nextInt(6) == 0) {
+            noVoters.add(participant);
             return;
         }
-        saidYes.add(participant);
+        yesVoters.add(participant);
         AcceptorRequest votes = new AcceptorRequest.VoteBundle(T, registered, List.of(participant));
         for (AcceptorList.Entry entry : acceptors.acceptors()) {
             send(entry.id(), votes, reply -> {
                 if (reply instanceof AcceptorReply.VotesAccepted accepted) {
                     leader = leader.with(entry.id(), accepted);
-                    tell(leader.outcome());
+                    reportOutcome(leader.outcome());
                 }
             });
         }
     }
 
-    /** Somebody relays another list of participants; an acceptor that has told one must not take it. */
-    private void otherList() {
+    /** Sends a different participant list, which an acceptor that has acknowledged votes must reject. */
+    private void sendConflictingList() {
         AcceptorProcess process = any(processes);
-        if (strangers && process.toldVotes()) {
+        if (sendsConflictingLists && process.acknowledgedVotes()) {
             process.on(
-                    new AcceptorRequest.VoteBundle(T, PaxosScript.registered("bank-x"), List.of("bank-x")),
+                    new AcceptorRequest.VoteBundle(T, PaxosFixtures.registered("bank-x"), List.of("bank-x")),
                     reply -> {});
         }
     }
 
-    /** A participant that has voted YES knows nothing of it and says NO; only a mutant lets that travel at ballot 0. */
+    /** Simulates a participant that lost its YES vote and now votes NO. Only a mutant relays that in ballot 0. */
     private void restoredFromBackup(String participant) {
         if (!rules.relaysNo()) {
             return;
@@ -190,29 +190,29 @@ final class AcceptorSimulation {
             post(() -> process.onRelayedNo(participant, () -> {
                 acceptances.add(process.id());
                 if (acceptors.isMajority(acceptances)) {
-                    tell(Outcome.ABORTED);
+                    reportOutcome(Outcome.ABORTED);
                 }
             }));
         }
     }
 
-    private void tell(@Nullable Outcome outcome) {
+    private void reportOutcome(@Nullable Outcome outcome) {
         if (outcome != null) {
-            truth.told(outcome);
+            checker.outcomeReported(outcome);
         }
     }
 
-    /** LEARNED is in the log some time after somebody knows the outcome, and each acceptor is told. */
+    /** Logs LEARNED once an outcome has been reported, and notifies a random acceptor. */
     private void learn() {
         if (learned == null && !forgotten) {
-            learned = truth.outcome();
+            learned = checker.outcome();
         }
         if (learned != null) {
             any(processes).on(new AcceptorRequest.Learned(T), reply -> {});
         }
     }
 
-    /** FORGET is proposed after a floor, and fenced by its author's term (G1); each acceptor hears of it some time. */
+    /** Logs FORGET once the current leader has sealed the range (G1), and notifies a random acceptor. */
     private void forget() {
         if (!forgets) {
             return;
@@ -223,7 +223,7 @@ final class AcceptorSimulation {
                     .anyMatch(it -> it.sealing() && (it.sealedUnknown() || (learned != null && it.outcome() != null)));
             forgotten = floor;
             if (floor) {
-                truth.forgotten(learned != null);
+                checker.forgotten(learned != null);
             }
         }
         if (forgotten) {
@@ -231,11 +231,11 @@ final class AcceptorSimulation {
             if (learned != null) {
                 process.on(new AcceptorRequest.Learned(T), reply -> {});
             }
-            process.on(PaxosScript.forget(), reply -> {});
+            process.on(PaxosFixtures.forget(), reply -> {});
         }
     }
 
-    /** L-c: with F+1 acceptors and one recoverer undisturbed there is an outcome, unless FORGET came first. */
+    /** Checks that an undisturbed proposer with a majority reaches an outcome, unless FORGET came first (L-c). */
     private void heal() {
         if (forgotten) {
             return;
@@ -259,7 +259,7 @@ final class AcceptorSimulation {
             }
         }
         if (last.outcome() == null) {
-            throw new Truth.Broken("I5", "a recoverer alone comes to no outcome");
+            throw new InvariantChecker.Violation("I5", "an undisturbed proposer reached no outcome");
         }
     }
 }

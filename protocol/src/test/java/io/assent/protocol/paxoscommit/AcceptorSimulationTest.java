@@ -11,8 +11,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * I2, I5, I13 and I17 under random faults, and that each rule is needed for them. More seeds:
- * {@code -Dassent.acceptor.seeds=1000000}; how often each mutant is caught: {@code -Dassent.acceptor.mutants=2000}.
+ * Tests that acceptors agree on one outcome under random faults (invariants I2, I5, I13 and I17), and that the
+ * simulation detects every {@link Mutant}. Set {@code -Dassent.acceptor.seeds=1000000} to run more seeds, or
+ * {@code -Dassent.acceptor.mutants=2000} to count how often each mutant is detected.
  */
 @Tag("Q6")
 @Tag("3.1")
@@ -21,11 +22,11 @@ class AcceptorSimulationTest {
 
     private static final int EVENTS = 300;
     private static final long SEEDS = Long.getLong("assent.acceptor.seeds", 10_000);
-    private static final long COUNTED = Long.getLong("assent.acceptor.mutants", 0);
-    private static final long MOST = 20_000;
+    private static final long MIN_MUTANT_SEEDS = Long.getLong("assent.acceptor.mutants", 0);
+    private static final long MAX_MUTANT_SEEDS = 20_000;
 
     @Test
-    void acceptorsAgreeWhateverHappens() {
+    void acceptorsAgreeOnOneOutcomeUnderRandomFaults() {
         Map<String, Integer> outcomes = new TreeMap<>();
         for (long seed = 1; seed <= SEEDS; seed++) {
             try {
@@ -40,16 +41,16 @@ class AcceptorSimulationTest {
     }
 
     @Test
-    void aSeedRepeatsItsRun() {
+    void sameSeedProducesTheSameOutcome() {
         for (long seed = 1; seed <= 100; seed++) {
             assertThat(new AcceptorSimulation(seed, new Rules(), true).run(EVENTS))
                     .isEqualTo(new AcceptorSimulation(seed, new Rules(), true).run(EVENTS));
         }
     }
 
-    /** I4: nobody says NO and nothing fails, so it commits. */
+    /** Checks invariant I4. */
     @Test
-    void withoutFaultsItCommits() {
+    void commitsWhenAllParticipantsVoteYesAndNothingFails() {
         for (long seed = 1; seed <= 200; seed++) {
             assertThat(new AcceptorSimulation(seed, new Rules(), false).run(2_000))
                     .as("seed %s", seed)
@@ -59,25 +60,25 @@ class AcceptorSimulationTest {
 
     @ParameterizedTest
     @EnumSource
-    void isCaught(Mutant mutant) {
+    void detectsEveryMutantThatBreaksAProtocolRule(Mutant mutant) {
         Map<String, Integer> caught = new TreeMap<>();
         long first = 0;
         long seed = 0;
-        while (seed < Math.max(COUNTED, first == 0 ? MOST : 0)) {
+        while (seed < Math.max(MIN_MUTANT_SEEDS, first == 0 ? MAX_MUTANT_SEEDS : 0)) {
             seed++;
             try {
                 new AcceptorSimulation(seed, mutant.rules(), true).run(EVENTS);
-            } catch (Truth.Broken e) {
+            } catch (InvariantChecker.Violation e) {
                 caught.merge(e.invariant(), 1, Integer::sum);
                 first = first == 0 ? seed : first;
             } catch (IllegalStateException e) {
-                // Production code noticed that agreement is lost, and stopped.
+                // The production code detected the disagreement and stopped.
                 caught.merge("fail-stop", 1, Integer::sum);
                 first = first == 0 ? seed : first;
             }
         }
-        assertThat(caught).as("%s: %s", mutant, mutant.drops()).isNotEmpty();
-        System.out.println("| " + mutant + " | " + mutant.rule() + " | " + mutant.drops() + " | " + caught + " | "
+        assertThat(caught).as("%s: %s", mutant, mutant.description()).isNotEmpty();
+        System.out.println("| " + mutant + " | " + mutant.rule() + " | " + mutant.description() + " | " + caught + " | "
                 + first + " | of " + seed + " |");
     }
 }

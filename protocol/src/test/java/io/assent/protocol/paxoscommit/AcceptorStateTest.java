@@ -2,17 +2,17 @@ package io.assent.protocol.paxoscommit;
 
 import static io.assent.protocol.paxoscommit.BranchValue.ABORTED;
 import static io.assent.protocol.paxoscommit.BranchValue.PREPARED;
-import static io.assent.protocol.paxoscommit.PaxosScript.A;
-import static io.assent.protocol.paxoscommit.PaxosScript.J;
-import static io.assent.protocol.paxoscommit.PaxosScript.T;
-import static io.assent.protocol.paxoscommit.PaxosScript.acceptor;
-import static io.assent.protocol.paxoscommit.PaxosScript.ballot;
-import static io.assent.protocol.paxoscommit.PaxosScript.phase1a;
-import static io.assent.protocol.paxoscommit.PaxosScript.phase2a;
-import static io.assent.protocol.paxoscommit.PaxosScript.proposal;
-import static io.assent.protocol.paxoscommit.PaxosScript.registered;
-import static io.assent.protocol.paxoscommit.PaxosScript.reply;
-import static io.assent.protocol.paxoscommit.PaxosScript.votes;
+import static io.assent.protocol.paxoscommit.PaxosFixtures.A;
+import static io.assent.protocol.paxoscommit.PaxosFixtures.PARTICIPANTS;
+import static io.assent.protocol.paxoscommit.PaxosFixtures.T;
+import static io.assent.protocol.paxoscommit.PaxosFixtures.acceptor;
+import static io.assent.protocol.paxoscommit.PaxosFixtures.ballot;
+import static io.assent.protocol.paxoscommit.PaxosFixtures.phase1a;
+import static io.assent.protocol.paxoscommit.PaxosFixtures.phase2a;
+import static io.assent.protocol.paxoscommit.PaxosFixtures.proposal;
+import static io.assent.protocol.paxoscommit.PaxosFixtures.registered;
+import static io.assent.protocol.paxoscommit.PaxosFixtures.reply;
+import static io.assent.protocol.paxoscommit.PaxosFixtures.votes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -23,7 +23,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Table 3.1, a test for each sentence. */
+/** Tests how an acceptor handles the votes, promises and proposals of one transaction (section 3.1 of the rules). */
 @Tag("Q5")
 @Tag("3.1")
 class AcceptorStateTest {
@@ -33,14 +33,14 @@ class AcceptorStateTest {
     }
 
     private static AcceptorReply accepted(String... participants) {
-        return new AcceptorReply.VotesAccepted(T, J, List.of(participants));
+        return new AcceptorReply.VotesAccepted(T, PARTICIPANTS, List.of(participants));
     }
 
     @Test
-    void acceptsVotesAndWithTheFirstOneTheRegistrarsValue() {
+    void acceptsVotesAndRecordsTheParticipantListWithTheFirstVote() {
         Acceptor acceptor = acceptor(A);
         assertThat(acceptor.on(A, votes("bank-a")))
-                .isEqualTo(new Acceptor.Step(new AcceptorRecord.Voted(T, J, List.of("bank-a")), accepted("bank-a")));
+                .isEqualTo(new Acceptor.Step(new AcceptorRecord.Voted(T, PARTICIPANTS, List.of("bank-a")), accepted("bank-a")));
         reply(acceptor, votes("bank-a"));
         assertThat(acceptor.on(A, votes("bank-a", "bank-b")))
                 .isEqualTo(new Acceptor.Step(
@@ -48,20 +48,20 @@ class AcceptorStateTest {
         reply(acceptor, votes("bank-a", "bank-b"));
         AcceptorState state = acceptor.state(T);
         assertThat(state.promised()).isEqualTo(Ballot.ZERO);
-        assertThat(state.registrar()).isEqualTo(new Acceptance<>(Ballot.ZERO, J));
+        assertThat(state.registrar()).isEqualTo(new Acceptance<>(Ballot.ZERO, PARTICIPANTS));
         assertThat(state.branches())
                 .containsEntry("bank-a", new Acceptance<>(Ballot.ZERO, PREPARED))
                 .containsEntry("bank-b", new Acceptance<>(Ballot.ZERO, PREPARED));
     }
 
     @Test
-    void answersTheSameVoteTheSameWayAndRecordsNothing() {
+    void duplicateVoteGetsTheSameReplyAndRecordsNothing() {
         Acceptor acceptor = acceptor(A, votes("bank-a"));
         assertThat(acceptor.on(A, votes("bank-a"))).isEqualTo(new Acceptor.Step(null, accepted("bank-a")));
     }
 
     @Test
-    void rejectsAnotherListOfParticipants() {
+    void rejectsAVoteWithADifferentParticipantList() {
         Acceptor acceptor = acceptor(A, votes("bank-a"));
         AcceptorRequest other = new AcceptorRequest.VoteBundle(T, registered("bank-b", "bank-c"), List.of("bank-b"));
         assertThat(acceptor.on(A, other))
@@ -69,7 +69,7 @@ class AcceptorStateTest {
     }
 
     @Test
-    void refusesVotesAfterAPromise() {
+    void rejectsVotesAfterPromisingAHigherBallot() {
         assertThat(reply(acceptor(A, phase1a(3)), votes("bank-a"))).isEqualTo(refused(3));
         assertThat(reply(acceptor(A, votes("bank-a"), phase1a(3)), votes("bank-a")))
                 .isEqualTo(refused(3));
@@ -78,7 +78,7 @@ class AcceptorStateTest {
     }
 
     @Test
-    void promisesForTheWholeTransactionEvenIfItIsUnknown() {
+    void recordsAPromiseForAnUnknownTransaction() {
         Acceptor acceptor = acceptor(A);
         assertThat(acceptor.on(A, phase1a(3)))
                 .isEqualTo(new Acceptor.Step(
@@ -87,7 +87,7 @@ class AcceptorStateTest {
     }
 
     @Test
-    void promisesOnlyWhatIsAboveItsPromise() {
+    void promisesOnlyBallotsAboveTheCurrentPromise() {
         Acceptor acceptor = acceptor(A, phase1a(4));
         assertThat(reply(acceptor, phase1a(3))).isEqualTo(refused(4));
         assertThat(reply(acceptor, phase1a(4))).isEqualTo(refused(4));
@@ -95,23 +95,23 @@ class AcceptorStateTest {
     }
 
     @Test
-    void tellsWithAPromiseWhatItAcceptedLast() {
+    void promiseIncludesTheLastAcceptedValues() {
         Acceptor acceptor = acceptor(A, votes("bank-a"), phase2a(3, proposal(PREPARED, ABORTED)));
         AcceptorReply.Phase1b promise = (AcceptorReply.Phase1b) reply(acceptor, phase1a(7));
-        assertThat(promise.registrar()).isEqualTo(new Acceptance<>(ballot(3), J));
+        assertThat(promise.registrar()).isEqualTo(new Acceptance<>(ballot(3), PARTICIPANTS));
         assertThat(promise.branches().get("bank-a")).isEqualTo(new Acceptance<>(ballot(3), PREPARED));
         assertThat(promise.branches().get("bank-b")).isEqualTo(new Acceptance<>(ballot(3), ABORTED));
     }
 
     @Test
-    void keepsAcceptedVotesWhenOnlyTheRegistrarIsAborted() {
+    void keepsAcceptedVotesWhenAnAbortProposalHasNoBranchValues() {
         Acceptor acceptor = acceptor(A, votes("bank-a"), phase2a(3, Proposal.ABORT));
         assertThat(acceptor.state(T).registrar()).isEqualTo(new Acceptance<>(ballot(3), new RegistrarValue.Aborted()));
         assertThat(acceptor.state(T).branches()).containsEntry("bank-a", new Acceptance<>(Ballot.ZERO, PREPARED));
     }
 
     @Test
-    void acceptsAtItsPromiseAndAboveItButNotBelow() {
+    void acceptsProposalsOnlyAtOrAboveThePromisedBallot() {
         Acceptor acceptor = acceptor(A, phase1a(4));
         assertThat(reply(acceptor, phase2a(3, Proposal.ABORT))).isEqualTo(refused(4));
         assertThat(acceptor.state(T).registrar()).isNull();
@@ -121,7 +121,7 @@ class AcceptorStateTest {
     }
 
     @Test
-    void answersARepeatedAcceptanceAndRejectsAnotherValueInTheSameBallot() {
+    void acceptsARepeatedProposalButRejectsADifferentValueInTheSameBallot() {
         Acceptor acceptor = acceptor(A, phase2a(4, proposal(PREPARED, ABORTED)));
         assertThat(acceptor.on(A, phase2a(4, proposal(PREPARED, ABORTED))))
                 .isEqualTo(new Acceptor.Step(null, new AcceptorReply.Phase2b(T, ballot(4))));
@@ -132,29 +132,29 @@ class AcceptorStateTest {
     }
 
     @Test
-    void cannotBeBroughtToTakeBackAPromise() {
+    void throwsWhenApplyingARecordBelowThePromisedBallot() {
         Acceptor acceptor = acceptor(A, phase1a(4));
         assertThatThrownBy(() -> acceptor.apply(new AcceptorRecord.Promised(T, ballot(3))))
                 .isInstanceOf(IllegalStateException.class)
                 .hasMessageContaining("out of order");
-        assertThatThrownBy(() -> acceptor.apply(new AcceptorRecord.Voted(T, J, List.of("bank-a"))))
+        assertThatThrownBy(() -> acceptor.apply(new AcceptorRecord.Voted(T, PARTICIPANTS, List.of("bank-a"))))
                 .isInstanceOf(IllegalStateException.class);
     }
 
     @Test
-    void doesNotListenToBadInput() {
+    void throwsOnMalformedRequests() {
         assertThatThrownBy(() -> new AcceptorRequest.Phase1a(T, Ballot.ZERO))
                 .hasMessage("Ballot 0 is reserved for votes");
-        assertThatThrownBy(() -> new AcceptorRequest.VoteBundle(T, J, List.of()))
+        assertThatThrownBy(() -> new AcceptorRequest.VoteBundle(T, PARTICIPANTS, List.of()))
                 .hasMessageContaining("only votes of registered participants");
         assertThatThrownBy(() -> votes("bank-x")).hasMessageContaining("only votes of registered participants");
-        assertThatThrownBy(() -> new AcceptorRequest.VoteBundle(Births.born(1, 1), J, List.of("bank-a")))
+        assertThatThrownBy(() -> new AcceptorRequest.VoteBundle(Births.born(1, 1), PARTICIPANTS, List.of("bank-a")))
                 .hasMessageContaining("it uses TWO_PHASE");
         assertThatThrownBy(() -> registered("bank-a", "bank-a")).hasMessageContaining("registered twice");
-        assertThatThrownBy(() -> new Proposal(J, new TreeMap<>()))
+        assertThatThrownBy(() -> new Proposal(PARTICIPANTS, new TreeMap<>()))
                 .hasMessageContaining("values for exactly the registered participants");
         assertThatThrownBy(() ->
-                        AcceptorState.unknown(T).on(new AcceptorRequest.Phase1a(PaxosScript.born(5, 4), ballot(3))))
+                        AcceptorState.unknown(T).on(new AcceptorRequest.Phase1a(PaxosFixtures.born(5, 4), ballot(3))))
                 .hasMessageContaining("Expected a request for transaction");
     }
 }

@@ -1,20 +1,20 @@
 package io.assent.protocol.paxoscommit;
 
 import static io.assent.protocol.paxoscommit.BranchValue.PREPARED;
-import static io.assent.protocol.paxoscommit.PaxosScript.A;
-import static io.assent.protocol.paxoscommit.PaxosScript.B;
-import static io.assent.protocol.paxoscommit.PaxosScript.T;
-import static io.assent.protocol.paxoscommit.PaxosScript.THREE;
-import static io.assent.protocol.paxoscommit.PaxosScript.acceptor;
-import static io.assent.protocol.paxoscommit.PaxosScript.ballot;
-import static io.assent.protocol.paxoscommit.PaxosScript.born;
-import static io.assent.protocol.paxoscommit.PaxosScript.forget;
-import static io.assent.protocol.paxoscommit.PaxosScript.phase1a;
-import static io.assent.protocol.paxoscommit.PaxosScript.phase2a;
-import static io.assent.protocol.paxoscommit.PaxosScript.proposal;
-import static io.assent.protocol.paxoscommit.PaxosScript.reply;
-import static io.assent.protocol.paxoscommit.PaxosScript.seal;
-import static io.assent.protocol.paxoscommit.PaxosScript.votes;
+import static io.assent.protocol.paxoscommit.PaxosFixtures.A;
+import static io.assent.protocol.paxoscommit.PaxosFixtures.B;
+import static io.assent.protocol.paxoscommit.PaxosFixtures.T;
+import static io.assent.protocol.paxoscommit.PaxosFixtures.THREE_ACCEPTORS;
+import static io.assent.protocol.paxoscommit.PaxosFixtures.acceptor;
+import static io.assent.protocol.paxoscommit.PaxosFixtures.ballot;
+import static io.assent.protocol.paxoscommit.PaxosFixtures.born;
+import static io.assent.protocol.paxoscommit.PaxosFixtures.forget;
+import static io.assent.protocol.paxoscommit.PaxosFixtures.phase1a;
+import static io.assent.protocol.paxoscommit.PaxosFixtures.phase2a;
+import static io.assent.protocol.paxoscommit.PaxosFixtures.proposal;
+import static io.assent.protocol.paxoscommit.PaxosFixtures.reply;
+import static io.assent.protocol.paxoscommit.PaxosFixtures.seal;
+import static io.assent.protocol.paxoscommit.PaxosFixtures.votes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.protocol.AcceptorId;
@@ -29,7 +29,11 @@ import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What concerns more than one transaction: whom it answers, the floor of FORGET, deletion, rounds. */
+/**
+ * Tests acceptor behavior that spans transactions: addressing, seals, deletion and round reservation. A seal closes a
+ * range of transactions to new votes so that their records can be deleted. A transaction is learned once the log has
+ * its outcome.
+ */
 @Tag("Q1")
 @Tag("Q6")
 @Tag("3.1")
@@ -42,7 +46,7 @@ class AcceptorTest {
     }
 
     @Test
-    void answersOnlyForItsOwnReplicaIncarnationAndGroup() {
+    void rejectsRequestsForAnotherReplicaIncarnationOrGroup() {
         Acceptor acceptor = acceptor(A);
         AcceptorReply misaddressed = new AcceptorReply.Misaddressed(A);
         assertThat(acceptor.on(B, votes("bank-a")).reply()).isEqualTo(misaddressed);
@@ -55,7 +59,7 @@ class AcceptorTest {
     }
 
     @Test
-    void aSealReportsWhatIsHeldAndNotLearned() {
+    void sealReplyListsOnlyTransactionsWithoutALearnedOutcome() {
         Acceptor acceptor = acceptor(A, votes("bank-a"));
         AcceptorReply.Sealed sealed = (AcceptorReply.Sealed) reply(acceptor, seal(3));
         assertThat(sealed.held()).containsExactly(T);
@@ -64,7 +68,7 @@ class AcceptorTest {
     }
 
     @Test
-    void aSealIsAPromiseForKnownAndUnknownTransactionsOfItsRange() {
+    void sealActsAsAPromiseForKnownAndUnknownTransactionsInItsRange() {
         for (Acceptor acceptor : List.of(acceptor(A, seal(3)), acceptor(A, votes("bank-a"), seal(3)))) {
             assertThat(reply(acceptor, votes("bank-a"))).isEqualTo(rejected(Reason.SEALED));
             assertThat(reply(acceptor, phase1a(4))).isEqualTo(rejected(Reason.SEALED));
@@ -79,11 +83,11 @@ class AcceptorTest {
     }
 
     /**
-     * A deposed leader that has not applied LEARNED must not take it for "holds nothing", and abort what is committed: it
-     * gets no promise, below a floor or not.
+     * A deposed leader that has not applied LEARNED could mistake an empty promise for missing votes, and abort a
+     * committed transaction. It therefore gets no promise, with or without a seal.
      */
     @Test
-    void whatIsLearnedIsNeitherPromisedNorAcceptedAnew_Q6() {
+    void rejectsVotesAndBallotsOnceTheOutcomeIsLearned_Q6() {
         for (Acceptor acceptor : List.of(
                 acceptor(A, votes("bank-a"), LEARNED),
                 acceptor(A, phase2a(2, Proposal.ABORT), LEARNED),
@@ -99,7 +103,7 @@ class AcceptorTest {
     }
 
     @Test
-    void aSealTakesBackNoHigherPromise() {
+    void rejectsASealBelowThePromisedBallot() {
         Acceptor acceptor = acceptor(A, phase1a(7));
         assertThat(reply(acceptor, seal(6))).isEqualTo(new AcceptorReply.SealRefused(seal(6), ballot(7)));
         assertThat(reply(acceptor, seal(9))).isInstanceOf(AcceptorReply.Sealed.class);
@@ -107,13 +111,15 @@ class AcceptorTest {
         assertThat(acceptor.on(A, seal(9)).record()).isNull();
     }
 
-    /** A majority has told the later leader that it knows nothing: what an acceptor hears afterwards is never chosen. */
+    /**
+     * Once a majority has reported no votes to the later leader, a vote that arrives afterwards must never be chosen.
+     */
     @Test
-    void aDeposedLeaderDoesNotOpenWhatALaterOneHasSealed_Q6() {
-        Acceptor heardLate = acceptor(A);
+    void rejectsASealFromADeposedLeaderEvenWithAHigherBallot_Q6() {
+        Acceptor withLateVotes = acceptor(A);
         Acceptor sealed = acceptor(B, seal(8, 3));
-        reply(heardLate, votes("bank-a", "bank-b"));
-        assertThat(reply(heardLate, seal(7, 5))).isInstanceOf(AcceptorReply.Sealed.class);
+        reply(withLateVotes, votes("bank-a", "bank-b"));
+        assertThat(reply(withLateVotes, seal(7, 5))).isInstanceOf(AcceptorReply.Sealed.class);
         assertThat(reply(sealed, seal(7, 5))).isEqualTo(new AcceptorReply.SealRefused(seal(7, 5), ballot(3)));
         assertThat(reply(sealed, phase1a(5))).isEqualTo(rejected(Reason.SEALED));
         assertThat(reply(sealed, seal(8, 4))).isInstanceOf(AcceptorReply.Sealed.class);
@@ -122,27 +128,27 @@ class AcceptorTest {
     }
 
     @Test
-    void sealsOfOtherTermsDoNotCompare() {
+    void acceptsASealWithALowerBallotForADisjointRangeOfTerms() {
         Acceptor acceptor = acceptor(A, seal(30));
         AcceptorRequest.Seal later =
-                new AcceptorRequest.Seal(Births.INCARNATION, 6, new Horizon(8, 1), PaxosScript.LEADER_TERM, ballot(4));
+                new AcceptorRequest.Seal(Births.INCARNATION, 6, new Horizon(8, 1), PaxosFixtures.LEADER_TERM, ballot(4));
         assertThat(reply(acceptor, later)).isInstanceOf(AcceptorReply.Sealed.class);
     }
 
-    /** Q6: what the floor reports is recovered in the ballot of the seal, also where it was never heard of. */
+    /** Recovery also uses acceptors that have never seen the transaction (Q6). */
     @Test
-    void whatASealReportsIsRecoveredThroughIt() {
+    void transactionListedInASealReplyCanBeRecoveredInTheSealsBallot() {
         Acceptor voted = acceptor(A, votes("bank-a", "bank-b"));
-        Acceptor heardNothing = acceptor(B);
+        Acceptor withoutVotes = acceptor(B);
         assertThat(((AcceptorReply.Sealed) reply(voted, seal(3))).held()).containsExactly(T);
-        assertThat(((AcceptorReply.Sealed) reply(heardNothing, seal(3))).held()).isEmpty();
+        assertThat(((AcceptorReply.Sealed) reply(withoutVotes, seal(3))).held()).isEmpty();
         Map<AcceptorId, AcceptorReply.Phase1b> promises = Map.of(
                 A, (AcceptorReply.Phase1b) reply(voted, phase1a(3)),
-                B, (AcceptorReply.Phase1b) reply(heardNothing, phase1a(3)));
-        Proposal proposal = Recovery.propose(THREE, promises);
+                B, (AcceptorReply.Phase1b) reply(withoutVotes, phase1a(3)));
+        Proposal proposal = Recovery.propose(THREE_ACCEPTORS, promises);
         assertThat(proposal).isEqualTo(proposal(PREPARED, PREPARED));
-        Tally tally = Tally.of(THREE);
-        for (Acceptor acceptor : List.of(voted, heardNothing)) {
+        Tally tally = Tally.of(THREE_ACCEPTORS);
+        for (Acceptor acceptor : List.of(voted, withoutVotes)) {
             assertThat(reply(acceptor, phase2a(3, proposal))).isInstanceOf(AcceptorReply.Phase2b.class);
             tally = tally.with(acceptor.self(), ballot(3), proposal);
         }
@@ -150,7 +156,7 @@ class AcceptorTest {
     }
 
     @Test
-    void ofWhatIsLearnedItKeepsThatUntilTheHorizonHasPassed() {
+    void keepsOnlyAMarkerForALearnedTransactionUntilItExpires() {
         Acceptor acceptor = acceptor(A, votes("bank-a"), LEARNED);
         assertThat(acceptor.size()).isZero();
         assertThat(acceptor.kept(T)).isEqualTo(new AcceptorRecord.MarkedLearned(T));
@@ -168,7 +174,7 @@ class AcceptorTest {
     }
 
     @Test
-    void whatIsForgottenIsAnsweredNoMore() {
+    void rejectsVotesAndBallotsForAnExpiredTransaction() {
         for (Acceptor acceptor :
                 List.of(acceptor(A, forget()), acceptor(A, votes("bank-a"), LEARNED, seal(3), forget()))) {
             assertThat(reply(acceptor, votes("bank-a"))).isEqualTo(rejected(Reason.FORGOTTEN));
@@ -179,9 +185,9 @@ class AcceptorTest {
         }
     }
 
-    /** An operator may have to look at it; LEARNED may come late. */
+    /** An operator may need the record, and LEARNED may arrive late. */
     @Test
-    void whatIsNotLearnedStaysBelowTheHorizonAndIsAnsweredNoMore_Q6() {
+    void keepsAnExpiredTransactionUntilItsOutcomeIsLearnedButRejectsProposals_Q6() {
         for (Acceptor acceptor : List.of(
                 acceptor(A, phase1a(3)),
                 acceptor(A, votes("bank-a"), phase1a(3)),
@@ -201,11 +207,11 @@ class AcceptorTest {
     }
 
     /**
-     * It begins nothing that a floor must not let begin: a majority that has promised the ballot shares an acceptor with
-     * the one that is sealed, and that one would have refused the seal, or the promise.
+     * This is safe because a majority that promised the ballot shares an acceptor with the sealed majority. That
+     * acceptor would have rejected either the seal or the promise.
      */
     @Test
-    void whoIsSealedStillAcceptsInAHigherBallot_Q6() {
+    void sealedAcceptorAcceptsAProposalInAHigherBallot_Q6() {
         for (Acceptor acceptor : List.of(
                 acceptor(A, seal(3)),
                 acceptor(A, votes("bank-a"), seal(3)),
@@ -217,14 +223,14 @@ class AcceptorTest {
     }
 
     @Test
-    void whoGaveNoPromiseAcceptsInTheBallotOfTheSealToo_Q6() {
+    void acceptsAProposalInTheSealsBallotWithoutASeparatePromise_Q6() {
         for (Acceptor acceptor : List.of(acceptor(A, seal(3)), acceptor(A, votes("bank-a"), seal(3)))) {
             assertThat(reply(acceptor, phase2a(3, Proposal.ABORT))).isEqualTo(new AcceptorReply.Phase2b(T, ballot(3)));
         }
     }
 
     @Test
-    void whatIsLearnedUnderASealIsReportedNoMore_Q6() {
+    void repeatedSealOmitsATransactionWhoseOutcomeWasLearnedMeanwhile_Q6() {
         for (Acceptor acceptor : List.of(
                 acceptor(A, seal(3), phase1a(3)),
                 acceptor(A, votes("bank-a"), seal(3), phase1a(3)),
@@ -236,7 +242,7 @@ class AcceptorTest {
     }
 
     @Test
-    void theHorizonNeverGoesBack() {
+    void retentionHorizonNeverMovesBackwards() {
         Acceptor acceptor = acceptor(A, forget());
         AcceptorRequest lower = new AcceptorRequest.Forget(Births.INCARNATION, new Horizon(4, 0));
         assertThat(acceptor.on(A, lower))
@@ -247,7 +253,7 @@ class AcceptorTest {
     }
 
     @Test
-    void listsWhatIsNotLearnedPageByPage() {
+    void listsTransactionsWithoutALearnedOutcomeInPages() {
         Acceptor acceptor = acceptor(A, votes("bank-a"), LEARNED);
         for (long sequence = 4; sequence < 9; sequence++) {
             reply(acceptor, new AcceptorRequest.Phase1a(born(5, sequence), ballot(4)));
@@ -259,7 +265,7 @@ class AcceptorTest {
     }
 
     @Test
-    void roundsAreGivenOnce() {
+    void neverReservesTheSameRoundTwice() {
         Acceptor acceptor = acceptor(A);
         assertThat(reply(acceptor, new AcceptorRequest.TakeRounds(1, 1)))
                 .isEqualTo(new AcceptorReply.RoundsTaken(1, 1));
@@ -273,7 +279,7 @@ class AcceptorTest {
     }
 
     @Test
-    void isWhatItsRecordsAddUpTo() {
+    void replayingRetainedRecordsRestoresTheState() {
         TransactionId other = born(6, 1);
         Acceptor acceptor = acceptor(
                 A,
@@ -281,7 +287,7 @@ class AcceptorTest {
                 LEARNED,
                 new AcceptorRequest.Phase1a(other, ballot(4)),
                 forget(),
-                new AcceptorRequest.Seal(Births.INCARNATION, 6, new Horizon(6, 0), PaxosScript.LEADER_TERM, ballot(5)),
+                new AcceptorRequest.Seal(Births.INCARNATION, 6, new Horizon(6, 0), PaxosFixtures.LEADER_TERM, ballot(5)),
                 new AcceptorRequest.TakeRounds(1, 9));
         Acceptor copy = acceptor(A);
         acceptor.groupRecords().forEach(copy::apply);

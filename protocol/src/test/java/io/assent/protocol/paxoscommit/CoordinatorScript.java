@@ -1,11 +1,11 @@
 package io.assent.protocol.paxoscommit;
 
-import static io.assent.protocol.paxoscommit.PaxosScript.A;
-import static io.assent.protocol.paxoscommit.PaxosScript.B;
-import static io.assent.protocol.paxoscommit.PaxosScript.C;
-import static io.assent.protocol.paxoscommit.PaxosScript.J;
-import static io.assent.protocol.paxoscommit.PaxosScript.T;
-import static io.assent.protocol.paxoscommit.PaxosScript.THREE;
+import static io.assent.protocol.paxoscommit.PaxosFixtures.A;
+import static io.assent.protocol.paxoscommit.PaxosFixtures.B;
+import static io.assent.protocol.paxoscommit.PaxosFixtures.C;
+import static io.assent.protocol.paxoscommit.PaxosFixtures.PARTICIPANTS;
+import static io.assent.protocol.paxoscommit.PaxosFixtures.T;
+import static io.assent.protocol.paxoscommit.PaxosFixtures.THREE_ACCEPTORS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.protocol.AbortReason;
@@ -47,8 +47,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One transaction at its leader, whose acceptors are {@code A} (its own), {@code B} and {@code C}: real ones, to which a
- * test brings what the leader asks. The log behind it is the real replicated state. What a step does is compared as text.
+ * Drives one Paxos Commit transaction through the coordinator's state machine. It uses a real {@link GroupState} as the
+ * log, and the real acceptors {@code A} (the leader's own), {@code B} and {@code C}. The test chooses when a queued
+ * record is applied and when an acceptor receives its requests. Actions and requests are compared as text.
  */
 final class CoordinatorScript {
 
@@ -57,7 +58,7 @@ final class CoordinatorScript {
     static final Member BANK_A = member("bank-a");
     static final Member BANK_B = member("bank-b");
 
-    private static final AcceptorList ACCEPTORS = THREE;
+    private static final AcceptorList ACCEPTORS = THREE_ACCEPTORS;
     private static final Place PLACE = new Place(ACCEPTORS, A);
 
     private final GroupState log;
@@ -72,7 +73,7 @@ final class CoordinatorScript {
         this.term = term;
         ACCEPTORS.acceptors().forEach(entry -> acceptors.put(entry.id(), new Acceptor(entry.id(), Births.GROUP)));
         step = first;
-        took(first);
+        trackActions(first);
     }
 
     static Member member(String name) {
@@ -83,7 +84,7 @@ final class CoordinatorScript {
         return new Origin(T, term, IntentLog.OFF, 1_000, 30_000, key, key == null ? null : "digest");
     }
 
-    // Where it begins
+    // Starting states
 
     static CoordinatorScript begun() {
         return begun((String) null);
@@ -92,61 +93,61 @@ final class CoordinatorScript {
     static CoordinatorScript begun(@Nullable String key) {
         Step first = PaxosCommitCoordinator.begin(origin(TERM, key), PLACE);
         Visits.begun(first);
-        return new CoordinatorScript(founded(), TERM, first);
+        return new CoordinatorScript(newLog(), TERM, first);
     }
 
-    /** PREPARE is sent to both banks. */
+    /** Returns a transaction that has sent PREPARE to both banks. */
     static CoordinatorScript preparing() {
-        return begun().enlists(BANK_A)
-                .enlists(BANK_B)
+        return begun().enlist(BANK_A)
+                .enlist(BANK_B)
                 .commit()
-                .does("send PREPARE bank-a", "send PREPARE bank-b")
-                .is(Phase.PREPARING);
+                .expectActions("send PREPARE bank-a", "send PREPARE bank-b")
+                .expectPhase(Phase.PREPARING);
     }
 
-    /** Both banks have voted YES, and acceptors are asked to take that. */
+    /** Returns a transaction with two YES votes that no acceptor has received yet. */
     static CoordinatorScript voted() {
-        return preparing().votes(BANK_A, Vote.YES).votes(BANK_B, Vote.YES).is(Phase.PREPARING);
+        return preparing().receiveVote(BANK_A, Vote.YES).receiveVote(BANK_B, Vote.YES).expectPhase(Phase.PREPARING);
     }
 
     static CoordinatorScript committing() {
-        return voted().consults(A)
-                .is(Phase.PREPARING)
-                .tells(null)
-                .consults(B)
-                .is(Phase.COMMITTING)
-                .tells(Outcome.COMMITTED);
+        return voted().exchangeWith(A)
+                .expectPhase(Phase.PREPARING)
+                .expectNoOutcome()
+                .exchangeWith(B)
+                .expectPhase(Phase.COMMITTING)
+                .expectOutcome(Outcome.COMMITTED);
     }
 
-    /** A NO has come, and a ballot begins. */
-    static CoordinatorScript takingARound() {
-        return preparing().votes(BANK_A, Vote.NO).does().asks("a round from 1").is(Phase.DECIDING);
+    /** Returns a transaction that has received a NO vote and is reserving a round for its abort ballot. */
+    static CoordinatorScript reservingRound() {
+        return preparing().receiveVote(BANK_A, Vote.NO).expectNoActions().expectAcceptorRequests("reserve round 1").expectPhase(Phase.DECIDING);
     }
 
     static CoordinatorScript promising() {
-        return takingARound().consults(A).asks("promise of 3");
+        return reservingRound().exchangeWith(A).expectAcceptorRequests("promise ballot 3");
     }
 
     static CoordinatorScript proposing() {
-        return promising().consults(A).consults(B).asks("acceptance of 3: ABORTED");
+        return promising().exchangeWith(A).exchangeWith(B).expectAcceptorRequests("accept ballot 3: ABORTED");
     }
 
     static CoordinatorScript aborting() {
         return proposing()
-                .consults(A)
-                .tells(null)
-                .consults(C)
-                .is(Phase.ABORTING)
-                .tells(Outcome.ABORTED);
+                .exchangeWith(A)
+                .expectNoOutcome()
+                .exchangeWith(C)
+                .expectPhase(Phase.ABORTING)
+                .expectOutcome(Outcome.ABORTED);
     }
 
     static List<CoordinatorScript> whileBallotsAreOpen() {
-        return List.of(preparing(), voted(), takingARound(), promising(), proposing());
+        return List.of(preparing(), voted(), reservingRound(), promising(), proposing());
     }
 
-    /** A later leader finds in its log what these records of the birth term left. */
+    /** Applies the records in the birth term, then lets the next leader take over. */
     static CoordinatorScript takenOver(LogRecord... records) {
-        GroupState log = founded();
+        GroupState log = newLog();
         for (LogRecord record : records) {
             log.apply(record, TERM);
         }
@@ -158,16 +159,16 @@ final class CoordinatorScript {
         return new CoordinatorScript(log, TERM + 1, first);
     }
 
-    /** A later leader finds it among what acceptors hold; they have answered these requests before. */
+    /** Returns a transaction that is not in the log, and that the next leader is recovering from the acceptors. */
     static CoordinatorScript recovering() {
-        GroupState log = founded();
+        GroupState log = newLog();
         log.advance(TERM + 1);
         Step first = PaxosCommitCoordinator.recover(origin(TERM + 1, null), PLACE);
         Visits.recovers(first);
-        return new CoordinatorScript(log, TERM + 1, first).is(Phase.DECIDING);
+        return new CoordinatorScript(log, TERM + 1, first).expectPhase(Phase.DECIDING);
     }
 
-    private static GroupState founded() {
+    private static GroupState newLog() {
         GroupState state = new GroupState(Births.GROUP);
         state.apply(
                 new LogRecord.Founded(
@@ -184,18 +185,18 @@ final class CoordinatorScript {
         step = before.on(event, NOW);
         Visits.step(before, event, step);
         if (step.refusal() != null) {
-            assertThat(step.next()).as("a refused request changes nothing").isEqualTo(before);
+            assertThat(step.next()).as("a rejected request changes nothing").isEqualTo(before);
         }
-        took(step);
+        trackActions(step);
         return this;
     }
 
-    private void took(Step taken) {
+    private void trackActions(Step taken) {
         dispatched.addAll(taken.append());
         taken.send().forEach(message -> sent.put(message.branch(), message));
     }
 
-    CoordinatorScript enlists(Member member) {
+    CoordinatorScript enlist(Member member) {
         return on(new CoordinatorEvent.Enlisted(member));
     }
 
@@ -212,135 +213,135 @@ final class CoordinatorScript {
         return on(new CoordinatorEvent.AbortRequested(AbortReason.of(AbortReason.Code.INITIATOR)));
     }
 
-    /** Abort is asked for by who saw these. */
+    /** Requests abort and lists the branches that the initiator has seen. */
     CoordinatorScript abort(Member... seen) {
         return on(new CoordinatorEvent.AbortRequested(
                 AbortReason.of(AbortReason.Code.INITIATOR),
                 List.of(seen).stream().map(CommitMember::of).toList()));
     }
 
-    CoordinatorScript resolves(Member member, Outcome outcome) {
+    CoordinatorScript resolve(Member member, Outcome outcome) {
         return on(new CoordinatorEvent.Resolved(member.participant(), outcome, "operator"));
     }
 
-    CoordinatorScript timer() {
+    CoordinatorScript fireTimer() {
         return on(new CoordinatorEvent.TimerFired());
     }
 
-    CoordinatorScript hears(Reply reply) {
+    CoordinatorScript receive(Reply reply) {
         Message message = sent.get(reply.branch());
         assertThat(message).as("nothing was sent to %s", reply.branch()).isNotNull();
         return on(new CoordinatorEvent.Replied(message, reply));
     }
 
-    CoordinatorScript votes(Member member, Vote vote) {
-        return hears(new Reply.Voted(T, member.participant(), vote, null));
+    CoordinatorScript receiveVote(Member member, Vote vote) {
+        return receive(new Reply.Voted(T, member.participant(), vote, null));
     }
 
-    CoordinatorScript acknowledges(Member member) {
-        return hears(new Reply.Acknowledged(T, member.participant()));
+    CoordinatorScript receiveAck(Member member) {
+        return receive(new Reply.Acknowledged(T, member.participant()));
     }
 
-    CoordinatorScript reportsHeuristic(Member member, HeuristicKind kind) {
-        return hears(new Reply.Heuristic(T, member.participant(), kind));
+    CoordinatorScript receiveHeuristic(Member member, HeuristicKind kind) {
+        return receive(new Reply.Heuristic(T, member.participant(), kind));
     }
 
-    /** The oldest dispatched record is applied in this leader's term. */
-    CoordinatorScript logApplies() {
-        return logAppliesIn(term);
+    /** Applies the oldest queued record in this leader's term. */
+    CoordinatorScript applyNextRecord() {
+        return applyNextRecordInTerm(term);
     }
 
-    /** The oldest dispatched record lands in an entry of this term. */
-    CoordinatorScript logAppliesIn(long entryTerm) {
+    /** Applies the oldest queued record in the given term. */
+    CoordinatorScript applyNextRecordInTerm(long entryTerm) {
         LogRecord.OfTransaction record = dispatched.remove();
         ApplyResult result = log.apply(List.of(record), term, entryTerm).get(0);
         return on(new CoordinatorEvent.Applied(record, result, log.open(T)));
     }
 
-    /** A copy of this record, which was handed over before, gets this answer. */
-    CoordinatorScript logAnswers(LogRecord.OfTransaction record, ApplyResult result) {
+    /** Returns the given result for an earlier copy of the record, without changing the log. */
+    CoordinatorScript receiveLogResult(LogRecord.OfTransaction record, ApplyResult result) {
         return on(new CoordinatorEvent.Applied(record, result, log.open(T)));
     }
 
-    CoordinatorScript elsewhere(LogRecord record, long entryTerm) {
+    CoordinatorScript applyExternalRecord(LogRecord record, long entryTerm) {
         log.apply(record, entryTerm);
         return this;
     }
 
-    CoordinatorScript looks() {
+    CoordinatorScript readLogStatus() {
         return on(new CoordinatorEvent.StatusRead(log.read(T)));
     }
 
-    CoordinatorScript looks(TransactionStatus standing) {
-        return on(new CoordinatorEvent.StatusRead(standing));
+    CoordinatorScript readLogStatus(TransactionStatus status) {
+        return on(new CoordinatorEvent.StatusRead(status));
     }
 
     // Acceptors
 
-    /** Others have asked these of an acceptor. */
-    CoordinatorScript heldBy(AcceptorId acceptor, AcceptorRequest... requests) {
+    /** Delivers another proposer's requests to the acceptor. */
+    CoordinatorScript givenAcceptorReceived(AcceptorId acceptor, AcceptorRequest... requests) {
         for (AcceptorRequest request : requests) {
-            answer(acceptor, request);
+            callAcceptor(acceptor, request);
         }
         return this;
     }
 
-    /** A vote has reached these, by the participant itself, and the leader has not heard of it. */
-    CoordinatorScript votesAt(Member member, AcceptorId... by) {
+    /** Delivers a participant's vote directly to the acceptors, without notifying the leader. */
+    CoordinatorScript voteDirectly(Member member, AcceptorId... by) {
         for (AcceptorId acceptor : by) {
-            answer(acceptor, vote(member));
+            callAcceptor(acceptor, vote(member));
         }
         return this;
     }
 
     static AcceptorRequest vote(Member member) {
-        return new AcceptorRequest.VoteBundle(T, J, List.of(member.participant()));
+        return new AcceptorRequest.VoteBundle(T, PARTICIPANTS, List.of(member.participant()));
     }
 
-    private AcceptorReply answer(AcceptorId acceptor, AcceptorRequest request) {
-        return PaxosScript.reply(Objects.requireNonNull(acceptors.get(acceptor)), request);
+    private AcceptorReply callAcceptor(AcceptorId acceptor, AcceptorRequest request) {
+        return PaxosFixtures.reply(Objects.requireNonNull(acceptors.get(acceptor)), request);
     }
 
-    /** This acceptor gets all that it is asked now, and its answers arrive. */
-    CoordinatorScript consults(AcceptorId acceptor) {
-        for (AcceptorCall call : asked(acceptor)) {
-            consulted(call, answer(acceptor, call.request()));
+    /** Delivers the pending requests to the acceptor, and its replies to the leader. */
+    CoordinatorScript exchangeWith(AcceptorId acceptor) {
+        for (AcceptorCall call : pendingCallsTo(acceptor)) {
+            deliverReply(call, callAcceptor(acceptor, call.request()));
         }
         return this;
     }
 
-    /** It gets what it is asked now; its answers are on their way still, and are returned to be told later. */
-    List<CoordinatorEvent> asksInVain(AcceptorId acceptor) {
+    /** Delivers the pending requests to the acceptor, and returns the replies for the test to delay or drop. */
+    List<CoordinatorEvent> sendAndHoldReplies(AcceptorId acceptor) {
         List<CoordinatorEvent> late = new ArrayList<>();
-        for (AcceptorCall call : asked(acceptor)) {
-            late.add(new CoordinatorEvent.ReplicaReplied(call, answer(acceptor, call.request())));
+        for (AcceptorCall call : pendingCallsTo(acceptor)) {
+            late.add(new CoordinatorEvent.ReplicaReplied(call, callAcceptor(acceptor, call.request())));
         }
-        assertThat(late).as("asked of %s", acceptor).isNotEmpty();
+        assertThat(late).as("requests pending for %s", acceptor).isNotEmpty();
         return late;
     }
 
-    CoordinatorScript hearsLate(List<CoordinatorEvent> late) {
+    CoordinatorScript receiveHeldReplies(List<CoordinatorEvent> late) {
         late.forEach(this::on);
         return this;
     }
 
-    /** It answers this to what it is asked now. */
-    CoordinatorScript answers(AcceptorId acceptor, AcceptorReply reply) {
-        return consulted(asked(acceptor).get(0), reply);
+    /** Delivers the given reply to the first request that is pending for the acceptor. */
+    CoordinatorScript receiveAcceptorReply(AcceptorId acceptor, AcceptorReply reply) {
+        return deliverReply(pendingCallsTo(acceptor).get(0), reply);
     }
 
-    private CoordinatorScript consulted(AcceptorCall call, AcceptorReply reply) {
+    private CoordinatorScript deliverReply(AcceptorCall call, AcceptorReply reply) {
         return on(new CoordinatorEvent.ReplicaReplied(call, reply));
     }
 
-    private List<AcceptorCall> asked(AcceptorId acceptor) {
+    private List<AcceptorCall> pendingCallsTo(AcceptorId acceptor) {
         return role().pendingRequests().stream()
                 .map(AcceptorCall.class::cast)
                 .filter(call -> call.to().equals(acceptor))
                 .toList();
     }
 
-    /** The ballot of a seal is tried. */
+    /** Lets the leader continue in the ballot of a seal. */
     CoordinatorScript underSeal(Ballot ballot) {
         PaxosCommitCoordinator before = role();
         step = before.underSeal(ballot);
@@ -348,14 +349,18 @@ final class CoordinatorScript {
         return this;
     }
 
-    // What is seen
+    // Assertions
 
-    CoordinatorScript does(String... expected) {
+    CoordinatorScript expectActions(String... expected) {
         assertThat(describe(step)).containsExactly(expected);
         return this;
     }
 
-    CoordinatorScript asks(String... expected) {
+    CoordinatorScript expectNoActions() {
+        return expectActions();
+    }
+
+    CoordinatorScript expectAcceptorRequests(String... expected) {
         assertThat(role().pendingRequests().stream()
                         .map(CoordinatorScript::describe)
                         .distinct()
@@ -364,27 +369,41 @@ final class CoordinatorScript {
         return this;
     }
 
-    CoordinatorScript is(Phase phase) {
+    CoordinatorScript expectNoAcceptorRequests() {
+        return expectAcceptorRequests();
+    }
+
+    CoordinatorScript expectPhase(Phase phase) {
         assertThat(role().phase()).isEqualTo(phase);
         return this;
     }
 
-    CoordinatorScript refuses(RequestRefusal refusal) {
+    CoordinatorScript expectRejected(RequestRefusal refusal) {
         assertThat(step.refusal()).isEqualTo(refusal);
         return this;
     }
 
-    CoordinatorScript tells(@Nullable Outcome outcome) {
+    CoordinatorScript expectOutcome(@Nullable Outcome outcome) {
         assertThat(role().outcome()).isEqualTo(outcome);
         return this;
     }
 
-    CoordinatorScript mayLeave(boolean settled) {
-        assertThat(role().settled()).as("may leave the table").isEqualTo(settled);
+    CoordinatorScript expectNoOutcome() {
+        return expectOutcome(null);
+    }
+
+    /** Asserts that the leader can remove the transaction from its in-memory table (rule L7). */
+    CoordinatorScript expectRemovable() {
+        assertThat(role().settled()).as("removable from the leader's table").isTrue();
         return this;
     }
 
-    CoordinatorScript because(AbortReason.Code code) {
+    CoordinatorScript expectNotRemovable() {
+        assertThat(role().settled()).as("removable from the leader's table").isFalse();
+        return this;
+    }
+
+    CoordinatorScript expectAbortReason(AbortReason.Code code) {
         assertThat(role().reason()).isNotNull().extracting(AbortReason::code).isEqualTo(code);
         return this;
     }
@@ -409,21 +428,21 @@ final class CoordinatorScript {
             case LogRecord.Acknowledged r -> "ACKED " + String.join(",", r.participants());
             case LogRecord.HeuristicReported r -> "HEURISTIC " + r.participant() + " " + r.kind();
             case LogRecord.HeuristicResolved r -> "RESOLVED " + r.participant();
-            default -> throw new AssertionError("No record of Paxos Commit: " + record);
+            default -> throw new AssertionError("Unexpected record in Paxos Commit: " + record);
         };
     }
 
-    private static String describe(ReplicaRequest asked) {
-        return switch (((AcceptorCall) asked).request()) {
-            case AcceptorRequest.TakeRounds r -> "a round from " + r.atLeast();
-            case AcceptorRequest.Phase1a r -> "promise of " + r.ballot();
+    private static String describe(ReplicaRequest pending) {
+        return switch (((AcceptorCall) pending).request()) {
+            case AcceptorRequest.TakeRounds r -> "reserve round " + r.atLeast();
+            case AcceptorRequest.Phase1a r -> "promise ballot " + r.ballot();
             case AcceptorRequest.Phase2a r ->
-                "acceptance of " + r.ballot() + ": "
+                "accept ballot " + r.ballot() + ": "
                         + (r.proposal().equals(Proposal.ABORT)
                                 ? "ABORTED"
                                 : r.proposal().branches().toString());
-            case AcceptorRequest.VoteBundle r -> "votes of " + String.join(",", r.prepared());
-            default -> throw new AssertionError("No request of a leader: " + asked);
+            case AcceptorRequest.VoteBundle r -> "accept votes of " + String.join(",", r.prepared());
+            default -> throw new AssertionError("Unexpected request from a leader: " + pending);
         };
     }
 }

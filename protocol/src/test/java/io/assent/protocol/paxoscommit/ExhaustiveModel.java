@@ -16,19 +16,19 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Every state that three acceptors can reach: each message is on its way for ever, so an acceptor may take any of them
- * at any time and as often as it likes. All participants vote; a proposer may be active in every ballot.
+ * Explores every state that three acceptors can reach. An acceptor can receive any sent message at any time and any
+ * number of times. All participants vote, and every ballot can have an active proposer.
  */
 final class ExhaustiveModel {
 
-    private static final AcceptorList ACCEPTORS = PaxosScript.THREE;
+    private static final AcceptorList ACCEPTORS = PaxosFixtures.THREE_ACCEPTORS;
     private static final int[] MAJORITIES = {0b011, 0b101, 0b110, 0b111};
 
     private final Rules rules;
     private final Registered registered;
     private final List<Ballot> ballots;
     private final Set<String> seen = new HashSet<>();
-    private final Deque<World> open = new ArrayDeque<>();
+    private final Deque<ModelState> open = new ArrayDeque<>();
     private int committed;
     private int aborted;
 
@@ -38,118 +38,118 @@ final class ExhaustiveModel {
         this.ballots = ballots;
     }
 
-    /** Thrown when two outcomes can be told. */
+    /** Thrown when two different outcomes can be reported. */
     static final class Disagreement extends RuntimeException {
         Disagreement(String message, @Nullable Throwable cause) {
             super(message, cause);
         }
     }
 
-    /** A state of the world; not changed any more once it is visited. */
-    private static final class World {
+    /** One state of the model. It does not change after it has been visited. */
+    private static final class ModelState {
         private final AcceptorState[] acceptors;
-        /** By ballot, then by acceptor; null where there is none. */
+        /** The promises by ballot and acceptor, with null for a missing promise. */
         private final AcceptorReply.Phase1b[][] promises;
-        /** By ballot, or null. */
+        /** The proposals by ballot, with null for a missing proposal. */
         private final Proposal[] proposals;
-        /** What acceptors have ever said to have accepted. */
+        /** All acceptances that the acceptors have reported. */
         private final Tally tally;
-        /** The same in words. */
-        private final String said;
-        /** An outcome that was told without being counted, or null. */
-        private final @Nullable Outcome told;
-        /** How many crashes there may still be. */
+        /** The tally as text, for the state's key. */
+        private final String tallyKey;
+        /** An outcome that a proposer reported without a tally, or null. */
+        private final @Nullable Outcome reported;
+        /** The number of crashes that can still occur. */
         private final int crashes;
 
-        World(
+        ModelState(
                 AcceptorState[] acceptors,
                 AcceptorReply.Phase1b[][] promises,
                 Proposal[] proposals,
                 Tally tally,
-                String said,
-                @Nullable Outcome told,
+                String tallyKey,
+                @Nullable Outcome reported,
                 int crashes) {
             this.acceptors = acceptors;
             this.promises = promises;
             this.proposals = proposals;
             this.tally = tally;
-            this.said = said;
-            this.told = told;
+            this.tallyKey = tallyKey;
+            this.reported = reported;
             this.crashes = crashes;
         }
 
-        World copy() {
+        ModelState copy() {
             AcceptorReply.Phase1b[][] promisesCopy = new AcceptorReply.Phase1b[promises.length][];
             for (int i = 0; i < promises.length; i++) {
                 promisesCopy[i] = promises[i].clone();
             }
-            return new World(acceptors.clone(), promisesCopy, proposals.clone(), tally, said, told, crashes);
+            return new ModelState(acceptors.clone(), promisesCopy, proposals.clone(), tally, tallyKey, reported, crashes);
         }
 
-        World saying(Tally next, String words) {
-            if (said.contains(words)) {
+        ModelState withAcceptance(Tally next, String keyPart) {
+            if (tallyKey.contains(keyPart)) {
                 return this;
             }
-            String[] all = (said + words + ";").split(";", -1);
+            String[] all = (tallyKey + keyPart + ";").split(";", -1);
             Arrays.sort(all);
-            return new World(
-                    acceptors, promises, proposals, next, String.join(";", all).substring(1) + ";", told, crashes);
+            return new ModelState(
+                    acceptors, promises, proposals, next, String.join(";", all).substring(1) + ";", reported, crashes);
         }
 
-        World telling(@Nullable Outcome outcome) {
-            return new World(acceptors, promises, proposals, tally, said, outcome, crashes);
+        ModelState withReportedOutcome(@Nullable Outcome outcome) {
+            return new ModelState(acceptors, promises, proposals, tally, tallyKey, outcome, crashes);
         }
 
-        World crashing(int acceptor) {
-            World next = new World(acceptors, promises, proposals, tally, said, told, crashes - 1);
-            next.acceptors[acceptor] = AcceptorState.unknown(PaxosScript.T);
+        ModelState withCrash(int acceptor) {
+            ModelState next = new ModelState(acceptors, promises, proposals, tally, tallyKey, reported, crashes - 1);
+            next.acceptors[acceptor] = AcceptorState.unknown(PaxosFixtures.T);
             return next;
         }
 
         String key() {
             StringBuilder key = new StringBuilder(160);
             for (AcceptorState state : acceptors) {
-                key.append(state.promised()).append(words(state.registrar(), state.branches()));
+                key.append(state.promised()).append(keyPart(state.registrar(), state.branches()));
             }
             for (AcceptorReply.Phase1b[] ofBallot : promises) {
                 for (AcceptorReply.Phase1b promise : ofBallot) {
-                    key.append(promise == null ? "-" : words(promise.registrar(), promise.branches()));
+                    key.append(promise == null ? "-" : keyPart(promise.registrar(), promise.branches()));
                 }
             }
             for (Proposal proposal : proposals) {
-                key.append(proposal == null ? "-" : word(proposal.registrar())).append('=');
+                key.append(proposal == null ? "-" : valueKey(proposal.registrar())).append('=');
                 if (proposal != null) {
                     proposal.branches().values().forEach(value -> key.append(value.code()));
                 }
             }
-            return key.append(said).append(told).append(crashes).toString();
+            return key.append(tallyKey).append(reported).append(crashes).toString();
         }
 
-        private static String words(
+        private static String keyPart(
                 @Nullable Acceptance<RegistrarValue> registrar, Map<String, Acceptance<BranchValue>> branches) {
-            StringBuilder words = new StringBuilder("[");
+            StringBuilder keyPart = new StringBuilder("[");
             if (registrar != null) {
-                words.append(registrar.ballot()).append(word(registrar.value()));
+                keyPart.append(registrar.ballot()).append(valueKey(registrar.value()));
             }
-            branches.forEach((participant, it) -> words.append(participant.charAt(participant.length() - 1))
+            branches.forEach((participant, it) -> keyPart.append(participant.charAt(participant.length() - 1))
                     .append(it.ballot())
                     .append(it.value().code()));
-            return words.append(']').toString();
+            return keyPart.append(']').toString();
         }
 
-        private static String word(RegistrarValue value) {
+        private static String valueKey(RegistrarValue value) {
             return value instanceof Registered ? "J" : "A";
         }
     }
 
-    /** What was reached. */
+    /** The number of states reached, in total and with each outcome. */
     record Result(int states, int committed, int aborted) {}
 
     /** Visits every state. */
     Result run(int crashes) {
         AcceptorState[] acceptors = new AcceptorState[ACCEPTORS.size()];
-        Arrays.fill(acceptors, AcceptorState.unknown(PaxosScript.T));
-        add(new World(
+        Arrays.fill(acceptors, AcceptorState.unknown(PaxosFixtures.T));
+        add(new ModelState(
                 acceptors,
                 new AcceptorReply.Phase1b[ballots.size()][acceptors.length],
                 new Proposal[ballots.size()],
@@ -158,111 +158,111 @@ final class ExhaustiveModel {
                 null,
                 crashes));
         while (!open.isEmpty()) {
-            World world = open.pop();
-            for (World next : successors(world)) {
+            ModelState current = open.pop();
+            for (ModelState next : successors(current)) {
                 add(next);
             }
         }
         return new Result(seen.size(), committed, aborted);
     }
 
-    private void add(World world) {
-        if (!seen.add(world.key())) {
+    private void add(ModelState current) {
+        if (!seen.add(current.key())) {
             return;
         }
         try {
-            Outcome outcome = world.tally.outcome();
+            Outcome outcome = current.tally.outcome();
             committed += outcome == Outcome.COMMITTED ? 1 : 0;
             aborted += outcome == Outcome.ABORTED ? 1 : 0;
-            if (world.told != null && outcome != null && outcome != world.told) {
-                throw new Disagreement(world.told + " was told, " + outcome + " is chosen: " + world.key(), null);
+            if (current.reported != null && outcome != null && outcome != current.reported) {
+                throw new Disagreement(current.reported + " was reported, " + outcome + " is chosen: " + current.key(), null);
             }
         } catch (IllegalStateException e) {
-            throw new Disagreement("Two outcomes are chosen: " + world.key(), e);
+            throw new Disagreement("Two outcomes are chosen: " + current.key(), e);
         }
-        open.push(world);
+        open.push(current);
     }
 
-    private List<World> successors(World world) {
-        List<World> next = new ArrayList<>();
+    private List<ModelState> successors(ModelState current) {
+        List<ModelState> next = new ArrayList<>();
         for (int acceptor = 0; acceptor < ACCEPTORS.size(); acceptor++) {
             for (RegistrarValue.Address address : registered.participants()) {
-                vote(world, acceptor, address.participant(), next);
+                vote(current, acceptor, address.participant(), next);
             }
             for (int ballot = 0; ballot < ballots.size(); ballot++) {
-                promise(world, acceptor, ballot, next);
-                accept(world, acceptor, ballot, next);
+                promise(current, acceptor, ballot, next);
+                accept(current, acceptor, ballot, next);
             }
-            if (world.crashes > 0 && !rules.keepsDisk()) {
-                next.add(world.copy().crashing(acceptor));
+            if (current.crashes > 0 && !rules.keepsDisk()) {
+                next.add(current.copy().withCrash(acceptor));
             }
         }
         for (int ballot = 0; ballot < ballots.size(); ballot++) {
-            propose(world, ballot, next);
+            propose(current, ballot, next);
         }
         return next;
     }
 
-    private AcceptorReply ask(World next, int acceptor, AcceptorRequest.OfTransaction request) {
-        AcceptorState.Step step = rules.judge(next.acceptors[acceptor], request);
+    private AcceptorReply deliver(ModelState next, int acceptor, AcceptorRequest.OfTransaction request) {
+        AcceptorState.Step step = rules.onTransaction(next.acceptors[acceptor], request);
         next.acceptors[acceptor] = step.next();
         return step.reply();
     }
 
-    private void vote(World world, int acceptor, String participant, List<World> to) {
-        World next = world.copy();
+    private void vote(ModelState current, int acceptor, String participant, List<ModelState> to) {
+        ModelState next = current.copy();
         AcceptorReply reply =
-                ask(next, acceptor, new AcceptorRequest.VoteBundle(PaxosScript.T, registered, List.of(participant)));
+                deliver(next, acceptor, new AcceptorRequest.VoteBundle(PaxosFixtures.T, registered, List.of(participant)));
         if (reply instanceof AcceptorReply.VotesAccepted votes) {
-            to.add(next.saying(count(next, acceptor, votes), acceptor + participant));
+            to.add(next.withAcceptance(count(next, acceptor, votes), acceptor + participant));
         }
     }
 
-    private static Tally count(World world, int acceptor, AcceptorReply.VotesAccepted votes) {
-        return world.tally.with(ACCEPTORS.acceptors().get(acceptor).id(), votes);
+    private static Tally count(ModelState current, int acceptor, AcceptorReply.VotesAccepted votes) {
+        return current.tally.with(ACCEPTORS.acceptors().get(acceptor).id(), votes);
     }
 
-    private void promise(World world, int acceptor, int ballot, List<World> to) {
-        World next = world.copy();
-        AcceptorReply reply = ask(next, acceptor, new AcceptorRequest.Phase1a(PaxosScript.T, ballots.get(ballot)));
+    private void promise(ModelState current, int acceptor, int ballot, List<ModelState> to) {
+        ModelState next = current.copy();
+        AcceptorReply reply = deliver(next, acceptor, new AcceptorRequest.Phase1a(PaxosFixtures.T, ballots.get(ballot)));
         if (reply instanceof AcceptorReply.Phase1b promise) {
             next.promises[ballot][acceptor] = promise;
             to.add(next);
         }
     }
 
-    private void propose(World world, int ballot, List<World> to) {
-        if (world.proposals[ballot] != null) {
+    private void propose(ModelState current, int ballot, List<ModelState> to) {
+        if (current.proposals[ballot] != null) {
             return;
         }
         for (int majority : MAJORITIES) {
             Map<AcceptorId, AcceptorReply.Phase1b> promises = new TreeMap<>();
             for (int acceptor = 0; acceptor < ACCEPTORS.size(); acceptor++) {
-                AcceptorReply.Phase1b promise = world.promises[ballot][acceptor];
+                AcceptorReply.Phase1b promise = current.promises[ballot][acceptor];
                 if (promise != null && (majority & 1 << acceptor) != 0) {
                     promises.put(ACCEPTORS.acceptors().get(acceptor).id(), promise);
                 }
             }
             if (promises.size() == Integer.bitCount(majority)) {
-                World next = world.copy();
+                ModelState next = current.copy();
                 next.proposals[ballot] = rules.propose(ACCEPTORS, promises);
-                Outcome told = rules.outcomeOf(ACCEPTORS, promises);
-                to.add(told == null ? next : next.telling(told));
+                Outcome reported = rules.outcomeOf(ACCEPTORS, promises);
+                to.add(reported == null ? next : next.withReportedOutcome(reported));
             }
         }
     }
 
-    private void accept(World world, int acceptor, int ballot, List<World> to) {
-        Proposal proposal = world.proposals[ballot];
+    private void accept(ModelState current, int acceptor, int ballot, List<ModelState> to) {
+        Proposal proposal = current.proposals[ballot];
         if (proposal == null) {
             return;
         }
-        World next = world.copy();
+        ModelState next = current.copy();
         AcceptorReply reply =
-                ask(next, acceptor, new AcceptorRequest.Phase2a(PaxosScript.T, ballots.get(ballot), proposal));
+                deliver(next, acceptor, new AcceptorRequest.Phase2a(PaxosFixtures.T, ballots.get(ballot), proposal));
         if (reply instanceof AcceptorReply.Phase2b) {
             AcceptorId id = ACCEPTORS.acceptors().get(acceptor).id();
-            to.add(next.saying(
+            to.add(next.withAcceptance(
                     next.tally.with(id, ballots.get(ballot), proposal), acceptor + ":" + ballots.get(ballot)));
         }
     }

@@ -1,7 +1,7 @@
 package io.assent.protocol.paxoscommit;
 
-import static io.assent.protocol.paxoscommit.PaxosScript.ballot;
-import static io.assent.protocol.paxoscommit.PaxosScript.registered;
+import static io.assent.protocol.paxoscommit.PaxosFixtures.ballot;
+import static io.assent.protocol.paxoscommit.PaxosFixtures.registered;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** No two outcomes can be told in any reachable state; without a rule they can. */
+/** Tests that no reachable state of the acceptors has two outcomes, unless a {@link Mutant} breaks a rule. */
 @Tag("3.1")
 @Tag("3.3")
 @SystemTest
@@ -23,16 +23,16 @@ class ExhaustiveModelTest {
     private static final List<Ballot> THREE_RECOVERIES = List.of(ballot(3), ballot(4), ballot(8));
 
     @Test
-    void twoParticipantsAndTwoRecoveriesAgree() {
-        agree("2 participants, 2 recoveries", registered("bank-a", "bank-b"), TWO_RECOVERIES);
+    void outcomesNeverConflictWithTwoParticipantsAndTwoRecoveryBallots() {
+        assertAgreement("2 participants, 2 recoveries", registered("bank-a", "bank-b"), TWO_RECOVERIES);
     }
 
     @Test
-    void oneParticipantAndThreeRecoveriesAgree() {
-        agree("1 participant, 3 recoveries", registered("bank-a"), THREE_RECOVERIES);
+    void outcomesNeverConflictWithOneParticipantAndThreeRecoveryBallots() {
+        assertAgreement("1 participant, 3 recoveries", registered("bank-a"), THREE_RECOVERIES);
     }
 
-    private static void agree(String what, RegistrarValue.Registered registered, List<Ballot> ballots) {
+    private static void assertAgreement(String what, RegistrarValue.Registered registered, List<Ballot> ballots) {
         ExhaustiveModel.Result result = new ExhaustiveModel(new Rules(), registered, ballots).run(0);
         System.out.println(what + ": " + result);
         assertThat(result.committed()).isPositive();
@@ -41,10 +41,10 @@ class ExhaustiveModelTest {
 
     @ParameterizedTest
     @EnumSource(names = {"M11", "M12", "M13", "M48", "M49", "M50", "M51", "M53"})
-    void withoutARuleTheyDoNot(Mutant mutant) {
+    void findsADisagreementWhenAMutantBreaksAProtocolRule(Mutant mutant) {
         ExhaustiveModel model = new ExhaustiveModel(mutant.rules(), registered("bank-a"), TWO_RECOVERIES);
         assertThatThrownBy(() -> model.run(1))
-                .as("%s: %s", mutant, mutant.drops())
+                .as("%s: %s", mutant, mutant.description())
                 .isInstanceOfAny(ExhaustiveModel.Disagreement.class, IllegalStateException.class);
     }
 }

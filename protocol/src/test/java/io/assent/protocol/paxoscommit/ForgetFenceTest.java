@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** When a leader retries a seal. */
+/** Tests when a leader retries a rejected seal, the request that closes a range of transactions to new votes. */
 @Tag("Q6")
 class ForgetFenceTest {
 
@@ -42,7 +42,7 @@ class ForgetFenceTest {
     }
 
     @Test
-    void anOutbidSealIsRetriedOnceWithoutWaitingForItsTimeout() {
+    void retriesASealImmediatelyWhenAnAcceptorHasPromisedAHigherBallot() {
         refuse(40);
 
         fence.sealUpTo(TARGET, 1);
@@ -55,7 +55,7 @@ class ForgetFenceTest {
     }
 
     @Test
-    void aSealThatAHigherBallotDoesNotHelpWaitsForItsTimeout() {
+    void waitsForTheTimeoutWhenASealIsRejectedDespiteAHigherBallot() {
         refuse(40);
         fence.sealUpTo(TARGET, 1);
         refuse(40); // A leader of a later term has sealed the range.

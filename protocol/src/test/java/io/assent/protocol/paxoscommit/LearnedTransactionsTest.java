@@ -1,6 +1,6 @@
 package io.assent.protocol.paxoscommit;
 
-import static io.assent.protocol.paxoscommit.PaxosScript.born;
+import static io.assent.protocol.paxoscommit.PaxosFixtures.born;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.protocol.Births;
@@ -10,7 +10,7 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-/** A bit for each transaction that is learned, as long as it may be asked for. */
+/** Tests the bit set in which an acceptor marks the transactions whose outcome is in the log. */
 class LearnedTransactionsTest {
 
     private static final List<Long> SEQUENCES = List.of(0L, 1L, 65_535L, 65_536L, 131_071L, 4_294_967_295L);
@@ -18,7 +18,7 @@ class LearnedTransactionsTest {
     private final LearnedTransactions learned = new LearnedTransactions();
 
     @Test
-    void eachBirthIsItsOwn() {
+    void distinguishesTransactionsByTermAndSequence() {
         for (long sequence : SEQUENCES) {
             assertThat(learned.contains(born(5, sequence))).isFalse();
             learned.add(born(5, sequence));
@@ -32,7 +32,7 @@ class LearnedTransactionsTest {
     }
 
     @Test
-    void whatIsAboveTheHorizonStays() {
+    void forgetKeepsTransactionsAboveTheRetentionHorizon() {
         SEQUENCES.forEach(sequence -> learned.add(born(5, sequence)));
         learned.add(born(6, 0));
 
@@ -49,7 +49,7 @@ class LearnedTransactionsTest {
     }
 
     @Test
-    void whatIsForgottenCostsNothing() {
+    void forgettingAllTransactionsFreesAllChunks() {
         IntStream.range(1, 100)
                 .forEach(term ->
                         LongStream.range(0, 3).forEach(sequence -> learned.add(born(term, sequence * 65_536))));

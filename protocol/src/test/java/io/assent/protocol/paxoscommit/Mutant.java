@@ -9,35 +9,35 @@ import java.util.TreeMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The rules of the acceptor and of recovery, each dropped by one decorator; the models must notice every one. */
+/** Lists deliberate bugs that the models must detect. Each breaks one rule of the acceptor or of recovery. */
 enum Mutant {
     M11("3.3", "recovery proposes ABORTED whatever was accepted", AlwaysAborts::new),
-    M12("3.3", "a majority without a vote is told as ABORTED, unaccepted", NobodyVotedMeansAborted::new),
-    M13("Q1", "an acceptor that lost its disk comes back as the same", Forgets::new),
-    M13_FSYNC("3.1", "an acceptor answers before its disk has it", AnswersEarly::new),
-    M21("Q5", "a NO travels at ballot 0", RelaysNo::new),
-    M22("Q6", "FORGET asks the acceptors without sealing", AsksWithoutSealing::new),
+    M12("3.3", "promises without votes are reported as ABORTED", PresumesAbortWithoutVotes::new),
+    M13("Q1", "an acceptor that lost its disk comes back as the same", LosesDisk::new),
+    M13_FSYNC("3.1", "an acceptor answers before its disk has it", RepliesBeforeSync::new),
+    M21("Q5", "a NO vote is relayed in ballot 0", RelaysNo::new),
+    M22("Q6", "FORGET asks the acceptors without sealing", DoesNotRecordSeal::new),
     M48("3.1", "a vote is accepted after a promise", VoteAfterPromise::new),
     M49("3.1", "values are accepted below the promise", AcceptsBelowPromise::new),
     M50("3.1", "a lower ballot is promised after a higher one", PromisesDownwards::new),
     M51("3.1", "the promise of an unknown transaction is not kept", ForgetsPromiseOfUnknown::new),
     M52("3.1", "a vote with another list of participants is accepted", AcceptsAnyList::new),
     M53("3.3", "recovery takes the value of the lowest ballot", TakesLowest::new),
-    M54("3.1", "a proposer that died begins its rounds anew", UsesRoundsTwice::new),
+    M54("3.1", "a proposer reuses its rounds after a crash", UsesRoundsTwice::new),
     M55("Q6", "a forgotten transaction is accepted anew", AcceptsForgotten::new),
     M56("Q6", "what a seal does not report counts as phase 1b without acceptances", TakesReportForPhase1b::new),
     M57("Q6", "a sealed acceptor refuses its sealer's promises too", RefusesItsSealer::new),
     M68("Q6", "an acceptor keeps nothing of what is LEARNED", DropsLearned::new);
 
     private final String rule;
-    private final String drops;
+    private final String description;
 
     @SuppressWarnings("ImmutableEnumChecker") // A reference to a constructor.
     private final Supplier<Rules> rules;
 
-    Mutant(String rule, String drops, Supplier<Rules> rules) {
+    Mutant(String rule, String description, Supplier<Rules> rules) {
         this.rule = rule;
-        this.drops = drops;
+        this.description = description;
         this.rules = rules;
     }
 
@@ -45,8 +45,8 @@ enum Mutant {
         return rule;
     }
 
-    String drops() {
-        return drops;
+    String description() {
+        return description;
     }
 
     Rules rules() {
@@ -72,7 +72,7 @@ enum Mutant {
         }
     }
 
-    private static final class NobodyVotedMeansAborted extends Rules {
+    private static final class PresumesAbortWithoutVotes extends Rules {
         @Override
         @Nullable
         Outcome outcomeOf(AcceptorList acceptors, Map<AcceptorId, AcceptorReply.Phase1b> promises) {
@@ -81,14 +81,14 @@ enum Mutant {
         }
     }
 
-    private static final class Forgets extends Rules {
+    private static final class LosesDisk extends Rules {
         @Override
         boolean keepsDisk() {
             return false;
         }
     }
 
-    private static final class AnswersEarly extends Rules {
+    private static final class RepliesBeforeSync extends Rules {
         @Override
         boolean awaitsDisk() {
             return false;
@@ -102,7 +102,7 @@ enum Mutant {
         }
     }
 
-    private static final class AsksWithoutSealing extends Rules {
+    private static final class DoesNotRecordSeal extends Rules {
         @Override
         Acceptor.Step on(Acceptor acceptor, AcceptorRequest request) {
             Acceptor.Step step = super.on(acceptor, request);
@@ -112,7 +112,7 @@ enum Mutant {
 
     private static final class VoteAfterPromise extends Rules {
         @Override
-        AcceptorState.Step judge(AcceptorState state, AcceptorRequest.OfTransaction request) {
+        AcceptorState.Step onTransaction(AcceptorState state, AcceptorRequest.OfTransaction request) {
             AcceptorState.Step step = state.on(request);
             if (!(request instanceof AcceptorRequest.VoteBundle votes)
                     || !(step.reply() instanceof AcceptorReply.Refused)) {
@@ -131,7 +131,7 @@ enum Mutant {
 
     private static final class AcceptsBelowPromise extends Rules {
         @Override
-        AcceptorState.Step judge(AcceptorState state, AcceptorRequest.OfTransaction request) {
+        AcceptorState.Step onTransaction(AcceptorState state, AcceptorRequest.OfTransaction request) {
             AcceptorState.Step step = state.on(request);
             if (!(request instanceof AcceptorRequest.Phase2a r) || !(step.reply() instanceof AcceptorReply.Refused)) {
                 return step;
@@ -147,7 +147,7 @@ enum Mutant {
 
     private static final class PromisesDownwards extends Rules {
         @Override
-        AcceptorState.Step judge(AcceptorState state, AcceptorRequest.OfTransaction request) {
+        AcceptorState.Step onTransaction(AcceptorState state, AcceptorRequest.OfTransaction request) {
             AcceptorState.Step step = state.on(request);
             if (!(request instanceof AcceptorRequest.Phase1a r)
                     || !state.promised().isAbove(r.ballot())) {
@@ -161,7 +161,7 @@ enum Mutant {
 
     private static final class ForgetsPromiseOfUnknown extends Rules {
         @Override
-        AcceptorState.Step judge(AcceptorState state, AcceptorRequest.OfTransaction request) {
+        AcceptorState.Step onTransaction(AcceptorState state, AcceptorRequest.OfTransaction request) {
             AcceptorState.Step step = state.on(request);
             boolean unknown = state.equals(AcceptorState.unknown(state.transaction()));
             return unknown && request instanceof AcceptorRequest.Phase1a
@@ -172,7 +172,7 @@ enum Mutant {
 
     private static final class AcceptsAnyList extends Rules {
         @Override
-        AcceptorState.Step judge(AcceptorState state, AcceptorRequest.OfTransaction request) {
+        AcceptorState.Step onTransaction(AcceptorState state, AcceptorRequest.OfTransaction request) {
             AcceptorState.Step step = state.on(request);
             if (!(request instanceof AcceptorRequest.VoteBundle votes)
                     || !(step.reply() instanceof AcceptorReply.Rejected)) {
@@ -190,7 +190,7 @@ enum Mutant {
     }
 
     private static final class TakesLowest extends Rules {
-        /** Exchanges low and high ballots, and so takes the value of the lowest. */
+        /** Reverses the order of the ballots, so that recovery takes the value of the lowest. */
         @Override
         @Nullable
         Proposal propose(AcceptorList acceptors, Map<AcceptorId, AcceptorReply.Phase1b> promises) {

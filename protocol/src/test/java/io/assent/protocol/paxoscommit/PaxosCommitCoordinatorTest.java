@@ -11,14 +11,14 @@ import static io.assent.protocol.paxoscommit.CoordinatorScript.promising;
 import static io.assent.protocol.paxoscommit.CoordinatorScript.proposing;
 import static io.assent.protocol.paxoscommit.CoordinatorScript.recovering;
 import static io.assent.protocol.paxoscommit.CoordinatorScript.takenOver;
-import static io.assent.protocol.paxoscommit.CoordinatorScript.takingARound;
+import static io.assent.protocol.paxoscommit.CoordinatorScript.reservingRound;
 import static io.assent.protocol.paxoscommit.CoordinatorScript.voted;
-import static io.assent.protocol.paxoscommit.PaxosScript.A;
-import static io.assent.protocol.paxoscommit.PaxosScript.B;
-import static io.assent.protocol.paxoscommit.PaxosScript.C;
-import static io.assent.protocol.paxoscommit.PaxosScript.T;
-import static io.assent.protocol.paxoscommit.PaxosScript.ballot;
-import static io.assent.protocol.paxoscommit.PaxosScript.phase1a;
+import static io.assent.protocol.paxoscommit.PaxosFixtures.A;
+import static io.assent.protocol.paxoscommit.PaxosFixtures.B;
+import static io.assent.protocol.paxoscommit.PaxosFixtures.C;
+import static io.assent.protocol.paxoscommit.PaxosFixtures.T;
+import static io.assent.protocol.paxoscommit.PaxosFixtures.ballot;
+import static io.assent.protocol.paxoscommit.PaxosFixtures.phase1a;
 
 import io.assent.protocol.AbortReason;
 import io.assent.protocol.AcceptorId;
@@ -35,7 +35,9 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The leader's role under Paxos Commit: sections 3.2 and 3.3, Q3 to Q8. */
+/**
+ * Tests how the Paxos Commit coordinator reaches an outcome with its acceptors (sections 3.2 and 3.3, rules Q3 to Q8).
+ */
 @Tag("U2")
 @Tag("Q3")
 @Tag("Q4")
@@ -45,359 +47,359 @@ class PaxosCommitCoordinatorTest {
     private static final LogRecord.Learned COMMITTED = new LogRecord.Learned(
             T, List.of(BANK_A.withVote(Vote.YES), BANK_B.withVote(Vote.YES)), Outcome.COMMITTED, 1_000);
     private static final LogRecord.Learned ABORTED = new LogRecord.Learned(T, List.of(), Outcome.ABORTED, 1_000);
-    private static final Member[] NOBODY = {};
+    private static final Member[] NO_MEMBERS = {};
     private static final AcceptorReply FORGOTTEN = new AcceptorReply.Rejected(T, AcceptorReply.Reason.FORGOTTEN);
 
     // The normal case (3.2)
 
     @Test
-    void commitIsToldWhenAMajorityHasAcceptedAllVotesAndLearnedLater() {
-        voted().asks("votes of bank-a", "votes of bank-b")
-                .consults(C)
-                .does()
-                .tells(null)
-                .consults(A)
-                .does("log LEARNED COMMITTED", "send COMMIT bank-a", "send COMMIT bank-b")
-                .tells(Outcome.COMMITTED)
-                .acknowledges(BANK_A)
-                .acknowledges(BANK_B)
-                .does()
-                .is(Phase.COMMITTING)
-                .logApplies()
-                .does("log ACKED bank-a,bank-b")
-                .is(Phase.COMMITTED)
-                .mayLeave(false)
-                .logApplies()
-                .mayLeave(true);
+    void sendsCommitOnceAMajorityAcceptsAllVotesWithoutWaitingForTheLog() {
+        voted().expectAcceptorRequests("accept votes of bank-a", "accept votes of bank-b")
+                .exchangeWith(C)
+                .expectNoActions()
+                .expectNoOutcome()
+                .exchangeWith(A)
+                .expectActions("log LEARNED COMMITTED", "send COMMIT bank-a", "send COMMIT bank-b")
+                .expectOutcome(Outcome.COMMITTED)
+                .receiveAck(BANK_A)
+                .receiveAck(BANK_B)
+                .expectNoActions()
+                .expectPhase(Phase.COMMITTING)
+                .applyNextRecord()
+                .expectActions("log ACKED bank-a,bank-b")
+                .expectPhase(Phase.COMMITTED)
+                .expectNotRemovable()
+                .applyNextRecord()
+                .expectRemovable();
     }
 
     @Test
-    void acknowledgementsAfterLearnedEndIt() {
+    void commitCompletesWhenAllMembersAcknowledgeAfterTheOutcomeIsLogged() {
         committing()
-                .logApplies()
-                .acknowledges(BANK_B)
-                .does()
-                .acknowledges(BANK_A)
-                .does("log ACKED bank-b,bank-a")
-                .is(Phase.COMMITTED);
+                .applyNextRecord()
+                .receiveAck(BANK_B)
+                .expectNoActions()
+                .receiveAck(BANK_A)
+                .expectActions("log ACKED bank-b,bank-a")
+                .expectPhase(Phase.COMMITTED);
     }
 
     @Test
-    void votesThatParticipantsBringThemselvesCount() {
-        CoordinatorScript script = preparing().votesAt(BANK_A, A, B).votesAt(BANK_B, A, B);
+    void countsVotesThatParticipantsSendDirectlyToAcceptors() {
+        CoordinatorScript script = preparing().voteDirectly(BANK_A, A, B).voteDirectly(BANK_B, A, B);
         List<CoordinatorEvent> reports = List.of(report(A), report(B));
-        script.hearsLate(reports).is(Phase.COMMITTING).tells(Outcome.COMMITTED);
+        script.receiveHeldReplies(reports).expectPhase(Phase.COMMITTING).expectOutcome(Outcome.COMMITTED);
     }
 
     private static CoordinatorEvent report(AcceptorId by) {
         List<String> both = List.of("bank-a", "bank-b");
         return new CoordinatorEvent.ReplicaReplied(
-                new AcceptorCall(by, new AcceptorRequest.VoteBundle(T, PaxosScript.J, both)),
-                new AcceptorReply.VotesAccepted(T, PaxosScript.J, both));
+                new AcceptorCall(by, new AcceptorRequest.VoteBundle(T, PaxosFixtures.PARTICIPANTS, both)),
+                new AcceptorReply.VotesAccepted(T, PaxosFixtures.PARTICIPANTS, both));
     }
 
     @Test
-    void whereNobodyVotesTheLogAloneKeepsIt() {
-        begun().commit(NOBODY)
-                .does("log LEARNED COMMITTED")
-                .asks()
-                .is(Phase.DECIDING)
-                .tells(null)
-                .logApplies()
-                .is(Phase.COMMITTED)
-                .mayLeave(true);
-        begun().commit(NOBODY).logAppliesIn(TERM + 1).is(Phase.DEPOSED);
+    void emptyTransactionCommitsThroughTheLogWithoutAcceptors() {
+        begun().commit(NO_MEMBERS)
+                .expectActions("log LEARNED COMMITTED")
+                .expectNoAcceptorRequests()
+                .expectPhase(Phase.DECIDING)
+                .expectNoOutcome()
+                .applyNextRecord()
+                .expectPhase(Phase.COMMITTED)
+                .expectRemovable();
+        begun().commit(NO_MEMBERS).applyNextRecordInTerm(TERM + 1).expectPhase(Phase.DEPOSED);
     }
 
     // Aborts (Q8)
 
     @Test
-    void anAbortBeforePrepareIsToldToWhoIsNamedAndNotEnlisted() {
-        begun().enlists(BANK_A).abort(BANK_B).does("send ABORT bank-a", "send ABORT bank-b");
-        preparing().abort(CoordinatorScript.member("bank-c")).does().is(Phase.DECIDING);
+    void abortBeforePrepareNotifiesUnenlistedBranchesListedInTheRequest() {
+        begun().enlist(BANK_A).abort(BANK_B).expectActions("send ABORT bank-a", "send ABORT bank-b");
+        preparing().abort(CoordinatorScript.member("bank-c")).expectNoActions().expectPhase(Phase.DECIDING);
     }
 
     @Test
-    void anAbortBeforePrepareIsFinalFromMemory_Q8() {
-        begun().abort().does().is(Phase.ABORTED).mayLeave(true);
-        begun().enlists(BANK_A)
+    void abortBeforePrepareNeedsNoBallotOrLogRecord_Q8() {
+        begun().abort().expectNoActions().expectPhase(Phase.ABORTED).expectRemovable();
+        begun().enlist(BANK_A)
                 .abort()
-                .does("send ABORT bank-a")
-                .is(Phase.ABORTING)
-                .tells(Outcome.ABORTED)
-                .timer()
-                .is(Phase.ABORTED)
-                .mayLeave(true);
-        begun().timer().is(Phase.ABORTED);
-        begun().enlists(BANK_A).timer().is(Phase.ABORTING).because(AbortReason.Code.TIMEOUT);
+                .expectActions("send ABORT bank-a")
+                .expectPhase(Phase.ABORTING)
+                .expectOutcome(Outcome.ABORTED)
+                .fireTimer()
+                .expectPhase(Phase.ABORTED)
+                .expectRemovable();
+        begun().fireTimer().expectPhase(Phase.ABORTED);
+        begun().enlist(BANK_A).fireTimer().expectPhase(Phase.ABORTING).expectAbortReason(AbortReason.Code.TIMEOUT);
         begun().commit(BANK_A, BANK_B.withVote(Vote.NO))
-                .does("send ABORT bank-a")
-                .is(Phase.ABORTING)
-                .because(AbortReason.Code.VOTE_NO);
-        begun().commit(BANK_B.withVote(Vote.NO)).does().is(Phase.ABORTED);
+                .expectActions("send ABORT bank-a")
+                .expectPhase(Phase.ABORTING)
+                .expectAbortReason(AbortReason.Code.VOTE_NO);
+        begun().commit(BANK_B.withVote(Vote.NO)).expectNoActions().expectPhase(Phase.ABORTED);
     }
 
     @Test
-    void anAbortBeforePrepareIsOverWhenAllHaveAnswered() {
+    void abortBeforePrepareCompletesWhenAllMembersHaveReplied() {
         List<Reply> last = List.of(
                 new Reply.Acknowledged(T, "bank-b"),
                 new Reply.Expired(T, "bank-b"),
                 new Reply.Heuristic(T, "bank-b", HeuristicKind.COMMIT));
         for (Reply reply : last) {
-            begun().enlists(BANK_A)
-                    .enlists(BANK_B)
+            begun().enlist(BANK_A)
+                    .enlist(BANK_B)
                     .abort()
-                    .acknowledges(BANK_A)
-                    .is(Phase.ABORTING)
-                    .hears(reply)
-                    .does()
-                    .is(Phase.ABORTED)
-                    .mayLeave(true);
+                    .receiveAck(BANK_A)
+                    .expectPhase(Phase.ABORTING)
+                    .receive(reply)
+                    .expectNoActions()
+                    .expectPhase(Phase.ABORTED)
+                    .expectRemovable();
         }
     }
 
     @Test
-    void anAbortAfterPrepareIsToldWhenItIsChosen_Q8() {
+    void abortAfterPrepareIsReportedOnlyOnceAMajorityAcceptsTheAbort_Q8() {
         aborting()
-                .does("log LEARNED ABORTED", "send ABORT bank-b")
-                .because(AbortReason.Code.VOTE_NO)
-                .acknowledges(BANK_B)
-                .is(Phase.ABORTING)
-                .logApplies()
-                .is(Phase.ABORTED)
-                .mayLeave(true);
-        aborting().logApplies().acknowledges(BANK_B).is(Phase.ABORTED).mayLeave(true);
+                .expectActions("log LEARNED ABORTED", "send ABORT bank-b")
+                .expectAbortReason(AbortReason.Code.VOTE_NO)
+                .receiveAck(BANK_B)
+                .expectPhase(Phase.ABORTING)
+                .applyNextRecord()
+                .expectPhase(Phase.ABORTED)
+                .expectRemovable();
+        aborting().applyNextRecord().receiveAck(BANK_B).expectPhase(Phase.ABORTED).expectRemovable();
         aborting()
-                .logApplies()
-                .hears(new Reply.Expired(T, "bank-b"))
-                .is(Phase.ABORTED)
-                .mayLeave(true);
-        preparing().abort().tells(null).asks("a round from 1").because(AbortReason.Code.INITIATOR);
-        preparing().timer().tells(null).asks("a round from 1").because(AbortReason.Code.UNREACHABLE);
-        preparing().commit(BANK_A).asks("a round from 1").because(AbortReason.Code.BRANCH_MISMATCH);
+                .applyNextRecord()
+                .receive(new Reply.Expired(T, "bank-b"))
+                .expectPhase(Phase.ABORTED)
+                .expectRemovable();
+        preparing().abort().expectNoOutcome().expectAcceptorRequests("reserve round 1").expectAbortReason(AbortReason.Code.INITIATOR);
+        preparing().fireTimer().expectNoOutcome().expectAcceptorRequests("reserve round 1").expectAbortReason(AbortReason.Code.UNREACHABLE);
+        preparing().commit(BANK_A).expectAcceptorRequests("reserve round 1").expectAbortReason(AbortReason.Code.BRANCH_MISMATCH);
     }
 
     @Test
-    void anAbortMayFindThatTheCommitIsChosen_Q8() {
+    void commitsDespiteATimeoutWhenAMajorityAlreadyAcceptedAllVotes_Q8() {
         CoordinatorScript script = voted();
-        script.asksInVain(A);
-        script.asksInVain(B);
-        script.timer()
-                .consults(A)
-                .asks("promise of 3")
-                .consults(A)
-                .consults(C)
-                .asks("acceptance of 3: {bank-a=PREPARED, bank-b=PREPARED}")
-                .consults(A)
-                .consults(C)
-                .does("log LEARNED COMMITTED", "send COMMIT bank-a", "send COMMIT bank-b")
-                .tells(Outcome.COMMITTED);
+        script.sendAndHoldReplies(A);
+        script.sendAndHoldReplies(B);
+        script.fireTimer()
+                .exchangeWith(A)
+                .expectAcceptorRequests("promise ballot 3")
+                .exchangeWith(A)
+                .exchangeWith(C)
+                .expectAcceptorRequests("accept ballot 3: {bank-a=PREPARED, bank-b=PREPARED}")
+                .exchangeWith(A)
+                .exchangeWith(C)
+                .expectActions("log LEARNED COMMITTED", "send COMMIT bank-a", "send COMMIT bank-b")
+                .expectOutcome(Outcome.COMMITTED);
     }
 
     @Test
-    void votesThatWereAcceptedDecideWheneverThatIsHeard() {
-        for (int answers = 0; answers < 4; answers++) {
+    void lateVoteAcceptancesCommitAtEveryStageOfAnAbortBallot() {
+        for (int stage = 0; stage < 4; stage++) {
             CoordinatorScript script = voted();
-            List<CoordinatorEvent> a = script.asksInVain(A);
-            List<CoordinatorEvent> b = script.asksInVain(B);
-            script.timer();
-            // It takes a round, asks for promises, proposes.
-            if (answers > 0) {
-                script.consults(A);
+            List<CoordinatorEvent> a = script.sendAndHoldReplies(A);
+            List<CoordinatorEvent> b = script.sendAndHoldReplies(B);
+            script.fireTimer();
+            // Stop while the leader reserves a round, collects promises or proposes.
+            if (stage > 0) {
+                script.exchangeWith(A);
             }
-            if (answers > 1) {
-                script.consults(A);
+            if (stage > 1) {
+                script.exchangeWith(A);
             }
-            if (answers > 2) {
-                script.consults(C);
+            if (stage > 2) {
+                script.exchangeWith(C);
             }
-            script.hearsLate(a)
-                    .tells(null)
-                    .hearsLate(b)
-                    .does("log LEARNED COMMITTED", "send COMMIT bank-a", "send COMMIT bank-b")
-                    .is(Phase.COMMITTING);
+            script.receiveHeldReplies(a)
+                    .expectNoOutcome()
+                    .receiveHeldReplies(b)
+                    .expectActions("log LEARNED COMMITTED", "send COMMIT bank-a", "send COMMIT bank-b")
+                    .expectPhase(Phase.COMMITTING);
         }
     }
 
     @Test
-    void whatIsChosenIsNotAbortedAndNotAskedAgain() {
-        committing().abort().refuses(RequestRefusal.ALREADY_COMMITTED);
-        committing().commit(BANK_A).refuses(RequestRefusal.BRANCH_MISMATCH);
-        aborting().abort().does();
+    void laterRequestsCannotChangeAChosenOutcome() {
+        committing().abort().expectRejected(RequestRefusal.ALREADY_COMMITTED);
+        committing().commit(BANK_A).expectRejected(RequestRefusal.BRANCH_MISMATCH);
+        aborting().abort().expectNoActions();
     }
 
     // Ballots above 0 (3.3)
 
     @Test
-    void aVoteThatComesTooLateBeginsABallotAboveThePromise() {
-        voted().heldBy(B, phase1a(4))
-                .consults(B)
-                .asks("a round from 2")
-                .consults(A)
-                .asks("promise of 6");
+    void startsAHigherBallotWhenAnAcceptorRejectsAVote() {
+        voted().givenAcceptorReceived(B, phase1a(4))
+                .exchangeWith(B)
+                .expectAcceptorRequests("reserve round 2")
+                .exchangeWith(A)
+                .expectAcceptorRequests("promise ballot 6");
     }
 
     @Test
-    void aVoteThatIsRefusedLateNeedsAnotherRoundToo() {
+    void startsANewRoundWhenALateVoteRejectionRevealsAHigherBallot() {
         for (boolean proposes : new boolean[] {false, true}) {
-            CoordinatorScript script = voted().heldBy(C, phase1a(5));
-            List<CoordinatorEvent> late = script.asksInVain(C);
-            script.timer().consults(A).asks("promise of 3");
+            CoordinatorScript script = voted().givenAcceptorReceived(C, phase1a(5));
+            List<CoordinatorEvent> late = script.sendAndHoldReplies(C);
+            script.fireTimer().exchangeWith(A).expectAcceptorRequests("promise ballot 3");
             if (proposes) {
-                script.consults(A).consults(B).asks("acceptance of 3: ABORTED");
+                script.exchangeWith(A).exchangeWith(B).expectAcceptorRequests("accept ballot 3: ABORTED");
             }
-            script.hearsLate(late).does().asks("a round from 2");
+            script.receiveHeldReplies(late).expectNoActions().expectAcceptorRequests("reserve round 2");
         }
     }
 
     @Test
-    void aPromiseWhoseAnswerIsLostNeedsAnotherRound() {
+    void startsANewRoundWhenAPromiseReplyIsLost() {
         CoordinatorScript script = promising();
-        script.asksInVain(B);
-        script.consults(B).asks("a round from 2");
+        script.sendAndHoldReplies(B);
+        script.exchangeWith(B).expectAcceptorRequests("reserve round 2");
     }
 
     @Test
-    void aHigherPromiseNeedsAnotherRound() {
-        promising().heldBy(B, phase1a(5)).consults(B).asks("a round from 2");
+    void startsANewRoundWhenAnAcceptorHasPromisedAHigherBallot() {
+        promising().givenAcceptorReceived(B, phase1a(5)).exchangeWith(B).expectAcceptorRequests("reserve round 2");
         proposing()
-                .heldBy(B, phase1a(5))
-                .consults(B)
-                .asks("a round from 2")
-                .consults(A)
-                .asks("promise of 6");
+                .givenAcceptorReceived(B, phase1a(5))
+                .exchangeWith(B)
+                .expectAcceptorRequests("reserve round 2")
+                .exchangeWith(A)
+                .expectAcceptorRequests("promise ballot 6");
     }
 
     @Test
-    void anAcceptanceThatIsHeardLateDecides() {
+    void abortsWhenLateRepliesShowThatAnEarlierBallotChoseAbort() {
         for (boolean again : new boolean[] {false, true}) {
             CoordinatorScript script = proposing();
-            List<CoordinatorEvent> a = script.asksInVain(A);
-            List<CoordinatorEvent> b = script.asksInVain(B);
-            script.heldBy(C, phase1a(5)).consults(C).asks("a round from 2");
+            List<CoordinatorEvent> a = script.sendAndHoldReplies(A);
+            List<CoordinatorEvent> b = script.sendAndHoldReplies(B);
+            script.givenAcceptorReceived(C, phase1a(5)).exchangeWith(C).expectAcceptorRequests("reserve round 2");
             if (again) {
-                script.consults(A).asks("promise of 6");
+                script.exchangeWith(A).expectAcceptorRequests("promise ballot 6");
             }
-            script.hearsLate(a).tells(null).hearsLate(b).is(Phase.ABORTING).tells(Outcome.ABORTED);
+            script.receiveHeldReplies(a).expectNoOutcome().receiveHeldReplies(b).expectPhase(Phase.ABORTING).expectOutcome(Outcome.ABORTED);
         }
     }
 
     @Test
-    void anAcceptedCommitThatIsHeardLateDecides() {
+    void commitsWhenLateRepliesShowThatAnEarlierBallotChoseCommit() {
         for (boolean again : new boolean[] {false, true}) {
             CoordinatorScript script = voted();
-            script.asksInVain(A);
-            script.asksInVain(B);
-            script.timer().consults(A).consults(A).consults(B);
-            List<CoordinatorEvent> a = script.asksInVain(A);
-            List<CoordinatorEvent> b = script.asksInVain(B);
-            script.heldBy(C, phase1a(5)).consults(C).asks("a round from 2");
+            script.sendAndHoldReplies(A);
+            script.sendAndHoldReplies(B);
+            script.fireTimer().exchangeWith(A).exchangeWith(A).exchangeWith(B);
+            List<CoordinatorEvent> a = script.sendAndHoldReplies(A);
+            List<CoordinatorEvent> b = script.sendAndHoldReplies(B);
+            script.givenAcceptorReceived(C, phase1a(5)).exchangeWith(C).expectAcceptorRequests("reserve round 2");
             if (again) {
-                script.consults(A).asks("promise of 6");
+                script.exchangeWith(A).expectAcceptorRequests("promise ballot 6");
             }
-            script.hearsLate(a).tells(null).hearsLate(b).is(Phase.COMMITTING).tells(Outcome.COMMITTED);
+            script.receiveHeldReplies(a).expectNoOutcome().receiveHeldReplies(b).expectPhase(Phase.COMMITTING).expectOutcome(Outcome.COMMITTED);
         }
     }
 
     @Test
-    void whoIsAnotherStorageOrSealedSaysNothing_Q1_Q6() {
+    void ignoresRejectionsFromMisaddressedOrSealedAcceptors_Q1_Q6() {
         for (CoordinatorScript script : List.of(voted(), promising(), proposing())) {
             Phase phase = script.role().phase();
-            script.answers(B, new AcceptorReply.Misaddressed(B))
-                    .does()
-                    .is(phase)
-                    .answers(B, new AcceptorReply.Rejected(T, AcceptorReply.Reason.SEALED))
-                    .does()
-                    .is(phase);
+            script.receiveAcceptorReply(B, new AcceptorReply.Misaddressed(B))
+                    .expectNoActions()
+                    .expectPhase(phase)
+                    .receiveAcceptorReply(B, new AcceptorReply.Rejected(T, AcceptorReply.Reason.SEALED))
+                    .expectNoActions()
+                    .expectPhase(phase);
         }
     }
 
     @Test
-    void whatIsForgottenIsNeitherCommittedNorAborted_Q6() {
-        CoordinatorScript takingARound = recovering().answers(A, FORGOTTEN);
-        CoordinatorScript asking = recovering().consults(A).answers(C, FORGOTTEN);
+    void recoveryEndsWithoutAnOutcomeWhenAnAcceptorNoLongerRetainsTheTransaction_Q6() {
+        CoordinatorScript reservingRound = recovering().receiveAcceptorReply(A, FORGOTTEN);
+        CoordinatorScript collectingPromises = recovering().exchangeWith(A).receiveAcceptorReply(C, FORGOTTEN);
         CoordinatorScript proposing =
-                recovering().consults(A).consults(A).consults(B).answers(C, FORGOTTEN);
-        for (CoordinatorScript script : List.of(takingARound, asking, proposing)) {
-            script.does().is(Phase.EXPIRED).tells(null).mayLeave(true);
+                recovering().exchangeWith(A).exchangeWith(A).exchangeWith(B).receiveAcceptorReply(C, FORGOTTEN);
+        for (CoordinatorScript script : List.of(reservingRound, collectingPromises, proposing)) {
+            script.expectNoActions().expectPhase(Phase.EXPIRED).expectNoOutcome().expectRemovable();
         }
     }
 
     @Test
-    void whoseOwnTransactionIsForgottenIsNoLeaderAnyMore_U2() {
-        takingARound().answers(A, FORGOTTEN).does().is(Phase.DEPOSED).tells(null);
+    void leaderIsDeposedWhenAnAcceptorNoLongerRetainsTheLeadersOwnTransaction_U2() {
+        reservingRound().receiveAcceptorReply(A, FORGOTTEN).expectNoActions().expectPhase(Phase.DEPOSED).expectNoOutcome();
         for (CoordinatorScript script : List.of(voted(), promising(), proposing())) {
-            script.answers(B, FORGOTTEN).does().is(Phase.DEPOSED).tells(null);
+            script.receiveAcceptorReply(B, FORGOTTEN).expectNoActions().expectPhase(Phase.DEPOSED).expectNoOutcome();
         }
     }
 
     @Test
-    void theBallotOfASealTakesThePlaceOfAnother_Q6() {
-        takingARound().underSeal(ballot(9)).asks("promise of 9");
-        promising().underSeal(ballot(9)).asks("promise of 9");
+    void ballotOfASealReplacesARunningAbortBallot_Q6() {
+        reservingRound().underSeal(ballot(9)).expectAcceptorRequests("promise ballot 9");
+        promising().underSeal(ballot(9)).expectAcceptorRequests("promise ballot 9");
         proposing()
                 .underSeal(ballot(9))
-                .asks("promise of 9")
-                .consults(B)
-                .consults(C)
-                .asks("acceptance of 9: ABORTED");
-        preparing().underSeal(ballot(9)).is(Phase.PREPARING);
-        committing().underSeal(ballot(9)).is(Phase.COMMITTING).asks();
+                .expectAcceptorRequests("promise ballot 9")
+                .exchangeWith(B)
+                .exchangeWith(C)
+                .expectAcceptorRequests("accept ballot 9: ABORTED");
+        preparing().underSeal(ballot(9)).expectPhase(Phase.PREPARING);
+        committing().underSeal(ballot(9)).expectPhase(Phase.COMMITTING).expectNoAcceptorRequests();
     }
 
     // Another leader (table 1.3, Q4)
 
     @Test
-    void aRecoveryFindsWhoTookPart_Q4() {
+    void recoveryLearnsTheMembersFromAcceptorsAndAbortsWhenAVoteIsMissing_Q4() {
         recovering()
-                .votesAt(BANK_A, A, B)
+                .voteDirectly(BANK_A, A, B)
                 .commit()
-                .refuses(RequestRefusal.ADOPTING)
-                .asks("a round from 1")
-                .consults(A)
-                .consults(A)
-                .consults(B)
-                .asks("acceptance of 3: {bank-a=PREPARED, bank-b=ABORTED}")
-                .consults(B)
-                .consults(C)
-                .does("log LEARNED ABORTED", "send ABORT bank-a", "send ABORT bank-b")
-                .tells(Outcome.ABORTED)
-                .because(AbortReason.Code.COORDINATOR_LOST);
+                .expectRejected(RequestRefusal.ADOPTING)
+                .expectAcceptorRequests("reserve round 1")
+                .exchangeWith(A)
+                .exchangeWith(A)
+                .exchangeWith(B)
+                .expectAcceptorRequests("accept ballot 3: {bank-a=PREPARED, bank-b=ABORTED}")
+                .exchangeWith(B)
+                .exchangeWith(C)
+                .expectActions("log LEARNED ABORTED", "send ABORT bank-a", "send ABORT bank-b")
+                .expectOutcome(Outcome.ABORTED)
+                .expectAbortReason(AbortReason.Code.COORDINATOR_LOST);
     }
 
     @Test
-    void aRecoveryThatFindsNobodyAborts_Q4() {
+    void recoveryAbortsWhenAcceptorsHaveNoVotes_Q4() {
         recovering()
-                .consults(A)
-                .consults(B)
-                .consults(C)
-                .asks("acceptance of 3: ABORTED")
-                .consults(B)
-                .tells(null)
-                .consults(C)
-                .does("log LEARNED ABORTED")
-                .is(Phase.ABORTING)
-                .logApplies()
-                .is(Phase.ABORTED)
-                .mayLeave(true);
+                .exchangeWith(A)
+                .exchangeWith(B)
+                .exchangeWith(C)
+                .expectAcceptorRequests("accept ballot 3: ABORTED")
+                .exchangeWith(B)
+                .expectNoOutcome()
+                .exchangeWith(C)
+                .expectActions("log LEARNED ABORTED")
+                .expectPhase(Phase.ABORTING)
+                .applyNextRecord()
+                .expectPhase(Phase.ABORTED)
+                .expectRemovable();
     }
 
     @Test
-    void aNewLeaderTellsWhatIsLearned() {
+    void newLeaderCompletesTransactionsWithALoggedOutcome() {
         takenOver(COMMITTED)
-                .does("send COMMIT bank-a", "send COMMIT bank-b")
-                .is(Phase.COMMITTING)
-                .acknowledges(BANK_A)
-                .acknowledges(BANK_B)
-                .does("log ACKED bank-a,bank-b");
+                .expectActions("send COMMIT bank-a", "send COMMIT bank-b")
+                .expectPhase(Phase.COMMITTING)
+                .receiveAck(BANK_A)
+                .receiveAck(BANK_B)
+                .expectActions("log ACKED bank-a,bank-b");
         takenOver(ABORTED, new LogRecord.HeuristicReported(T, "bank-a", HeuristicKind.COMMIT))
-                .does()
-                .is(Phase.ABORTED)
-                .mayLeave(true);
+                .expectNoActions()
+                .expectPhase(Phase.ABORTED)
+                .expectRemovable();
         takenOver(
                         new LogRecord.Learned(T, List.of(BANK_A.withVote(Vote.YES)), Outcome.COMMITTED, 1_000),
                         new LogRecord.HeuristicReported(T, "bank-a", HeuristicKind.ROLLBACK))
-                .does("log ACKED bank-a")
-                .is(Phase.COMMITTED);
+                .expectActions("log ACKED bank-a")
+                .expectPhase(Phase.COMMITTED);
     }
 }

@@ -10,12 +10,12 @@ import static io.assent.protocol.paxoscommit.CoordinatorScript.preparing;
 import static io.assent.protocol.paxoscommit.CoordinatorScript.promising;
 import static io.assent.protocol.paxoscommit.CoordinatorScript.proposing;
 import static io.assent.protocol.paxoscommit.CoordinatorScript.recovering;
-import static io.assent.protocol.paxoscommit.CoordinatorScript.takingARound;
+import static io.assent.protocol.paxoscommit.CoordinatorScript.reservingRound;
 import static io.assent.protocol.paxoscommit.CoordinatorScript.whileBallotsAreOpen;
-import static io.assent.protocol.paxoscommit.PaxosScript.A;
-import static io.assent.protocol.paxoscommit.PaxosScript.B;
-import static io.assent.protocol.paxoscommit.PaxosScript.C;
-import static io.assent.protocol.paxoscommit.PaxosScript.T;
+import static io.assent.protocol.paxoscommit.PaxosFixtures.A;
+import static io.assent.protocol.paxoscommit.PaxosFixtures.B;
+import static io.assent.protocol.paxoscommit.PaxosFixtures.C;
+import static io.assent.protocol.paxoscommit.PaxosFixtures.T;
 
 import io.assent.protocol.HeuristicKind;
 import io.assent.protocol.Member;
@@ -36,7 +36,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What the log tells the leader's role under Paxos Commit: its own records, and those of others. */
+/** Tests how the Paxos Commit coordinator reacts to its own log records and to those of other leaders. */
 @Tag("Q4")
 @Tag("Q8")
 class PaxosCommitLogTest {
@@ -47,198 +47,198 @@ class PaxosCommitLogTest {
     private static final LogRecord.OfTransaction ENROLLED =
             new LogRecord.Enrolled(T, null, 1_000, 30_000, "key", "digest");
     private static final LogRecord FORGET = new LogRecord.Forgotten(Horizon.of(T), new BirthMark(1, Horizon.of(T)));
-    private static final Member[] NOBODY = {};
+    private static final Member[] NO_MEMBERS = {};
 
     @Test
     void heuristicsAreLoggedAfterTheOutcome() {
         committing()
-                .reportsHeuristic(BANK_A, HeuristicKind.ROLLBACK)
-                .does()
-                .acknowledges(BANK_B)
-                .does()
-                .logApplies()
-                .does("log HEURISTIC bank-a ROLLBACK")
-                .is(Phase.COMMITTING)
-                .logApplies()
-                .does("log ACKED bank-a,bank-b");
+                .receiveHeuristic(BANK_A, HeuristicKind.ROLLBACK)
+                .expectNoActions()
+                .receiveAck(BANK_B)
+                .expectNoActions()
+                .applyNextRecord()
+                .expectActions("log HEURISTIC bank-a ROLLBACK")
+                .expectPhase(Phase.COMMITTING)
+                .applyNextRecord()
+                .expectActions("log ACKED bank-a,bank-b");
         aborting()
-                .logApplies()
-                .reportsHeuristic(BANK_B, HeuristicKind.COMMIT)
-                .does("log HEURISTIC bank-b COMMIT")
-                .is(Phase.ABORTED);
+                .applyNextRecord()
+                .receiveHeuristic(BANK_B, HeuristicKind.COMMIT)
+                .expectActions("log HEURISTIC bank-b COMMIT")
+                .expectPhase(Phase.ABORTED);
     }
 
     @Test
-    void anOperatorIsHeardWhenTheOutcomeIsLearned() {
+    void acceptsAnOperatorResolutionOnlyAfterTheOutcomeIsLogged() {
         committing()
-                .resolves(BANK_A, Outcome.COMMITTED)
-                .refuses(RequestRefusal.ADOPTING)
-                .logApplies()
-                .resolves(BANK_A, Outcome.COMMITTED)
-                .does("log ACKED bank-a")
-                .acknowledges(BANK_B)
-                .logApplies()
-                .mayLeave(false)
-                .logApplies()
-                .mayLeave(true);
+                .resolve(BANK_A, Outcome.COMMITTED)
+                .expectRejected(RequestRefusal.ADOPTING)
+                .applyNextRecord()
+                .resolve(BANK_A, Outcome.COMMITTED)
+                .expectActions("log ACKED bank-a")
+                .receiveAck(BANK_B)
+                .applyNextRecord()
+                .expectNotRemovable()
+                .applyNextRecord()
+                .expectRemovable();
         committing()
-                .logApplies()
-                .acknowledges(BANK_B)
-                .resolves(BANK_A, Outcome.COMMITTED)
-                .is(Phase.COMMITTED);
+                .applyNextRecord()
+                .receiveAck(BANK_B)
+                .resolve(BANK_A, Outcome.COMMITTED)
+                .expectPhase(Phase.COMMITTED);
         committing()
-                .logApplies()
-                .resolves(BANK_A, Outcome.ABORTED)
-                .does("log HEURISTIC bank-a ROLLBACK")
-                .logApplies()
-                .resolves(BANK_A, Outcome.ABORTED)
-                .does("log RESOLVED bank-a")
-                .logApplies()
-                .resolves(BANK_A, Outcome.ABORTED)
-                .does()
-                .acknowledges(BANK_B)
-                .does("log ACKED bank-a,bank-b");
+                .applyNextRecord()
+                .resolve(BANK_A, Outcome.ABORTED)
+                .expectActions("log HEURISTIC bank-a ROLLBACK")
+                .applyNextRecord()
+                .resolve(BANK_A, Outcome.ABORTED)
+                .expectActions("log RESOLVED bank-a")
+                .applyNextRecord()
+                .resolve(BANK_A, Outcome.ABORTED)
+                .expectNoActions()
+                .receiveAck(BANK_B)
+                .expectActions("log ACKED bank-a,bank-b");
     }
 
     @Test
-    void whatAnotherLeaderHasLearnedIsTheOutcome_Q3() {
+    void usesTheOutcomeThatAnotherLeaderLogged_Q3() {
         for (LogRecord.Learned learned : List.of(COMMITTED, ABORTED)) {
             boolean committed = learned.outcome() == Outcome.COMMITTED;
             for (CoordinatorScript script : whileBallotsAreOpen()) {
                 if (committed) {
-                    script.elsewhere(learned, TERM + 1).looks().is(Phase.COMMITTING);
+                    script.applyExternalRecord(learned, TERM + 1).readLogStatus().expectPhase(Phase.COMMITTING);
                 } else {
-                    script.looks(new TransactionStatus.Finished(Outcome.ABORTED, List.of()))
-                            .is(Phase.ABORTED)
-                            .mayLeave(true);
+                    script.readLogStatus(new TransactionStatus.Finished(Outcome.ABORTED, List.of()))
+                            .expectPhase(Phase.ABORTED)
+                            .expectRemovable();
                 }
-                script.tells(learned.outcome()).asks();
+                script.expectOutcome(learned.outcome()).expectNoAcceptorRequests();
             }
         }
     }
 
     @Test
-    void whatRecordsOfAnotherLeaderEndedIsToldNoMore_L7() {
+    void stopsDrivingATransactionThatTheLogShowsFinishedOrExpired_L7() {
         TransactionStatus.Finished committed = new TransactionStatus.Finished(Outcome.COMMITTED, List.of());
         TransactionStatus.Finished aborted = new TransactionStatus.Finished(Outcome.ABORTED, List.of());
         for (CoordinatorScript script : whileBallotsAreOpen()) {
-            script.looks(committed).is(Phase.COMMITTED).mayLeave(true);
+            script.readLogStatus(committed).expectPhase(Phase.COMMITTED).expectRemovable();
         }
-        committing().looks(committed).is(Phase.COMMITTED).mayLeave(true);
-        committing().logApplies().looks(committed).is(Phase.COMMITTED).mayLeave(true);
+        committing().readLogStatus(committed).expectPhase(Phase.COMMITTED).expectRemovable();
+        committing().applyNextRecord().readLogStatus(committed).expectPhase(Phase.COMMITTED).expectRemovable();
         committing()
-                .logApplies()
-                .looks(new TransactionStatus.Expired())
-                .is(Phase.COMMITTED)
-                .mayLeave(true);
-        committing().looks(new TransactionStatus.Expired()).is(Phase.COMMITTED).mayLeave(true);
-        committing().elsewhere(COMMITTED, TERM + 1).looks().is(Phase.COMMITTING).mayLeave(false);
-        begun().commit(NOBODY).looks(committed).is(Phase.COMMITTED).mayLeave(true);
+                .applyNextRecord()
+                .readLogStatus(new TransactionStatus.Expired())
+                .expectPhase(Phase.COMMITTED)
+                .expectRemovable();
+        committing().readLogStatus(new TransactionStatus.Expired()).expectPhase(Phase.COMMITTED).expectRemovable();
+        committing().applyExternalRecord(COMMITTED, TERM + 1).readLogStatus().expectPhase(Phase.COMMITTING).expectNotRemovable();
+        begun().commit(NO_MEMBERS).readLogStatus(committed).expectPhase(Phase.COMMITTED).expectRemovable();
         committing()
-                .acknowledges(BANK_A)
-                .acknowledges(BANK_B)
-                .elsewhere(COMMITTED, TERM + 1)
-                .looks()
-                .does("log ACKED bank-a,bank-b")
-                .is(Phase.COMMITTED)
-                .looks(committed)
-                .mayLeave(true);
-        aborting().looks(aborted).is(Phase.ABORTED).mayLeave(true);
-        aborting().logApplies().looks(aborted).is(Phase.ABORTED).mayLeave(true);
-        begun().enlists(BANK_A).looks(aborted).is(Phase.ABORTED);
-        for (CoordinatorScript script : List.of(takingARound(), promising(), proposing())) {
-            script.looks(new TransactionStatus.Expired()).is(Phase.EXPIRED).mayLeave(true);
+                .receiveAck(BANK_A)
+                .receiveAck(BANK_B)
+                .applyExternalRecord(COMMITTED, TERM + 1)
+                .readLogStatus()
+                .expectActions("log ACKED bank-a,bank-b")
+                .expectPhase(Phase.COMMITTED)
+                .readLogStatus(committed)
+                .expectRemovable();
+        aborting().readLogStatus(aborted).expectPhase(Phase.ABORTED).expectRemovable();
+        aborting().applyNextRecord().readLogStatus(aborted).expectPhase(Phase.ABORTED).expectRemovable();
+        begun().enlist(BANK_A).readLogStatus(aborted).expectPhase(Phase.ABORTED);
+        for (CoordinatorScript script : List.of(reservingRound(), promising(), proposing())) {
+            script.readLogStatus(new TransactionStatus.Expired()).expectPhase(Phase.EXPIRED).expectRemovable();
         }
     }
 
     @Test
-    void whatLandsInALaterTermDeposes_G5() {
-        committing().logAppliesIn(TERM + 1).is(Phase.DEPOSED);
-        aborting().logAppliesIn(TERM + 1).is(Phase.DEPOSED);
-        begun("key").logAppliesIn(TERM + 1).is(Phase.DEPOSED);
-        begun("key").enlists(BANK_A).timer().logAppliesIn(TERM + 1).is(Phase.DEPOSED);
+    void leaderIsDeposedWhenItsRecordIsAppliedInALaterTerm_G5() {
+        committing().applyNextRecordInTerm(TERM + 1).expectPhase(Phase.DEPOSED);
+        aborting().applyNextRecordInTerm(TERM + 1).expectPhase(Phase.DEPOSED);
+        begun("key").applyNextRecordInTerm(TERM + 1).expectPhase(Phase.DEPOSED);
+        begun("key").enlist(BANK_A).fireTimer().applyNextRecordInTerm(TERM + 1).expectPhase(Phase.DEPOSED);
         committing()
-                .acknowledges(BANK_A)
-                .acknowledges(BANK_B)
-                .logApplies()
-                .logAppliesIn(TERM + 1)
-                .is(Phase.DEPOSED);
+                .receiveAck(BANK_A)
+                .receiveAck(BANK_B)
+                .applyNextRecord()
+                .applyNextRecordInTerm(TERM + 1)
+                .expectPhase(Phase.DEPOSED);
         committing()
-                .logApplies()
-                .reportsHeuristic(BANK_A, HeuristicKind.HAZARD)
-                .logAppliesIn(TERM + 1)
-                .is(Phase.DEPOSED);
+                .applyNextRecord()
+                .receiveHeuristic(BANK_A, HeuristicKind.HAZARD)
+                .applyNextRecordInTerm(TERM + 1)
+                .expectPhase(Phase.DEPOSED);
     }
 
     @Test
-    void aBeginThatLandsInALaterTermDeposes_G5() {
+    void leaderIsDeposedWhenTheResultOfItsBeginRecordNamesALaterOwner_G5() {
         List<CoordinatorScript> all = new ArrayList<>(whileBallotsAreOpen());
-        all.add(aborting().logApplies());
+        all.add(aborting().applyNextRecord());
         for (CoordinatorScript script : all) {
-            script.logAnswers(ENROLLED, new ApplyResult.OwnedBy(TERM + 1))
-                    .does()
-                    .is(Phase.DEPOSED)
-                    .asks();
+            script.receiveLogResult(ENROLLED, new ApplyResult.OwnedBy(TERM + 1))
+                    .expectNoActions()
+                    .expectPhase(Phase.DEPOSED)
+                    .expectNoAcceptorRequests();
         }
     }
 
     @Test
-    void whatTheLogHasForgottenIsNotTold() {
-        begun("key").elsewhere(FORGET, TERM).logApplies().is(Phase.EXPIRED).tells(null);
+    void transactionExpiresWithoutAnOutcomeWhenTheLogNoLongerRetainsIt() {
+        begun("key").applyExternalRecord(FORGET, TERM).applyNextRecord().expectPhase(Phase.EXPIRED).expectNoOutcome();
         begun("key")
-                .enlists(BANK_A)
-                .timer()
-                .elsewhere(FORGET, TERM)
-                .logApplies()
-                .is(Phase.EXPIRED);
-        begun().commit(NOBODY)
-                .elsewhere(FORGET, TERM)
-                .logApplies()
-                .is(Phase.EXPIRED)
-                .tells(null);
-        begun().commit(NOBODY)
-                .looks(new TransactionStatus.Expired())
-                .is(Phase.EXPIRED)
-                .tells(null);
+                .enlist(BANK_A)
+                .fireTimer()
+                .applyExternalRecord(FORGET, TERM)
+                .applyNextRecord()
+                .expectPhase(Phase.EXPIRED);
+        begun().commit(NO_MEMBERS)
+                .applyExternalRecord(FORGET, TERM)
+                .applyNextRecord()
+                .expectPhase(Phase.EXPIRED)
+                .expectNoOutcome();
+        begun().commit(NO_MEMBERS)
+                .readLogStatus(new TransactionStatus.Expired())
+                .expectPhase(Phase.EXPIRED)
+                .expectNoOutcome();
     }
 
-    /** A leader that has told ABORTED long enough leaves the rest to the log, and may be asked again meanwhile. */
+    /** After ABORT delivery times out, a lookup can start a recovery before the leader's LEARNED record is applied. */
     @Test
-    void whatItHasLearnedBeforeEndsARecovery_Q4() {
-        for (int answers = 0; answers < 3; answers++) {
+    void recoveryEndsWhenAnEarlierAbortRecordIsApplied_Q4() {
+        for (int stage = 0; stage < 3; stage++) {
             CoordinatorScript script = recovering();
-            // It takes a round, asks for promises, proposes.
-            if (answers > 0) {
-                script.consults(A);
+            // Stop while the leader reserves a round, collects promises or proposes.
+            if (stage > 0) {
+                script.exchangeWith(A);
             }
-            if (answers > 1) {
-                script.consults(B).consults(C);
+            if (stage > 1) {
+                script.exchangeWith(B).exchangeWith(C);
             }
-            script.logAnswers(ABORTED, ApplyResult.Known.ABORTED)
-                    .does()
-                    .is(Phase.ABORTED)
-                    .tells(Outcome.ABORTED)
-                    .mayLeave(true);
+            script.receiveLogResult(ABORTED, ApplyResult.Known.ABORTED)
+                    .expectNoActions()
+                    .expectPhase(Phase.ABORTED)
+                    .expectOutcome(Outcome.ABORTED)
+                    .expectRemovable();
         }
     }
 
     @Test
-    void aKeyOfAnotherDropsIt() {
+    void dropsTheTransactionWhenItsIdempotencyKeyIsTakenOrBelongsToAnotherGroup() {
         begun("key")
-                .logAnswers(ENROLLED, ApplyResult.Known.SLOT_ELSEWHERE)
-                .is(Phase.DROPPED)
-                .mayLeave(true);
-        LogRecord other = new LogRecord.Enrolled(PaxosScript.born(TERM, 1), null, 0, 0, "key", "digest");
-        begun("key").elsewhere(other, TERM).logApplies().is(Phase.DROPPED).mayLeave(true);
-        begun("key").logApplies().does().is(Phase.ACTIVE);
+                .receiveLogResult(ENROLLED, ApplyResult.Known.SLOT_ELSEWHERE)
+                .expectPhase(Phase.DROPPED)
+                .expectRemovable();
+        LogRecord other = new LogRecord.Enrolled(PaxosFixtures.born(TERM, 1), null, 0, 0, "key", "digest");
+        begun("key").applyExternalRecord(other, TERM).applyNextRecord().expectPhase(Phase.DROPPED).expectRemovable();
+        begun("key").applyNextRecord().expectNoActions().expectPhase(Phase.ACTIVE);
     }
 
     @Test
-    void repliesOfStrangersAndToOtherLeadersSayNothing() {
+    void ignoresAnAcknowledgementMeantForAnEarlierLeader() {
         preparing()
                 .on(new CoordinatorEvent.Replied(
                         new Message.Abort(T, "bank-a", TERM - 1), new Reply.Acknowledged(T, "bank-a")))
-                .does()
-                .is(Phase.PREPARING);
+                .expectNoActions()
+                .expectPhase(Phase.PREPARING);
     }
 }

@@ -1,6 +1,6 @@
 package io.assent.protocol.paxoscommit;
 
-import static io.assent.protocol.paxoscommit.PaxosScript.T;
+import static io.assent.protocol.paxoscommit.PaxosFixtures.T;
 
 import io.assent.protocol.AcceptorId;
 import io.assent.protocol.AcceptorList;
@@ -12,7 +12,9 @@ import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** A recoverer, or the sealer of a FORGET; a simple one, because the models are about acceptors. */
+/**
+ * Simulates a leader that recovers a transaction or seals a range. It is minimal, because the models test acceptors.
+ */
 final class Proposer {
 
     private static final Horizon HORIZON = new Horizon(5, 10);
@@ -22,7 +24,7 @@ final class Proposer {
     private final Rules rules;
     private final AcceptorProcess own;
     private final BiConsumer<AcceptorId, AcceptorRequest> send;
-    private final Truth truth;
+    private final InvariantChecker checker;
     private long atLeast = 1;
     private int lives;
     private @Nullable Ballot ballot;
@@ -41,13 +43,13 @@ final class Proposer {
             AcceptorList acceptors,
             int index,
             Rules rules,
-            Truth truth,
+            InvariantChecker checker,
             AcceptorProcess own,
             BiConsumer<AcceptorId, AcceptorRequest> send) {
         this.acceptors = acceptors;
         this.index = index;
         this.rules = rules;
-        this.truth = truth;
+        this.checker = checker;
         this.own = own;
         this.send = send;
         this.tally = Tally.of(acceptors);
@@ -71,12 +73,12 @@ final class Proposer {
         return sealed != null && !sealed;
     }
 
-    /** The term that it leads in, or takes itself to; 0 before its first. */
+    /** Returns the term in which this proposer believes that it leads, or 0 before its first ballot. */
     long term() {
         return term;
     }
 
-    /** Begins a ballot as the leader of a term, after its round is on the own disk. */
+    /** Begins a ballot as the leader of a term, once its own acceptor has persisted the round. */
     void start(boolean seal, long leaderTerm) {
         crash();
         term = leaderTerm;
@@ -113,10 +115,10 @@ final class Proposer {
             case AcceptorReply.Phase2b r
             when r.ballot().equals(ballot) && proposal != null -> {
                 tally = tally.with(from, r.ballot(), proposal);
-                tell(tally.outcome());
+                reportOutcome(tally.outcome());
             }
             case AcceptorReply.Refused r -> above(r.promised());
-            case AcceptorReply.Rejected r when r.reason() == AcceptorReply.Reason.LEARNED -> tell(truth.outcome());
+            case AcceptorReply.Rejected r when r.reason() == AcceptorReply.Reason.LEARNED -> reportOutcome(checker.outcome());
             case AcceptorReply.SealRefused r -> above(r.promised());
             default -> {}
         }
@@ -135,7 +137,7 @@ final class Proposer {
         acceptors.acceptors().forEach(entry -> send.accept(entry.id(), request));
     }
 
-    /** What a sealed majority reports is recovered; what it does not is never heard of again. */
+    /** Counts a seal reply, and recovers the transaction only if an acceptor of the sealed majority reports it. */
     private void sealed(AcceptorId from, boolean reported) {
         Ballot mine = ballot;
         reports.put(from, reported);
@@ -160,7 +162,7 @@ final class Proposer {
             return;
         }
         promises.put(from, promise);
-        tell(rules.outcomeOf(acceptors, promises));
+        reportOutcome(rules.outcomeOf(acceptors, promises));
         Proposal next = rules.propose(acceptors, promises);
         proposal = next;
         if (next != null) {
@@ -169,10 +171,10 @@ final class Proposer {
         }
     }
 
-    private void tell(@Nullable Outcome told) {
-        if (told != null) {
-            truth.told(told);
-            outcome = told;
+    private void reportOutcome(@Nullable Outcome reported) {
+        if (reported != null) {
+            checker.outcomeReported(reported);
+            outcome = reported;
         }
     }
 }

@@ -7,25 +7,25 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where the models call the production classes and their own disk. A mutant overrides one of these places, and so drops
- * one rule; production code has no switch for it.
+ * Connects the models to the production classes and defines how the simulated disk behaves. A {@link Mutant} overrides
+ * one method to break one rule, so the production code needs no switches for mutants.
  */
 class Rules {
 
-    /** What an acceptor makes of a request about one transaction. */
-    AcceptorState.Step judge(AcceptorState state, AcceptorRequest.OfTransaction request) {
+    /** Returns an acceptor's step for a request about one transaction. */
+    AcceptorState.Step onTransaction(AcceptorState state, AcceptorRequest.OfTransaction request) {
         return state.on(request);
     }
 
-    /** What an acceptor makes of any request. */
+    /** Returns an acceptor's step for any request. */
     Acceptor.Step on(Acceptor acceptor, AcceptorRequest request) {
-        Acceptor.Step standing = acceptor.on(acceptor.self(), request);
+        Acceptor.Step productionStep = acceptor.on(acceptor.self(), request);
         if (!(request instanceof AcceptorRequest.OfTransaction r)) {
-            return standing;
+            return productionStep;
         }
         AcceptorState state = acceptor.state(r.transaction());
-        AcceptorState.Step judged = judge(state, r);
-        return judged.equals(state.on(r)) ? standing : new Acceptor.Step(judged.record(), judged.reply());
+        AcceptorState.Step step = onTransaction(state, r);
+        return step.equals(state.on(r)) ? productionStep : new Acceptor.Step(step.record(), step.reply());
     }
 
     @Nullable
@@ -33,13 +33,13 @@ class Rules {
         return Recovery.propose(acceptors, promises);
     }
 
-    /** An outcome that a proposer tells from promises alone. */
+    /** Returns the outcome that a proposer reports from promises alone. A correct proposer reports none. */
     @Nullable
     Outcome outcomeOf(AcceptorList acceptors, Map<AcceptorId, AcceptorReply.Phase1b> promises) {
         return null;
     }
 
-    /** Whether what is on the disk is there after a crash. */
+    /** Whether synced records survive a crash. */
     boolean keepsDisk() {
         return true;
     }
@@ -49,17 +49,17 @@ class Rules {
         return true;
     }
 
-    /** Whether a NO of a participant, restored perhaps from a backup, is relayed at ballot 0. */
+    /** Whether a participant's NO vote is relayed in ballot 0. */
     boolean relaysNo() {
         return false;
     }
 
-    /** Whether the rounds that a proposer has used are on its disk. */
+    /** Whether a proposer persists the rounds that it has used. */
     boolean keepsRounds() {
         return true;
     }
 
-    /** Whether a transaction that a sealed acceptor does not report counts as one of which it accepted nothing. */
+    /** Whether a seal reply that omits the transaction counts as a promise without accepted values. */
     boolean takesReportForPhase1b() {
         return false;
     }

@@ -1,2 +1,2 @@
-/** Tests of the acceptor's side of Paxos Commit: the table, sentence by sentence, then models with and without mutants. */
+/** Tests the acceptors and the coordinator of Paxos Commit, with examples, a simulation and an exhaustive model. */
 package io.assent.protocol.paxoscommit;

@@ -30,7 +30,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The leader's role of section 2: what it adds to the decision of two-phase commit. */
+/** Tests the coordinator behavior that three-phase commit adds to two-phase commit (section 2 of the rules). */
 @Tag("2")
 @Tag("V")
 class ThreePhaseCoordinatorTest {
@@ -77,20 +77,20 @@ class ThreePhaseCoordinatorTest {
         return this;
     }
 
-    private ThreePhaseCoordinatorTest votes(String participant, Vote vote) {
-        return replies("PREPARE", participant, new Reply.Voted(T, participant, vote, null));
+    private ThreePhaseCoordinatorTest receiveVote(String participant, Vote vote) {
+        return receiveReply("PREPARE", participant, new Reply.Voted(T, participant, vote, null));
     }
 
-    private ThreePhaseCoordinatorTest acknowledges(String type, String participant) {
-        return replies(type, participant, new Reply.Acknowledged(T, participant));
+    private ThreePhaseCoordinatorTest receiveAck(String type, String participant) {
+        return receiveReply(type, participant, new Reply.Acknowledged(T, participant));
     }
 
-    private ThreePhaseCoordinatorTest replies(String type, String participant, Reply reply) {
+    private ThreePhaseCoordinatorTest receiveReply(String type, String participant, Reply reply) {
         Message sent = role.pendingMessages().stream()
                 .filter(message -> name(message).equals(type + " " + participant))
                 .findFirst()
                 .orElseThrow(
-                        () -> new AssertionError(type + " is not owed to " + participant + ": " + pendingMessages()));
+                        () -> new AssertionError(type + " is not pending for " + participant + ": " + pendingMessages()));
         return on(new CoordinatorEvent.Replied(sent, reply));
     }
 
@@ -122,7 +122,7 @@ class ThreePhaseCoordinatorTest {
     }
 
     private ThreePhaseCoordinatorTest deciding() {
-        return preparing().votes("a", Vote.YES).votes("b", Vote.YES);
+        return preparing().receiveVote("a", Vote.YES).receiveVote("b", Vote.YES);
     }
 
     private ThreePhaseCoordinatorTest preCommitting() {
@@ -131,7 +131,7 @@ class ThreePhaseCoordinatorTest {
     }
 
     @Test
-    void preCommitLeavesOnlyWhenTheDecisionIsApplied_L6() {
+    void sendsPreCommitOnlyAfterTheDecisionIsLogged_L6() {
         deciding();
         assertThat(last.append()).singleElement().isInstanceOf(LogRecord.Decided.class);
         assertThat(pendingMessages()).isEmpty();
@@ -142,32 +142,32 @@ class ThreePhaseCoordinatorTest {
     }
 
     @Test
-    void commitFollowsWhenAllHavePreCommitted_V() {
-        preCommitting().acknowledges("PRE_COMMIT", "a");
+    void sendsCommitWhenAllMembersHavePreCommitted_V() {
+        preCommitting().receiveAck("PRE_COMMIT", "a");
         assertThat(sent()).isEmpty();
         assertThat(pendingMessages()).containsExactly("PRE_COMMIT b");
         assertThat(role.hasPreCommitted("a")).isTrue();
-        acknowledges("PRE_COMMIT", "b");
+        receiveAck("PRE_COMMIT", "b");
         assertThat(sent()).containsExactly("COMMIT a", "COMMIT b");
         assertThat(role.phase()).isEqualTo(Phase.COMMITTING);
     }
 
     @Test
-    void whoDoesNotAnswerHoldsUpOnlyItself() {
-        preCommitting().acknowledges("PRE_COMMIT", "a");
+    void preCommitTimeoutSendsCommitOnlyToMembersThatHavePreCommitted() {
+        preCommitting().receiveAck("PRE_COMMIT", "a");
         assertThat(role.timer()).isEqualTo(Timer.PRE_COMMIT_NOTICE);
         on(new CoordinatorEvent.TimerFired());
         assertThat(sent()).containsExactly("COMMIT a");
         assertThat(pendingMessages()).containsExactly("COMMIT a", "PRE_COMMIT b");
         assertThat(role.phase()).isEqualTo(Phase.COMMITTING);
-        acknowledges("COMMIT", "a").acknowledges("PRE_COMMIT", "b");
+        receiveAck("COMMIT", "a").receiveAck("PRE_COMMIT", "b");
         assertThat(sent()).containsExactly("COMMIT b");
-        acknowledges("COMMIT", "b");
+        receiveAck("COMMIT", "b");
         assertThat(role.phase()).isEqualTo(Phase.COMMITTED);
     }
 
     @Test
-    void votesGivenBeforePrepareAreAskedForAgain() {
+    void sendsPrepareEvenIfTheCommitRequestIncludesAYesVote() {
         CommitMember early = new CommitMember("a", "http://a", null, A.protocols(), true, "k", 1, Vote.YES);
         on(new CoordinatorEvent.CommitRequested(List.of(early)));
         assertThat(sent()).containsExactly("PREPARE a");
@@ -175,28 +175,28 @@ class ThreePhaseCoordinatorTest {
     }
 
     @Test
-    void noGivenBeforePrepareAborts() {
+    void abortsWhenTheCommitRequestIncludesANoVote() {
         CommitMember early = new CommitMember("a", "http://a", null, A.protocols(), true, "k", 1, Vote.NO);
         on(new CoordinatorEvent.CommitRequested(List.of(early)));
         assertThat(role.outcome()).isEqualTo(Outcome.ABORTED);
     }
 
     @Test
-    void readOnlyCountsAsYesAndGetsItsCommit() {
-        preparing().votes("a", Vote.READ_ONLY).votes("b", Vote.YES);
+    void sendsPreCommitToAMemberThatVotedReadOnly() {
+        preparing().receiveVote("a", Vote.READ_ONLY).receiveVote("b", Vote.YES);
         on(new CoordinatorEvent.Applied(last.append().get(0), Known.COMMITTED, null));
         assertThat(sent()).containsExactly("PRE_COMMIT a", "PRE_COMMIT b");
     }
 
     @Test
-    void whoDoesNotSpeakItIsRefused() {
+    void rejectsEnlistmentOfAParticipantWithoutThreePhaseSupport() {
         on(new CoordinatorEvent.Enlisted(Member.of("c", "http://c")));
         assertThat(last.refusal()).isEqualTo(RequestRefusal.UNSUPPORTED_PROTOCOL);
         assertThat(role.phase()).isEqualTo(Phase.ACTIVE);
     }
 
     @Test
-    void anEmptyTransactionCommitsAtOnce() {
+    void emptyTransactionCommitsAsSoonAsItsDecisionIsLogged() {
         on(new CoordinatorEvent.CommitRequested(List.of()));
         on(new CoordinatorEvent.Applied(last.append().get(0), Known.COMMITTED, null));
         assertThat(role.phase()).isEqualTo(Phase.COMMITTED);
@@ -204,7 +204,7 @@ class ThreePhaseCoordinatorTest {
     }
 
     @Test
-    void anAbortIsToldToWhoIsNamedAndNotEnlisted() {
+    void sendsAbortToUnenlistedBranchesListedInTheAbortRequest() {
         on(new CoordinatorEvent.Enlisted(A))
                 .on(new CoordinatorEvent.AbortRequested(
                         AbortReason.of(AbortReason.Code.INITIATOR), List.of(CommitMember.of(B))));
@@ -212,18 +212,18 @@ class ThreePhaseCoordinatorTest {
     }
 
     @Test
-    void noAbortIsTakenOnceItIsDecided_L4() {
+    void rejectsAnAbortRequestAfterTheCommitDecision_L4() {
         preCommitting().on(new CoordinatorEvent.AbortRequested(AbortReason.of(AbortReason.Code.INITIATOR)));
         assertThat(last.refusal()).isEqualTo(RequestRefusal.ALREADY_COMMITTED);
     }
 
     @Test
-    void whoWillNeverPreCommitIsAnsweredForByAnOperator() {
-        for (Outcome told : Outcome.values()) {
+    void operatorResolutionEndsTheWaitForAMembersPreCommit() {
+        for (Outcome resolution : Outcome.values()) {
             role = begin();
-            preCommitting().acknowledges("PRE_COMMIT", "a").on(new CoordinatorEvent.Resolved("b", told, "operator"));
+            preCommitting().receiveAck("PRE_COMMIT", "a").on(new CoordinatorEvent.Resolved("b", resolution, "operator"));
             assertThat(sent()).containsExactly("COMMIT a");
-            acknowledges("COMMIT", "a");
+            receiveAck("COMMIT", "a");
             assertThat(role.outcome()).isEqualTo(Outcome.COMMITTED);
             assertThat(pendingMessages()).isEmpty();
         }
@@ -235,7 +235,7 @@ class ThreePhaseCoordinatorTest {
     }
 
     @Test
-    void anAnswerToAnotherLeaderDoesNotCount_P5() {
+    void ignoresAnAcknowledgementMeantForAnEarlierLeader_P5() {
         preCommitting();
         Message other = new Message.PreCommit(T, "a", TERM - 1, List.of(A, B));
         on(new CoordinatorEvent.Replied(other, new Reply.Acknowledged(T, "a")));
@@ -243,7 +243,7 @@ class ThreePhaseCoordinatorTest {
     }
 
     @Test
-    void whatALaterLeaderOwnsIsToldNoMore_G5() {
+    void stopsSendingPreCommitWhenALaterLeaderOwnsTheTransaction_G5() {
         LogRecord.OfTransaction enrolled = origin(TERM).enrolled(List.of(A, B));
         preCommitting().on(new CoordinatorEvent.Applied(enrolled, new ApplyResult.OwnedBy(TERM + 1), null));
         assertThat(role.phase()).isEqualTo(Phase.DEPOSED);
@@ -251,7 +251,7 @@ class ThreePhaseCoordinatorTest {
     }
 
     @Test
-    void whatALaterLeaderEndedIsToldNoMore_L7() {
+    void stopsSendingPreCommitWhenTheLogShowsTheTransactionFinishedOrExpired_L7() {
         List<TransactionStatus> ends =
                 List.of(new TransactionStatus.Finished(Outcome.COMMITTED, List.of()), new TransactionStatus.Expired());
         for (TransactionStatus end : ends) {
@@ -264,7 +264,7 @@ class ThreePhaseCoordinatorTest {
     }
 
     @Test
-    void aNewLeaderAsksAllThatHaveNotAcknowledgedToPreCommit() {
+    void newLeaderSendsPreCommitToMembersThatHaveNotAcknowledged() {
         OpenTransaction found = new OpenTransaction(
                 T,
                 OpenTransaction.Phase.COMMITTED,

@@ -2,11 +2,11 @@ package io.assent.protocol.twophase;
 
 import static io.assent.protocol.twophase.CoordinatorScript.A;
 import static io.assent.protocol.twophase.CoordinatorScript.B;
-import static io.assent.protocol.twophase.CoordinatorScript.at;
+import static io.assent.protocol.twophase.CoordinatorScript.withEndpoint;
 import static io.assent.protocol.twophase.CoordinatorScript.begun;
 import static io.assent.protocol.twophase.CoordinatorScript.committing;
 import static io.assent.protocol.twophase.CoordinatorScript.deciding;
-import static io.assent.protocol.twophase.CoordinatorScript.named;
+import static io.assent.protocol.twophase.CoordinatorScript.byName;
 import static io.assent.protocol.twophase.CoordinatorScript.preparing;
 
 import io.assent.protocol.AbortReason.Code;
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What the set means that a commit request names (rules L2 and L8). */
+/** Tests how the coordinator reconciles the branches in a commit request with the enlisted ones (rules L2 and L8). */
 @Tag("L2")
 @Tag("L8")
 @Tag("1.2")
@@ -30,221 +30,221 @@ class CommitRequestTest {
 
     private static final Member C = Member.of("c", "http://c");
 
-    private static CommitMember handing(
+    private static CommitMember branch(
             String participant, @Nullable String token, @Nullable Integer calls, @Nullable Vote vote) {
         return new CommitMember(participant, null, null, null, false, token, calls, vote);
     }
 
-    // Which members there are
+    // Determining the members
 
     @Test
-    void withoutBranchesWhatIsEnlistedCommits() {
-        begun().enlist(A).commit().does("send PREPARE a");
+    void requestWithoutABranchListPreparesTheEnlistedBranches() {
+        begun().enlist(A).commit().expectActions("send PREPARE a");
     }
 
     @Test
-    void withoutBranchesAndNothingEnlistedItIsRefusedAndStaysActive() {
-        begun().commit().refuses(RequestRefusal.NO_BRANCHES).is(Phase.ACTIVE);
+    void rejectsARequestWithoutABranchListWhenNothingIsEnlisted() {
+        begun().commit().expectRejected(RequestRefusal.NO_BRANCHES).expectPhase(Phase.ACTIVE);
     }
 
     @Test
-    void anEmptyListWithNothingEnlistedCommits() {
-        begun().commitNothing().accepts().does("log DECIDE");
+    void emptyBranchListCommitsWhenNothingIsEnlisted() {
+        begun().commitEmptyList().expectAccepted().expectActions("log DECIDE");
     }
 
     @Test
-    void anEmptyListWithSomethingEnlistedAborts() {
-        begun().enlist(A).commitNothing().does("send ABORT a").because(Code.BRANCH_MISMATCH);
+    void emptyBranchListAbortsWhenABranchIsEnlisted() {
+        begun().enlist(A).commitEmptyList().expectActions("send ABORT a").expectAbortReason(Code.BRANCH_MISMATCH);
     }
 
     @Test
-    void aBranchThatIsNotEnlistedYetIsEnlistedByItsEndpoint_L2() {
+    void enlistsANewBranchThatTheRequestListsWithAnEndpoint_L2() {
         begun().enlist(A)
-                .commit(named("a"), at(B))
-                .does("send PREPARE a", "send PREPARE b")
-                .hasMembers(A, B);
+                .commit(byName("a"), withEndpoint(B))
+                .expectActions("send PREPARE a", "send PREPARE b")
+                .expectMembers(A, B);
     }
 
     @Test
-    void anEnlistedBranchThatTheInitiatorDoesNotNameAborts_L2() {
+    void abortsWhenTheRequestOmitsAnEnlistedBranch_L2() {
         begun().enlist(A)
                 .enlist(B)
-                .commit(named("a"))
-                .does("send ABORT a", "send ABORT b")
-                .because(Code.BRANCH_MISMATCH)
-                .tells(Outcome.ABORTED);
+                .commit(byName("a"))
+                .expectActions("send ABORT a", "send ABORT b")
+                .expectAbortReason(Code.BRANCH_MISMATCH)
+                .expectOutcome(Outcome.ABORTED);
     }
 
     @Test
-    void anUnknownBranchWithoutEndpointAborts() {
-        begun().enlist(A).commit(named("a"), named("b")).does("send ABORT a").because(Code.BRANCH_MISMATCH);
+    void abortsWhenTheRequestListsAnUnknownBranchWithoutAnEndpoint() {
+        begun().enlist(A).commit(byName("a"), byName("b")).expectActions("send ABORT a").expectAbortReason(Code.BRANCH_MISMATCH);
     }
 
     @Test
-    void aBranchThatIsNamedTwiceAborts() {
-        begun().enlist(A).commit(named("a"), named("a")).because(Code.BRANCH_MISMATCH);
-        begun().commit(at(B), at(B)).because(Code.BRANCH_MISMATCH);
+    void abortsWhenTheRequestListsABranchTwice() {
+        begun().enlist(A).commit(byName("a"), byName("a")).expectAbortReason(Code.BRANCH_MISMATCH);
+        begun().commit(withEndpoint(B), withEndpoint(B)).expectAbortReason(Code.BRANCH_MISMATCH);
     }
 
     @Test
-    void aBranchThatDoesNotSpeakTwoPhaseIsRefusedAndNothingChanges() {
+    void rejectsABranchWithoutTwoPhaseSupportAndStaysActive() {
         CommitMember other =
                 new CommitMember("c", "http://c", null, List.of(Protocol.THREE_PHASE), false, null, null, null);
         begun().enlist(A)
-                .commit(named("a"), other)
-                .refuses(RequestRefusal.UNSUPPORTED_PROTOCOL)
-                .is(Phase.ACTIVE)
-                .hasMembers(A)
-                .commit(named("a"))
-                .does("send PREPARE a");
+                .commit(byName("a"), other)
+                .expectRejected(RequestRefusal.UNSUPPORTED_PROTOCOL)
+                .expectPhase(Phase.ACTIVE)
+                .expectMembers(A)
+                .commit(byName("a"))
+                .expectActions("send PREPARE a");
     }
 
     @Test
-    void theMembersAreFrozen() {
-        preparing().enlist(C).refuses(RequestRefusal.NOT_ACTIVE).hasMembers(A, B);
+    void rejectsEnlistmentAfterTheCommitRequest() {
+        preparing().enlist(C).expectRejected(RequestRefusal.NOT_ACTIVE).expectMembers(A, B);
     }
 
-    // What is known of a member that was enlisted before
+    // Merging the request with an earlier enlistment
 
     @Test
-    void anotherEndpointThanBeforeAborts() {
-        begun().enlist(A).commit(at(Member.of("a", "http://other"))).because(Code.BRANCH_MISMATCH);
+    void abortsWhenTheEndpointDiffersFromTheEnlistedEndpoint() {
+        begun().enlist(A).commit(withEndpoint(Member.of("a", "http://other"))).expectAbortReason(Code.BRANCH_MISMATCH);
     }
 
     @Test
-    void anotherTokenThanBeforeAborts_L8() {
+    void abortsWhenTheBranchTokenDiffersFromTheEnlistedToken_L8() {
         begun().enlist(A.withWork("t1", 1))
-                .commit(handing("a", "t2", 1, null))
-                .does("send ABORT a")
-                .because(Code.BRANCH_MISMATCH);
+                .commit(branch("a", "t2", 1, null))
+                .expectActions("send ABORT a")
+                .expectAbortReason(Code.BRANCH_MISMATCH);
     }
 
     @Test
-    void theTokenOfEitherSideCounts_L8() {
-        begun().enlist(A.withWork("t", 1)).commit(named("a")).hasMembers(A.withWork("t", 1));
-        begun().enlist(A).commit(handing("a", "t", 1, null)).hasMembers(A.withWork("t", 1));
+    void takesTheBranchTokenFromEitherTheEnlistmentOrTheRequest_L8() {
+        begun().enlist(A.withWork("t", 1)).commit(byName("a")).expectMembers(A.withWork("t", 1));
+        begun().enlist(A).commit(branch("a", "t", 1, null)).expectMembers(A.withWork("t", 1));
     }
 
     @Test
-    void theCallsOfTheCommitRequestCount_L8() {
-        begun().enlist(A.withWork("t", 1)).commit(handing("a", "t", 3, null)).hasMembers(A.withWork("t", 3));
-        begun().enlist(A.withWork("t", 2)).commit(handing("a", "t", null, null)).hasMembers(A.withWork("t", 2));
+    void callCountInTheRequestOverridesTheEnlistedCallCount_L8() {
+        begun().enlist(A.withWork("t", 1)).commit(branch("a", "t", 3, null)).expectMembers(A.withWork("t", 3));
+        begun().enlist(A.withWork("t", 2)).commit(branch("a", "t", null, null)).expectMembers(A.withWork("t", 2));
     }
 
     @Test
-    void anEarlierVoteCountsWithTheSameCalls_L8() {
+    void reusesAnEarlierVoteWhenTheCallCountIsUnchanged_L8() {
         Member voted = A.withWork("t", 2).withVote(Vote.YES);
         begun().enlist(voted)
-                .commit(handing("a", "t", 2, null))
-                .does("log DECIDE")
-                .hasMembers(voted);
+                .commit(branch("a", "t", 2, null))
+                .expectActions("log DECIDE")
+                .expectMembers(voted);
     }
 
     @Test
-    void anEarlierVoteDoesNotCountWithOtherCalls_L8() {
+    void requestsANewVoteWhenTheCallCountHasChanged_L8() {
         Member voted = A.withWork("t", 2).withVote(Vote.YES);
         begun().enlist(voted)
-                .commit(handing("a", "t", 3, null))
-                .does("send PREPARE a")
-                .hasMembers(A.withWork("t", 3));
+                .commit(branch("a", "t", 3, null))
+                .expectActions("send PREPARE a")
+                .expectMembers(A.withWork("t", 3));
     }
 
     @Test
-    void anEarlierVoteWithoutCallsDoesNotCountForCallsThatAreNamed_L8() {
-        begun().enlist(A.withVote(Vote.YES)).commit(handing("a", null, 1, null)).does("send PREPARE a");
+    void requestsANewVoteWhenOnlyTheRequestHasACallCount_L8() {
+        begun().enlist(A.withVote(Vote.YES)).commit(branch("a", null, 1, null)).expectActions("send PREPARE a");
     }
 
     @Test
-    void aVoteThatIsHandedOverWithTheCommitCounts_L3() {
-        begun().enlist(A).commit(handing("a", "t", 2, Vote.YES)).does("log DECIDE");
-        begun().commit(at(A.withVote(Vote.READ_ONLY))).does("log DECIDE");
+    void skipsPrepareWhenTheRequestIncludesTheVote_L3() {
+        begun().enlist(A).commit(branch("a", "t", 2, Vote.YES)).expectActions("log DECIDE");
+        begun().commit(withEndpoint(A.withVote(Vote.READ_ONLY))).expectActions("log DECIDE");
     }
 
     @Test
-    void aHandedOverVoteReplacesAnEarlierOne() {
+    void voteInTheRequestReplacesAnEarlierVote() {
         begun().enlist(A.withWork("t", 1).withVote(Vote.READ_ONLY))
-                .commit(handing("a", "t", 2, Vote.YES))
-                .does("log DECIDE")
-                .hasMembers(A.withWork("t", 2).withVote(Vote.YES));
+                .commit(branch("a", "t", 2, Vote.YES))
+                .expectActions("log DECIDE")
+                .expectMembers(A.withWork("t", 2).withVote(Vote.YES));
     }
 
     @Test
-    void aHandedOverNoAborts() {
+    void abortsWhenTheRequestIncludesANoVote() {
         begun().enlist(A)
                 .enlist(B)
-                .commit(handing("a", null, null, Vote.NO), named("b"))
-                .does("send ABORT b")
-                .because(Code.VOTE_NO);
+                .commit(branch("a", null, null, Vote.NO), byName("b"))
+                .expectActions("send ABORT b")
+                .expectAbortReason(Code.VOTE_NO);
     }
 
     @Test
-    void whatTheRequestSaysOfAMemberIsAdded() {
+    void mergesBranchDetailsFromTheRequestIntoTheEnlistedMember() {
         CommitMember more =
                 new CommitMember("a", "http://a", "http://fallback", List.of(Protocol.TWO_PHASE), true, "t", 1, null);
         begun().enlist(A)
-                .commit(more, at(B))
-                .hasMembers(
+                .commit(more, withEndpoint(B))
+                .expectMembers(
                         new Member("a", "http://a", "http://fallback", List.of(Protocol.TWO_PHASE), true, "t", 1, null),
                         B);
     }
 
-    // Repeated
+    // Repeated commit requests
 
     @Test
-    void theSameSetAgainChangesNothing() {
+    void retryWithTheSameBranchesChangesNothing() {
         preparing()
-                .commit(named("b"), named("a"))
-                .accepts()
-                .does()
-                .is(Phase.PREPARING)
+                .commit(byName("b"), byName("a"))
+                .expectAccepted()
+                .expectNoActions()
+                .expectPhase(Phase.PREPARING)
                 .commit()
-                .accepts()
-                .does()
-                .is(Phase.PREPARING);
+                .expectAccepted()
+                .expectNoActions()
+                .expectPhase(Phase.PREPARING);
     }
 
     @Test
-    void anotherSetBeforeTheDecisionAborts() {
-        preparing().commit(named("a")).does("send ABORT a", "send ABORT b").because(Code.BRANCH_MISMATCH);
-        preparing().commit(named("a"), named("b"), at(C)).because(Code.BRANCH_MISMATCH);
-        preparing().commit(named("a"), at(C)).because(Code.BRANCH_MISMATCH);
+    void retryWithDifferentBranchesAbortsBeforeTheDecision() {
+        preparing().commit(byName("a")).expectActions("send ABORT a", "send ABORT b").expectAbortReason(Code.BRANCH_MISMATCH);
+        preparing().commit(byName("a"), byName("b"), withEndpoint(C)).expectAbortReason(Code.BRANCH_MISMATCH);
+        preparing().commit(byName("a"), withEndpoint(C)).expectAbortReason(Code.BRANCH_MISMATCH);
     }
 
     @Test
-    void anotherEndpointOrTokenBeforeTheDecisionAborts() {
-        preparing().commit(named("a"), at(Member.of("b", "http://other"))).because(Code.BRANCH_MISMATCH);
+    void retryWithADifferentEndpointOrTokenAbortsBeforeTheDecision() {
+        preparing().commit(byName("a"), withEndpoint(Member.of("b", "http://other"))).expectAbortReason(Code.BRANCH_MISMATCH);
         begun().enlist(A.withWork("t1", 1))
                 .commit()
-                .commit(handing("a", "t2", 1, null))
-                .because(Code.BRANCH_MISMATCH);
+                .commit(branch("a", "t2", 1, null))
+                .expectAbortReason(Code.BRANCH_MISMATCH);
     }
 
     @Test
-    void aNoThatIsHandedOverLaterAborts() {
+    void retryThatIncludesANoVoteAborts() {
         preparing()
-                .votes("a", Vote.YES)
-                .commit(named("a"), handing("b", null, null, Vote.NO))
-                .because(Code.VOTE_NO)
-                .is(Phase.ABORTING);
+                .receiveVote("a", Vote.YES)
+                .commit(byName("a"), branch("b", null, null, Vote.NO))
+                .expectAbortReason(Code.VOTE_NO)
+                .expectPhase(Phase.ABORTING);
     }
 
     @Test
-    void anotherSetAfterTheDecisionIsRefused() {
-        deciding().commit(named("a")).refuses(RequestRefusal.BRANCH_MISMATCH).is(Phase.DECIDING);
-        committing().commit(named("a"), named("b"), at(C)).refuses(RequestRefusal.BRANCH_MISMATCH);
-        committing().acknowledges("a").acknowledges("b").commit(named("c")).refuses(RequestRefusal.BRANCH_MISMATCH);
+    void retryWithDifferentBranchesIsRejectedAfterTheDecision() {
+        deciding().commit(byName("a")).expectRejected(RequestRefusal.BRANCH_MISMATCH).expectPhase(Phase.DECIDING);
+        committing().commit(byName("a"), byName("b"), withEndpoint(C)).expectRejected(RequestRefusal.BRANCH_MISMATCH);
+        committing().receiveAck("a").receiveAck("b").commit(byName("c")).expectRejected(RequestRefusal.BRANCH_MISMATCH);
     }
 
     @Test
-    void theSameSetAfterTheDecisionIsAnsweredWithIt() {
-        deciding().commit(named("b"), named("a")).accepts().does().tells(null);
-        committing().commit(named("b"), named("a")).accepts().does().tells(Outcome.COMMITTED);
-        committing().commit().accepts().does();
+    void retryWithTheSameBranchesIsAcceptedAfterTheDecision() {
+        deciding().commit(byName("b"), byName("a")).expectAccepted().expectNoActions().expectNoOutcome();
+        committing().commit(byName("b"), byName("a")).expectAccepted().expectNoActions().expectOutcome(Outcome.COMMITTED);
+        committing().commit().expectAccepted().expectNoActions();
     }
 
     @Test
-    void afterAnAbortAnyCommitIsAnsweredWithIt() {
-        preparing().abort().commit(named("c")).accepts().does().tells(Outcome.ABORTED);
-        begun().abort().commit().accepts().does().tells(Outcome.ABORTED);
+    void anyCommitRequestAfterAnAbortReturnsAborted() {
+        preparing().abort().commit(byName("c")).expectAccepted().expectNoActions().expectOutcome(Outcome.ABORTED);
+        begun().abort().commit().expectAccepted().expectNoActions().expectOutcome(Outcome.ABORTED);
     }
 }

@@ -35,8 +35,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One transaction at its leader, told step by step; the log behind it is the real replicated state. What a step does is
- * compared as text: {@code log DECIDE}, {@code send PREPARE a}.
+ * Drives one two-phase transaction through the coordinator's state machine, with a real {@link GroupState} as its log.
+ * Static methods create a starting state, event methods run one step, and {@code expect} methods check the result.
+ * Actions are compared as text, such as {@code log DECIDE} or {@code send PREPARE a}. A record that a step logs stays
+ * queued until the test applies it.
  */
 final class CoordinatorScript {
 
@@ -57,10 +59,10 @@ final class CoordinatorScript {
         this.log = log;
         this.term = term;
         step = first;
-        took(first);
+        trackActions(first);
     }
 
-    /** A transaction without key and intent: volatile until it is decided. */
+    /** Begins a transaction without an idempotency key or intent logging. Nothing is logged before its decision. */
     static CoordinatorScript begun() {
         return begun(IntentLog.OFF);
     }
@@ -69,42 +71,42 @@ final class CoordinatorScript {
         return begun(origin(BIRTH_TERM, intent, null));
     }
 
-    static CoordinatorScript findByKey(String key) {
+    static CoordinatorScript begunWithKey(String key) {
         return begun(origin(BIRTH_TERM, IntentLog.OFF, key));
     }
 
     private static CoordinatorScript begun(Origin origin) {
         Step first = TwoPhaseCoordinator.begin(origin);
         Visits.begun(first);
-        return new CoordinatorScript(founded(), BIRTH_TERM, first);
+        return new CoordinatorScript(newLog(), BIRTH_TERM, first);
     }
 
-    /** One whose votes are asked for: {@code a} and {@code b} are members, and nothing of it is dispatched. */
+    /** Returns a transaction that has sent PREPARE to {@code a} and {@code b} and has logged nothing. */
     static CoordinatorScript preparing() {
         return begun().enlist(A)
                 .enlist(B)
                 .commit()
-                .does("send PREPARE a", "send PREPARE b")
-                .is(Phase.PREPARING);
+                .expectActions("send PREPARE a", "send PREPARE b")
+                .expectPhase(Phase.PREPARING);
     }
 
-    /** One whose members both voted YES and whose decision is dispatched. */
+    /** Returns a transaction whose members both voted YES and whose decision is queued for the log. */
     static CoordinatorScript deciding() {
         return preparing()
-                .votes("a", Vote.YES)
-                .does()
-                .votes("b", Vote.YES)
-                .does("log DECIDE")
-                .is(Phase.DECIDING);
+                .receiveVote("a", Vote.YES)
+                .expectNoActions()
+                .receiveVote("b", Vote.YES)
+                .expectActions("log DECIDE")
+                .expectPhase(Phase.DECIDING);
     }
 
     static CoordinatorScript committing() {
-        return deciding().logApplies().does("send COMMIT a", "send COMMIT b").is(Phase.COMMITTING);
+        return deciding().applyNextRecord().expectActions("send COMMIT a", "send COMMIT b").expectPhase(Phase.COMMITTING);
     }
 
-    /** The new leader of this term, which finds in its log what these records of the birth term left. */
+    /** Applies the records in the birth term, then lets the leader of the given term take over. */
     static CoordinatorScript takenOver(long term, LogRecord... records) {
-        GroupState log = founded();
+        GroupState log = newLog();
         for (LogRecord record : records) {
             log.apply(record, BIRTH_TERM);
         }
@@ -121,7 +123,7 @@ final class CoordinatorScript {
         return open;
     }
 
-    private static GroupState founded() {
+    private static GroupState newLog() {
         GroupState state = new GroupState(Births.GROUP);
         state.apply(
                 new LogRecord.Founded(
@@ -139,14 +141,14 @@ final class CoordinatorScript {
         step = before.on(event, NOW);
         Visits.step(before, event, step);
         if (step.refusal() != null) {
-            assertThat(step.next()).as("a refused request changes nothing").isEqualTo(before);
-            assertThat(describe(step)).as("a refused request does nothing").isEmpty();
+            assertThat(step.next()).as("a rejected request changes nothing").isEqualTo(before);
+            assertThat(describe(step)).as("a rejected request does nothing").isEmpty();
         }
-        took(step);
+        trackActions(step);
         return this;
     }
 
-    private void took(Step taken) {
+    private void trackActions(Step taken) {
         dispatched.addAll(taken.append());
         taken.send().forEach(message -> sent.put(message.branch(), message));
     }
@@ -157,17 +159,17 @@ final class CoordinatorScript {
         return on(new CoordinatorEvent.Enlisted(member));
     }
 
-    /** Commit is asked for what is enlisted. */
+    /** Requests commit without a branch list. */
     CoordinatorScript commit() {
         return on(new CoordinatorEvent.CommitRequested(null));
     }
 
-    /** Commit is asked for these, and no others. */
+    /** Requests commit of exactly the given branches. */
     CoordinatorScript commit(CommitMember... branches) {
         return on(new CoordinatorEvent.CommitRequested(List.of(branches)));
     }
 
-    CoordinatorScript commitNothing() {
+    CoordinatorScript commitEmptyList() {
         return on(new CoordinatorEvent.CommitRequested(List.of()));
     }
 
@@ -175,132 +177,146 @@ final class CoordinatorScript {
         return on(new CoordinatorEvent.AbortRequested(AbortReason.of(AbortReason.Code.INITIATOR)));
     }
 
-    /** Abort is asked for by who saw these. */
+    /** Requests abort and lists the branches that the initiator has seen. */
     CoordinatorScript abort(Member... seen) {
         return on(new CoordinatorEvent.AbortRequested(
                 AbortReason.of(AbortReason.Code.INITIATOR),
                 List.of(seen).stream().map(CommitMember::of).toList()));
     }
 
-    CoordinatorScript resolves(String participant, Outcome outcome) {
+    CoordinatorScript resolve(String participant, Outcome outcome) {
         return on(new CoordinatorEvent.Resolved(participant, outcome, "operator"));
     }
 
-    CoordinatorScript timer() {
+    CoordinatorScript fireTimer() {
         return on(new CoordinatorEvent.TimerFired());
     }
 
-    /** Time is over, and this is known of members that have not answered. */
-    CoordinatorScript timer(Map<String, String> obstacles) {
+    /** Fires the timer, with the delivery errors of the members that have not replied. */
+    CoordinatorScript fireTimer(Map<String, String> obstacles) {
         return on(new CoordinatorEvent.TimerFired(obstacles));
     }
 
-    /** A reply to the last message to the branch that it names. */
-    CoordinatorScript hears(Reply reply) {
+    /** Delivers a reply to the last message that was sent to its branch. */
+    CoordinatorScript receive(Reply reply) {
         Message message = sent.get(reply.branch());
         assertThat(message).as("nothing was sent to %s", reply.branch()).isNotNull();
         return on(new CoordinatorEvent.Replied(message, reply));
     }
 
-    /** A reply to this message, whoever sent it. */
-    CoordinatorScript hears(Message message, Reply reply) {
+    /** Delivers a reply to the given message, which another leader may have sent. */
+    CoordinatorScript receive(Message message, Reply reply) {
         return on(new CoordinatorEvent.Replied(message, reply));
     }
 
-    CoordinatorScript votes(String participant, Vote vote) {
-        return hears(new Reply.Voted(T, participant, vote, vote == Vote.NO ? "no money" : null));
+    CoordinatorScript receiveVote(String participant, Vote vote) {
+        return receive(new Reply.Voted(T, participant, vote, vote == Vote.NO ? "no money" : null));
     }
 
-    CoordinatorScript acknowledges(String participant) {
-        return hears(new Reply.Acknowledged(T, participant));
+    CoordinatorScript receiveAck(String participant) {
+        return receive(new Reply.Acknowledged(T, participant));
     }
 
-    CoordinatorScript reportsHeuristic(String participant, HeuristicKind kind) {
-        return hears(new Reply.Heuristic(T, participant, kind));
+    CoordinatorScript receiveHeuristic(String participant, HeuristicKind kind) {
+        return receive(new Reply.Heuristic(T, participant, kind));
     }
 
-    CoordinatorScript reportsOutcome(String participant, Outcome outcome) {
-        return hears(new Reply.OutcomeReported(T, participant, outcome));
+    CoordinatorScript receiveOutcome(String participant, Outcome outcome) {
+        return receive(new Reply.OutcomeReported(T, participant, outcome));
     }
 
-    CoordinatorScript reportsState(String participant, BranchState state) {
-        return hears(new Reply.StateReported(T, participant, state, List.of()));
+    CoordinatorScript receiveState(String participant, BranchState state) {
+        return receive(new Reply.StateReported(T, participant, state, List.of()));
     }
 
-    /** The oldest dispatched record that was not applied yet is applied, in this leader's term. */
-    CoordinatorScript logApplies() {
-        return logAppliesInTerm(term);
+    /** Applies the oldest queued record in this leader's term. */
+    CoordinatorScript applyNextRecord() {
+        return applyNextRecordInTerm(term);
     }
 
-    /** The oldest dispatched record is applied, in an entry of this term. */
-    CoordinatorScript logAppliesInTerm(long entryTerm) {
+    /** Applies the oldest queued record in the given term. */
+    CoordinatorScript applyNextRecordInTerm(long entryTerm) {
         LogRecord.OfTransaction record = dispatched.remove();
         ApplyResult result = log.apply(record, entryTerm);
         return on(new CoordinatorEvent.Applied(record, result, log.open(T)));
     }
 
-    /** The newest dispatched record overtakes the others (rule G4). */
-    CoordinatorScript newestApplies() {
+    /** Applies the newest queued record ahead of the others (rule G4). */
+    CoordinatorScript applyNewestRecord() {
         dispatched.addFirst(dispatched.removeLast());
-        return logApplies();
+        return applyNextRecord();
     }
 
-    /** The oldest dispatched record comes back with this fact, whatever the log behind would say. */
-    CoordinatorScript logAnswers(ApplyResult result) {
+    /** Returns the given result for the oldest queued record, without applying the record. */
+    CoordinatorScript receiveLogResult(ApplyResult result) {
         return on(new CoordinatorEvent.Applied(dispatched.remove(), result, log.open(T)));
     }
 
-    /** Somebody else's record is applied, of which this leader is not told. */
-    CoordinatorScript elsewhere(LogRecord record, long entryTerm) {
+    /** Applies a record to the log without notifying this leader. */
+    CoordinatorScript applyExternalRecord(LogRecord record, long entryTerm) {
         log.apply(record, entryTerm);
         return this;
     }
 
-    /** The leader looks at its applied state. */
-    CoordinatorScript looks() {
+    /** Lets the leader read the transaction's status from the log. */
+    CoordinatorScript readLogStatus() {
         return on(new CoordinatorEvent.StatusRead(log.read(T)));
     }
 
-    // What is seen
+    // Assertions
 
-    /** What the last step did: all of it, in this order, records first. */
-    CoordinatorScript does(String... expected) {
+    /** Asserts all actions of the last step in order: log records first, then messages. */
+    CoordinatorScript expectActions(String... expected) {
         assertThat(describe(step)).containsExactly(expected);
         return this;
     }
 
-    CoordinatorScript is(Phase phase) {
+    CoordinatorScript expectNoActions() {
+        return expectActions();
+    }
+
+    CoordinatorScript expectPhase(Phase phase) {
         assertThat(role().phase()).isEqualTo(phase);
         return this;
     }
 
-    CoordinatorScript refuses(RequestRefusal refusal) {
+    CoordinatorScript expectRejected(RequestRefusal refusal) {
         assertThat(step.refusal()).isEqualTo(refusal);
         return this;
     }
 
-    CoordinatorScript accepts() {
+    CoordinatorScript expectAccepted() {
         assertThat(step.refusal()).isNull();
         return this;
     }
 
-    CoordinatorScript tells(@Nullable Outcome outcome) {
+    CoordinatorScript expectOutcome(@Nullable Outcome outcome) {
         assertThat(role().outcome()).isEqualTo(outcome);
         return this;
     }
 
-    CoordinatorScript mayLeave(boolean settled) {
-        assertThat(role().settled()).as("may leave the table").isEqualTo(settled);
+    CoordinatorScript expectNoOutcome() {
+        return expectOutcome(null);
+    }
+
+    /** Asserts that the leader can remove the transaction from its in-memory table (rule L7). */
+    CoordinatorScript expectRemovable() {
+        assertThat(role().settled()).as("removable from the leader's table").isTrue();
         return this;
     }
 
-    CoordinatorScript because(AbortReason.Code code) {
+    CoordinatorScript expectNotRemovable() {
+        assertThat(role().settled()).as("removable from the leader's table").isFalse();
+        return this;
+    }
+
+    CoordinatorScript expectAbortReason(AbortReason.Code code) {
         assertThat(role().reason()).isNotNull().extracting(AbortReason::code).isEqualTo(code);
         return this;
     }
 
-    /** What would be sent again now. */
-    CoordinatorScript owes(String... messages) {
+    /** Asserts the messages that await a reply and would be retried. */
+    CoordinatorScript expectPendingMessages(String... messages) {
         assertThat(role().pendingMessages().stream()
                         .map(CoordinatorScript::describe)
                         .toList())
@@ -308,9 +324,17 @@ final class CoordinatorScript {
         return this;
     }
 
-    CoordinatorScript hasMembers(Member... members) {
+    CoordinatorScript expectNoPendingMessages() {
+        return expectPendingMessages();
+    }
+
+    CoordinatorScript expectMembers(Member... members) {
         assertThat(role().members()).containsExactly(members);
         return this;
+    }
+
+    CoordinatorScript expectNoMembers() {
+        return expectMembers();
     }
 
     CoordinatorRole role() {
@@ -321,7 +345,7 @@ final class CoordinatorScript {
         return log;
     }
 
-    /** The message of the last step to this branch. */
+    /** Returns the message that the last step sent to the branch. */
     Message messageTo(String branch) {
         return step.send().stream()
                 .filter(message -> message.branch().equals(branch))
@@ -329,7 +353,7 @@ final class CoordinatorScript {
                 .orElseThrow();
     }
 
-    /** The record of the last step. */
+    /** Returns the only record that the last step logged. */
     LogRecord record() {
         assertThat(step.append()).hasSize(1);
         return step.append().get(0);
@@ -369,13 +393,13 @@ final class CoordinatorScript {
         return kind + message.branch();
     }
 
-    // Words of the commit request
+    // Branches of a commit request
 
-    static CommitMember named(String participant) {
+    static CommitMember byName(String participant) {
         return new CommitMember(participant, null, null, null, false, null, null, null);
     }
 
-    static CommitMember at(Member member) {
+    static CommitMember withEndpoint(Member member) {
         return CommitMember.of(member);
     }
 }

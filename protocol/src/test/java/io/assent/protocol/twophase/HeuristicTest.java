@@ -22,115 +22,115 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Outcomes that participants report of their own (sections 1.9 and 0). */
+/** Tests how the coordinator records the heuristic outcomes that participants report (section 1.9 of the rules). */
 @Tag("1.9")
 class HeuristicTest {
 
     @Test
-    void aHeuristicAnswerToCommitIsLoggedAndKeepsTheOutcome() {
+    void heuristicReplyToCommitIsLoggedWithoutChangingTheOutcome() {
         CoordinatorScript script = committing()
-                .reportsHeuristic("a", HeuristicKind.ROLLBACK)
-                .does("log HEURISTIC a ROLLBACK")
-                .tells(Outcome.COMMITTED)
-                .owes("COMMIT b");
+                .receiveHeuristic("a", HeuristicKind.ROLLBACK)
+                .expectActions("log HEURISTIC a ROLLBACK")
+                .expectOutcome(Outcome.COMMITTED)
+                .expectPendingMessages("COMMIT b");
         assertThat(script.role().progress().heuristics())
                 .containsExactly(new HeuristicOutcome("a", HeuristicKind.ROLLBACK, false));
     }
 
     @Test
-    void aTransactionIsCompleteOnlyWhenItsHeuristicsStandInTheLog() {
+    void transactionCompletesOnlyAfterItsHeuristicOutcomesAreLogged() {
         committing()
-                .reportsHeuristic("a", HeuristicKind.ROLLBACK)
-                .acknowledges("b")
-                .does()
-                .is(Phase.COMMITTING)
-                .mayLeave(false)
-                .logApplies()
-                .does("log ACKED a,b")
-                .is(Phase.COMMITTED)
-                .mayLeave(false)
-                .logApplies()
-                .mayLeave(true)
-                .tells(Outcome.COMMITTED);
+                .receiveHeuristic("a", HeuristicKind.ROLLBACK)
+                .receiveAck("b")
+                .expectNoActions()
+                .expectPhase(Phase.COMMITTING)
+                .expectNotRemovable()
+                .applyNextRecord()
+                .expectActions("log ACKED a,b")
+                .expectPhase(Phase.COMMITTED)
+                .expectNotRemovable()
+                .applyNextRecord()
+                .expectRemovable()
+                .expectOutcome(Outcome.COMMITTED);
     }
 
     @Test
     void theLogKeepsATransactionWithAnUnresolvedHeuristicOpen() {
         CoordinatorScript script = committing()
-                .reportsHeuristic("a", HeuristicKind.HAZARD)
-                .logApplies()
-                .does()
-                .acknowledges("b")
-                .does("log ACKED a,b")
-                .logApplies()
-                .mayLeave(true);
+                .receiveHeuristic("a", HeuristicKind.HAZARD)
+                .applyNextRecord()
+                .expectNoActions()
+                .receiveAck("b")
+                .expectActions("log ACKED a,b")
+                .applyNextRecord()
+                .expectRemovable();
         assertThat(script.log().open(T).unacknowledgedMembers()).isEmpty();
         assertThat(script.log().open(T).heuristics())
                 .containsExactly(new HeuristicOutcome("a", HeuristicKind.HAZARD, false));
     }
 
     @Test
-    void theSameReportTwiceIsLoggedOnce() {
+    void duplicateHeuristicReplyIsLoggedOnce() {
         committing()
-                .reportsHeuristic("a", HeuristicKind.ROLLBACK)
-                .reportsHeuristic("a", HeuristicKind.ROLLBACK)
-                .does()
-                .acknowledges("a")
-                .does()
-                .owes("COMMIT b");
+                .receiveHeuristic("a", HeuristicKind.ROLLBACK)
+                .receiveHeuristic("a", HeuristicKind.ROLLBACK)
+                .expectNoActions()
+                .receiveAck("a")
+                .expectNoActions()
+                .expectPendingMessages("COMMIT b");
     }
 
     @Test
-    void aHeuristicAnswerToAbortOfAnUndispatchedTransactionMakesTheLogSayAborted_G1() {
+    void heuristicReplyToAnUnloggedAbortRecordsTheTransactionAsAborted_G1() {
         CoordinatorScript script = preparing()
                 .abort()
-                .reportsHeuristic("a", HeuristicKind.COMMIT)
-                .does("log HEURISTIC a COMMIT")
-                .tells(Outcome.ABORTED)
-                .acknowledges("b")
-                .does()
-                .mayLeave(false)
-                .logApplies()
-                .is(Phase.ABORTED)
-                .mayLeave(true);
+                .receiveHeuristic("a", HeuristicKind.COMMIT)
+                .expectActions("log HEURISTIC a COMMIT")
+                .expectOutcome(Outcome.ABORTED)
+                .receiveAck("b")
+                .expectNoActions()
+                .expectNotRemovable()
+                .applyNextRecord()
+                .expectPhase(Phase.ABORTED)
+                .expectRemovable();
         assertThat(OutcomeReader.read(script.log(), null, T).status()).isEqualTo(OutcomeReader.Status.ABORTED);
         assertThat(script.log().open(T)).extracting(OpenTransaction::phase).isEqualTo(OpenTransaction.Phase.ABORTED);
     }
 
     @Test
-    void aHeuristicAnswerToAbortOfADispatchedTransactionIsLogged() {
+    void heuristicReplyToALoggedAbortIsLogged() {
         begun(IntentLog.PREPARE)
                 .enlist(A)
                 .enlist(B)
                 .commit()
-                .logApplies()
+                .applyNextRecord()
                 .abort()
-                .logApplies()
-                .does("send ABORT a", "send ABORT b")
-                .reportsHeuristic("b", HeuristicKind.MIXED)
-                .does("log HEURISTIC b MIXED")
-                .logApplies()
-                .does()
-                .acknowledges("a")
-                .is(Phase.ABORTED)
-                .mayLeave(true);
+                .applyNextRecord()
+                .expectActions("send ABORT a", "send ABORT b")
+                .receiveHeuristic("b", HeuristicKind.MIXED)
+                .expectActions("log HEURISTIC b MIXED")
+                .applyNextRecord()
+                .expectNoActions()
+                .receiveAck("a")
+                .expectPhase(Phase.ABORTED)
+                .expectRemovable();
     }
 
     @Test
-    void aHeuristicAnswerToALeaderOfAnotherTermIsIgnored() {
+    void ignoresAHeuristicReplyMeantForAnEarlierLeader() {
         Message older = new Message.Commit(T, "a", BIRTH_TERM - 1, List.of());
         committing()
-                .hears(older, new Reply.Heuristic(T, "a", HeuristicKind.ROLLBACK))
-                .does()
-                .owes("COMMIT a", "COMMIT b");
+                .receive(older, new Reply.Heuristic(T, "a", HeuristicKind.ROLLBACK))
+                .expectNoActions()
+                .expectPendingMessages("COMMIT a", "COMMIT b");
     }
 
     @Test
-    void aHeuristicAnswerToAnotherMessageIsIgnored() {
+    void ignoresAHeuristicReplyToAbortWhileCommitting() {
         Message prepare = new Message.Abort(T, "a", BIRTH_TERM);
         committing()
-                .hears(prepare, new Reply.Heuristic(T, "a", HeuristicKind.COMMIT))
-                .does()
-                .owes("COMMIT a", "COMMIT b");
+                .receive(prepare, new Reply.Heuristic(T, "a", HeuristicKind.COMMIT))
+                .expectNoActions()
+                .expectPendingMessages("COMMIT a", "COMMIT b");
     }
 }

@@ -6,7 +6,7 @@ import static io.assent.protocol.twophase.CoordinatorScript.BIRTH_TERM;
 import static io.assent.protocol.twophase.CoordinatorScript.DEADLINE;
 import static io.assent.protocol.twophase.CoordinatorScript.T;
 import static io.assent.protocol.twophase.CoordinatorScript.begun;
-import static io.assent.protocol.twophase.CoordinatorScript.findByKey;
+import static io.assent.protocol.twophase.CoordinatorScript.begunWithKey;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.protocol.Births;
@@ -27,7 +27,10 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The intent log of section 1.6, and keyed begins. */
+/**
+ * Tests which records the coordinator logs before the decision, in each {@link IntentLog} mode and for a transaction
+ * with an idempotency key (section 1.6 of the rules).
+ */
 @Tag("L9")
 @Tag("1.6")
 class IntentModeTest {
@@ -35,36 +38,36 @@ class IntentModeTest {
     // OFF
 
     @Test
-    void off_nothingButTheDecisionIsWritten() {
+    void offModeLogsNothingBeforeTheDecision() {
         begun(IntentLog.OFF)
-                .does()
+                .expectNoActions()
                 .enlist(A)
                 .enlist(B)
                 .commit()
-                .does("send PREPARE a", "send PREPARE b")
-                .votes("a", Vote.YES)
-                .votes("b", Vote.YES)
-                .does("log DECIDE");
+                .expectActions("send PREPARE a", "send PREPARE b")
+                .receiveVote("a", Vote.YES)
+                .receiveVote("b", Vote.YES)
+                .expectActions("log DECIDE");
     }
 
     @Test
-    void off_anAbortBeforeTheDecisionIsNotWritten() {
-        begun(IntentLog.OFF).enlist(A).commit().abort().does("send ABORT a").tells(Outcome.ABORTED);
+    void offModeDoesNotLogAnAbortBeforeTheDecision() {
+        begun(IntentLog.OFF).enlist(A).commit().abort().expectActions("send ABORT a").expectOutcome(Outcome.ABORTED);
     }
 
     // PREPARE
 
     @Test
-    void prepare_theMembersAreWrittenWhenTheyAreAskedAndNobodyWaitsForIt() {
+    void prepareModeLogsTheMembersWithoutDelayingPrepare() {
         CoordinatorScript script =
-                begun(IntentLog.PREPARE).does().enlist(A).does().enlist(B).commit();
-        script.does("log ENROLL with members", "send PREPARE a", "send PREPARE b");
+                begun(IntentLog.PREPARE).expectNoActions().enlist(A).expectNoActions().enlist(B).commit();
+        script.expectActions("log ENROLL with members", "send PREPARE a", "send PREPARE b");
         assertThat(script.record()).isEqualTo(new LogRecord.Enrolled(T, List.of(A, B), 1_000, DEADLINE, null, null));
-        script.votes("a", Vote.YES).votes("b", Vote.YES).does("log DECIDE");
+        script.receiveVote("a", Vote.YES).receiveVote("b", Vote.YES).expectActions("log DECIDE");
     }
 
     @Test
-    void prepare_theMembersAreWrittenWithTheVotesThatWereHandedOver() {
+    void prepareModeLogsTheMembersWithTheirEarlyVotes() {
         Member left = B.withVote(Vote.READ_ONLY);
         CoordinatorScript script =
                 begun(IntentLog.PREPARE).enlist(A).enlist(left).commit();
@@ -72,25 +75,25 @@ class IntentModeTest {
     }
 
     @Test
-    void prepare_whatIsDecidedAtOnceIsNotEnrolled() {
-        begun(IntentLog.PREPARE).enlist(A.withVote(Vote.YES)).commit().does("log DECIDE");
-        begun(IntentLog.PREPARE).commitNothing().does("log DECIDE");
+    void prepareModeLogsOnlyTheDecisionWhenNoVoteIsMissing() {
+        begun(IntentLog.PREPARE).enlist(A.withVote(Vote.YES)).commit().expectActions("log DECIDE");
+        begun(IntentLog.PREPARE).commitEmptyList().expectActions("log DECIDE");
     }
 
     @Test
-    void prepare_anAbortOfAnEnrolledTransactionIsWrittenFirst() {
-        begun(IntentLog.PREPARE).enlist(A).commit().abort().does("log ABORTED").tells(null);
+    void prepareModeLogsAnAbortAfterPrepareBeforeReportingTheOutcome() {
+        begun(IntentLog.PREPARE).enlist(A).commit().abort().expectActions("log ABORTED").expectNoOutcome();
     }
 
     @Test
-    void prepare_anAbortOfAnActiveTransactionIsNotWritten() {
-        begun(IntentLog.PREPARE).enlist(A).abort().does("send ABORT a");
+    void prepareModeDoesNotLogAnAbortBeforePrepare() {
+        begun(IntentLog.PREPARE).enlist(A).abort().expectActions("send ABORT a");
     }
 
     @Test
-    void prepare_theEnrolledTransactionIsPendingAtEveryReplica() {
+    void prepareModeKeepsALoggedTransactionPendingInLaterTerms() {
         CoordinatorScript script =
-                begun(IntentLog.PREPARE).enlist(A).commit().logApplies().does();
+                begun(IntentLog.PREPARE).enlist(A).commit().applyNextRecord().expectNoActions();
         script.log().advance(BIRTH_TERM + 3);
         assertThat(OutcomeReader.read(script.log(), null, T).status()).isEqualTo(OutcomeReader.Status.PENDING);
     }
@@ -98,56 +101,56 @@ class IntentModeTest {
     // BEGIN
 
     @Test
-    void begin_itIsWrittenWithoutMembersAtBeginAndWithThemWhenTheyAreAsked() {
-        CoordinatorScript script = begun(IntentLog.BEGIN).does("log ENROLL").is(Phase.ACTIVE);
+    void beginModeLogsTheTransactionAtBeginAndItsMembersAtPrepare() {
+        CoordinatorScript script = begun(IntentLog.BEGIN).expectActions("log ENROLL").expectPhase(Phase.ACTIVE);
         assertThat(script.record()).isEqualTo(new LogRecord.Enrolled(T, null, 1_000, DEADLINE, null, null));
-        script.logApplies()
-                .does()
+        script.applyNextRecord()
+                .expectNoActions()
                 .enlist(A)
                 .commit()
-                .does("log ENROLL with members", "send PREPARE a")
-                .logApplies()
-                .does();
+                .expectActions("log ENROLL with members", "send PREPARE a")
+                .applyNextRecord()
+                .expectNoActions();
         assertThat(script.log().open(T).members()).containsExactly(A);
     }
 
     @Test
-    void begin_aBranchThatEnlistsItselfEndsWithItsLeader() {
+    void beginModeLogsASelfEnlistedBranchWithAProvisionalNoVote() {
         Member itself = A.withWork("k1", 0);
         CoordinatorScript script =
-                begun(IntentLog.BEGIN).logApplies().enlist(itself).accepts().does("log ENROLL with members");
+                begun(IntentLog.BEGIN).applyNextRecord().enlist(itself).expectAccepted().expectActions("log ENROLL with members");
         assertThat(script.record())
                 .isEqualTo(new LogRecord.Enrolled(
                         T, List.of(A.withWork("none", 0).withVote(Vote.NO)), 1_000, DEADLINE, null, null));
-        script.logApplies().does().hasMembers(itself).commit().does("log ENROLL with members", "send PREPARE a");
+        script.applyNextRecord().expectNoActions().expectMembers(itself).commit().expectActions("log ENROLL with members", "send PREPARE a");
     }
 
     @Test
-    void prepare_aBranchThatEnlistsItselfIsNotWritten() {
-        begun(IntentLog.PREPARE).enlist(A.withWork("k1", 0)).accepts().does();
+    void prepareModeDoesNotLogASelfEnlistedBranch() {
+        begun(IntentLog.PREPARE).enlist(A.withWork("k1", 0)).expectAccepted().expectNoActions();
     }
 
     @Test
-    void begin_anAbortIsWrittenFirst() {
+    void beginModeLogsARequestedAbortBeforeReportingTheOutcome() {
         begun(IntentLog.BEGIN)
                 .enlist(A)
                 .abort()
-                .does("log ABORTED")
-                .tells(null)
-                .timer()
-                .does()
-                .tells(null);
+                .expectActions("log ABORTED")
+                .expectNoOutcome()
+                .fireTimer()
+                .expectNoActions()
+                .expectNoOutcome();
     }
 
     @Test
-    void begin_aDeadlineIsWrittenFirst() {
-        begun(IntentLog.BEGIN).enlist(A).timer().does("log ABORTED").is(Phase.ABORT_DISPATCHED);
+    void beginModeLogsATimeoutAbortBeforeNotifyingMembers() {
+        begun(IntentLog.BEGIN).enlist(A).fireTimer().expectActions("log ABORTED").expectPhase(Phase.ABORT_DISPATCHED);
     }
 
-    // Keyed
+    // With an idempotency key
 
     @Test
-    void keyed_itIsEnrolledInEveryModeWithKeyAndDigest() {
+    void logsTheIdempotencyKeyAndDigestAtBeginInEveryMode() {
         for (IntentLog intent : IntentLog.values()) {
             Step step = TwoPhaseCoordinator.begin(CoordinatorScript.origin(BIRTH_TERM, intent, "key"));
             assertThat(step.append())
@@ -156,48 +159,48 @@ class IntentModeTest {
     }
 
     @Test
-    void keyed_aFreeKeyLeavesItActive() {
-        findByKey("key")
-                .does("log ENROLL")
-                .logApplies()
-                .does()
-                .is(Phase.ACTIVE)
+    void transactionStaysActiveWhenItsIdempotencyKeyIsUnused() {
+        begunWithKey("key")
+                .expectActions("log ENROLL")
+                .applyNextRecord()
+                .expectNoActions()
+                .expectPhase(Phase.ACTIVE)
                 .enlist(A)
-                .accepts();
+                .expectAccepted();
     }
 
     @Test
-    void keyed_aTakenKeyDropsItWithoutAWord() {
-        findByKey("key")
-                .logAnswers(new ApplyResult.KeyOf(Births.born(4, 9), true))
-                .does()
-                .is(Phase.DROPPED)
-                .tells(null)
-                .owes()
-                .mayLeave(true);
+    void dropsTheTransactionWhenItsIdempotencyKeyIsTaken() {
+        begunWithKey("key")
+                .receiveLogResult(new ApplyResult.KeyOf(Births.born(4, 9), true))
+                .expectNoActions()
+                .expectPhase(Phase.DROPPED)
+                .expectNoOutcome()
+                .expectNoPendingMessages()
+                .expectRemovable();
     }
 
     @Test
-    void keyed_aSlotElsewhereDropsItWithoutAWord() {
-        findByKey("key")
-                .logAnswers(Known.SLOT_ELSEWHERE)
-                .does()
-                .is(Phase.DROPPED)
-                .mayLeave(true)
-                .tells(null);
+    void dropsTheTransactionWhenItsIdempotencyKeyBelongsToAnotherGroup() {
+        begunWithKey("key")
+                .receiveLogResult(Known.SLOT_ELSEWHERE)
+                .expectNoActions()
+                .expectPhase(Phase.DROPPED)
+                .expectRemovable()
+                .expectNoOutcome();
     }
 
     @Test
-    void keyed_aRecordThatCameTooLateIsAborted() {
-        findByKey("key")
-                .logAppliesInTerm(BIRTH_TERM + 1)
-                .does()
-                .is(Phase.ABORTED)
-                .mayLeave(true);
+    void abortsWhenTheIdempotencyKeyReachesTheLogInALaterTerm() {
+        begunWithKey("key")
+                .applyNextRecordInTerm(BIRTH_TERM + 1)
+                .expectNoActions()
+                .expectPhase(Phase.ABORTED)
+                .expectRemovable();
     }
 
     @Test
-    void keyed_theMembersAreWrittenUnderTheSameKey() {
+    void logsTheMembersWithTheIdempotencyKeyOfTheBeginRequest() {
         Origin origin = CoordinatorScript.origin(BIRTH_TERM, IntentLog.PREPARE, "key");
         Step enlisted = TwoPhaseCoordinator.begin(origin).next().on(new CoordinatorEvent.Enlisted(A), 0);
         Step asked = enlisted.next().on(new CoordinatorEvent.CommitRequested(null), 0);
@@ -206,10 +209,10 @@ class IntentModeTest {
     }
 
     @Test
-    void keyed_afterATakenKeyNothingIsAcceptedAnyMore() {
-        findByKey("key")
-                .logAnswers(new ApplyResult.KeyOf(Births.born(4, 9), true))
+    void rejectsEnlistmentAfterTheIdempotencyKeyIsFoundTaken() {
+        begunWithKey("key")
+                .receiveLogResult(new ApplyResult.KeyOf(Births.born(4, 9), true))
                 .enlist(A)
-                .refuses(RequestRefusal.NOT_ACTIVE);
+                .expectRejected(RequestRefusal.NOT_ACTIVE);
     }
 }

@@ -27,7 +27,7 @@ import io.assent.protocol.state.OutcomeReader;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The one-phase commit of section 1.5. */
+/** Tests one-phase commit, in which the only member decides the outcome (section 1.5 of the rules). */
 @Tag("L4")
 @Tag("L6")
 @Tag("1.5")
@@ -40,90 +40,90 @@ class OnePhaseTest {
         return begun(IntentLog.PREPARE)
                 .enlist(SOLE)
                 .commit()
-                .does("log ONE_PHASE")
-                .is(Phase.DELEGATING);
+                .expectActions("log ONE_PHASE")
+                .expectPhase(Phase.DELEGATING);
     }
 
     private static CoordinatorScript delegated() {
-        return delegating().logApplies().does("send COMMIT_ONE_PHASE a").is(Phase.DELEGATED);
+        return delegating().applyNextRecord().expectActions("send COMMIT_ONE_PHASE a").expectPhase(Phase.DELEGATED);
     }
 
-    // When
+    // Choosing one-phase commit
 
     @Test
-    void aSoleMemberThatCanProveItIsToldToCommit() {
+    void sendsOnePhaseCommitToASoleMemberWithOnePhaseSupport() {
         CoordinatorScript script = delegating();
         assertThat(script.record()).isEqualTo(new LogRecord.OnePhase(T, SOLE, 1_000, DEADLINE));
-        script.logApplies();
+        script.applyNextRecord();
         assertThat(script.messageTo("a")).isEqualTo(new Message.CommitOnePhase(T, "a", BIRTH_TERM, "token", 2));
     }
 
     @Test
-    void aSoleMemberThatCannotProveItIsAskedForItsVote_M29() {
-        begun().enlist(B).commit().does("send PREPARE b");
+    void sendsPrepareToASoleMemberWithoutOnePhaseSupport_M29() {
+        begun().enlist(B).commit().expectActions("send PREPARE b");
     }
 
     @Test
-    void twoMembersAreAskedForTheirVotes() {
-        begun().enlist(SOLE).enlist(B).commit().does("send PREPARE a", "send PREPARE b");
+    void sendsPrepareWhenThereAreTwoMembers() {
+        begun().enlist(SOLE).enlist(B).commit().expectActions("send PREPARE a", "send PREPARE b");
     }
 
     @Test
-    void aSoleMemberThatVotedIsDecidedInTheLog() {
-        begun().enlist(SOLE.withVote(Vote.YES)).commit().does("log DECIDE");
-        begun().enlist(SOLE.withVote(Vote.READ_ONLY)).commit().does("log DECIDE");
+    void logsARegularDecisionWhenTheSoleMemberHasAlreadyVoted() {
+        begun().enlist(SOLE.withVote(Vote.YES)).commit().expectActions("log DECIDE");
+        begun().enlist(SOLE.withVote(Vote.READ_ONLY)).commit().expectActions("log DECIDE");
     }
 
-    // Only the member knows
+    // Waiting for the member's outcome
 
     @Test
-    void nothingIsSentBeforeTheRecordIsApplied_L6() {
-        delegating().owes().tells(null).mayLeave(false);
+    void sendsNothingBeforeTheOnePhaseRecordIsApplied_L6() {
+        delegating().expectNoPendingMessages().expectNoOutcome().expectNotRemovable();
     }
 
     @Test
-    void onceDispatchedOnlyTheLogCanAnswer_L4() {
+    void ignoresTimeoutsAndAbortRequestsOnceOnePhaseCommitHasStarted_L4() {
         for (CoordinatorScript script : new CoordinatorScript[] {delegating(), delegated()}) {
             Phase phase = script.role().phase();
             assertThat(script.role().timer()).isEqualTo(Timer.NONE);
-            script.timer().does().is(phase).abort().accepts().does().is(phase).tells(null);
+            script.fireTimer().expectNoActions().expectPhase(phase).abort().expectAccepted().expectNoActions().expectPhase(phase).expectNoOutcome();
             assertThat(script.role().reason()).isNull();
         }
     }
 
     @Test
-    void aLostReplyIsAskedForAgainAndNeverPresumedAborted_M14() {
-        delegated().timer().owes("COMMIT_ONE_PHASE a").tells(null).mayLeave(false);
+    void retriesAfterALostReplyInsteadOfPresumingAbort_M14() {
+        delegated().fireTimer().expectPendingMessages("COMMIT_ONE_PHASE a").expectNoOutcome().expectNotRemovable();
     }
 
     @Test
-    void committedIsToldAtOnceAndRecorded() {
+    void reportsTheMembersCommitImmediatelyAndLogsTheResult() {
         CoordinatorScript script = delegated()
-                .reportsOutcome("a", Outcome.COMMITTED)
-                .does("log ONE_PHASE_RESULT COMMITTED")
-                .tells(Outcome.COMMITTED)
-                .owes()
-                .mayLeave(false);
+                .receiveOutcome("a", Outcome.COMMITTED)
+                .expectActions("log ONE_PHASE_RESULT COMMITTED")
+                .expectOutcome(Outcome.COMMITTED)
+                .expectNoPendingMessages()
+                .expectNotRemovable();
         assertThat(script.record()).isEqualTo(new LogRecord.OnePhaseResult(T, Outcome.COMMITTED, NOW));
-        script.logApplies().is(Phase.COMMITTED).tells(Outcome.COMMITTED).mayLeave(true);
+        script.applyNextRecord().expectPhase(Phase.COMMITTED).expectOutcome(Outcome.COMMITTED).expectRemovable();
         assertThat(OutcomeReader.read(script.log(), null, T).forBranch("a")).isEqualTo(OutcomeReader.Status.COMMITTED);
     }
 
     @Test
-    void theMemberThatCommittedIsSentNothingMore() {
+    void sendsNoMoreMessagesAfterTheMemberCommits() {
         delegated()
-                .reportsOutcome("a", Outcome.COMMITTED)
-                .does("log ONE_PHASE_RESULT COMMITTED")
-                .logApplies()
-                .does()
-                .owes();
+                .receiveOutcome("a", Outcome.COMMITTED)
+                .expectActions("log ONE_PHASE_RESULT COMMITTED")
+                .applyNextRecord()
+                .expectNoActions()
+                .expectNoPendingMessages();
     }
 
     @Test
-    void theMemberThatAnsweredHasAcknowledged() {
+    void outcomeReplyCountsAsTheMembersAcknowledgement() {
         for (Outcome outcome : Outcome.values()) {
             assertThat(delegated()
-                            .reportsOutcome("a", outcome)
+                            .receiveOutcome("a", outcome)
                             .role()
                             .progress()
                             .acknowledged())
@@ -132,63 +132,63 @@ class OnePhaseTest {
     }
 
     @Test
-    void abortedIsToldAtOnceAndRecorded() {
+    void reportsTheMembersAbortImmediatelyAndLogsTheResult() {
         delegated()
-                .reportsOutcome("a", Outcome.ABORTED)
-                .does("log ONE_PHASE_RESULT ABORTED")
-                .tells(Outcome.ABORTED)
-                .because(Code.VOTE_NO)
-                .owes()
-                .mayLeave(false)
-                .logApplies()
-                .does()
-                .is(Phase.ABORTED)
-                .tells(Outcome.ABORTED)
-                .mayLeave(true);
+                .receiveOutcome("a", Outcome.ABORTED)
+                .expectActions("log ONE_PHASE_RESULT ABORTED")
+                .expectOutcome(Outcome.ABORTED)
+                .expectAbortReason(Code.VOTE_NO)
+                .expectNoPendingMessages()
+                .expectNotRemovable()
+                .applyNextRecord()
+                .expectNoActions()
+                .expectPhase(Phase.ABORTED)
+                .expectOutcome(Outcome.ABORTED)
+                .expectRemovable();
     }
 
     @Test
-    void theFirstAnswerCounts() {
+    void ignoresAnOutcomeReplyThatContradictsTheFirstReply() {
         delegated()
-                .reportsOutcome("a", Outcome.COMMITTED)
-                .reportsOutcome("a", Outcome.ABORTED)
-                .does()
-                .tells(Outcome.COMMITTED);
+                .receiveOutcome("a", Outcome.COMMITTED)
+                .receiveOutcome("a", Outcome.ABORTED)
+                .expectNoActions()
+                .expectOutcome(Outcome.COMMITTED);
     }
 
     @Test
-    void anAnswerToALeaderOfAnotherTermIsIgnored() {
+    void ignoresAnOutcomeReplyMeantForAnEarlierLeader() {
         Message older = new Message.CommitOnePhase(T, "a", BIRTH_TERM - 1, "token", 2);
         delegated()
-                .hears(older, new Reply.OutcomeReported(T, "a", Outcome.COMMITTED))
-                .does()
-                .tells(null);
+                .receive(older, new Reply.OutcomeReported(T, "a", Outcome.COMMITTED))
+                .expectNoActions()
+                .expectNoOutcome();
     }
 
     @Test
-    void abortIsAskedTooLateOnceItIsCommitted() {
-        delegated().reportsOutcome("a", Outcome.COMMITTED).abort().refuses(RequestRefusal.ALREADY_COMMITTED);
-        delegated().reportsOutcome("a", Outcome.ABORTED).abort().accepts().does();
+    void rejectsAnAbortRequestOnlyIfTheMemberCommitted() {
+        delegated().receiveOutcome("a", Outcome.COMMITTED).abort().expectRejected(RequestRefusal.ALREADY_COMMITTED);
+        delegated().receiveOutcome("a", Outcome.ABORTED).abort().expectAccepted().expectNoActions();
     }
 
-    // Other facts
+    // Other log results
 
     @Test
-    void aRecordThatCameTooLateMeansAborted() {
-        delegating().logAppliesInTerm(BIRTH_TERM + 1).does("send ABORT a").tells(Outcome.ABORTED);
+    void abortsWhenTheOnePhaseRecordReachesTheLogInALaterTerm() {
+        delegating().applyNextRecordInTerm(BIRTH_TERM + 1).expectActions("send ABORT a").expectOutcome(Outcome.ABORTED);
     }
 
     @Test
-    void aRecordOfAnotherOwnerSaysNothing_G5() {
+    void sendsNothingWhenALaterLeaderOwnsTheTransaction_G5() {
         delegating()
-                .logAnswers(new ApplyResult.OwnedBy(BIRTH_TERM + 1))
-                .does()
-                .is(Phase.DEPOSED)
-                .tells(null);
+                .receiveLogResult(new ApplyResult.OwnedBy(BIRTH_TERM + 1))
+                .expectNoActions()
+                .expectPhase(Phase.DEPOSED)
+                .expectNoOutcome();
     }
 
     @Test
-    void theRecordAppliedTwiceIsObeyedOnce_G3() {
+    void duplicateOnePhaseRecordChangesNothing_G3() {
         CoordinatorScript script = delegated();
         LogRecord.OnePhase record = new LogRecord.OnePhase(T, SOLE, 1_000, DEADLINE);
         CoordinatorEvent again = new CoordinatorEvent.Applied(

@@ -5,8 +5,8 @@ import static io.assent.protocol.twophase.CoordinatorScript.B;
 import static io.assent.protocol.twophase.CoordinatorScript.BIRTH_TERM;
 import static io.assent.protocol.twophase.CoordinatorScript.DEADLINE;
 import static io.assent.protocol.twophase.CoordinatorScript.T;
-import static io.assent.protocol.twophase.CoordinatorScript.at;
-import static io.assent.protocol.twophase.CoordinatorScript.named;
+import static io.assent.protocol.twophase.CoordinatorScript.withEndpoint;
+import static io.assent.protocol.twophase.CoordinatorScript.byName;
 import static io.assent.protocol.twophase.CoordinatorScript.takenOver;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -27,7 +27,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Table 1.3: what a new leader does with what it finds in the log. */
+/** Tests how a new leader continues the open transactions that it finds in the log (table 1.3 of the rules). */
 @Tag("L3")
 @Tag("L9")
 @Tag("1.3")
@@ -48,42 +48,42 @@ class TakeOverTest {
     }
 
     private static CoordinatorScript adopting(Member... members) {
-        return takenOver(NEW_TERM, enrolled(members)).does("log ADOPT").is(Phase.ADOPTING);
+        return takenOver(NEW_TERM, enrolled(members)).expectActions("log ADOPT").expectPhase(Phase.ADOPTING);
     }
 
     // COMMITTED
 
     @Test
-    void table13_committedWithAcknowledgementsMissingIsResumed() {
+    void resendsCommitToMembersThatHaveNotAcknowledged() {
         CoordinatorScript script = takenOver(
                 NEW_TERM,
                 decided(A.withVote(Vote.YES), B.withVote(Vote.YES), READER),
                 new LogRecord.Acknowledged(T, List.of("a")));
-        script.does("send COMMIT b").is(Phase.COMMITTING).tells(Outcome.COMMITTED);
+        script.expectActions("send COMMIT b").expectPhase(Phase.COMMITTING).expectOutcome(Outcome.COMMITTED);
         assertThat(script.messageTo("b"))
                 .isEqualTo(new Message.Commit(
                         T, "b", NEW_TERM, List.of(A.withVote(Vote.YES), B.withVote(Vote.YES), READER)));
-        script.acknowledges("b").does("log ACKED a,b").logApplies().mayLeave(true);
+        script.receiveAck("b").expectActions("log ACKED a,b").applyNextRecord().expectRemovable();
     }
 
     @Test
-    void table13_committedWithAnUnresolvedHeuristicIsKeptInTheLog() {
+    void keepsACommittedTransactionWithAnUnresolvedHeuristicOpen() {
         CoordinatorScript script = takenOver(
                         NEW_TERM,
                         decided(A.withVote(Vote.YES)),
                         new LogRecord.HeuristicReported(T, "a", HeuristicKind.ROLLBACK))
-                .tells(Outcome.COMMITTED)
-                .owes();
+                .expectOutcome(Outcome.COMMITTED)
+                .expectNoPendingMessages();
         assertThat(script.role().progress().heuristics()).hasSize(1);
         assertThat(script.log().open(T)).isNotNull();
     }
 
     @Test
-    void table13_abortedWithAnUnresolvedHeuristicIsKeptInTheLog() {
+    void keepsAnAbortedTransactionWithAnUnresolvedHeuristicOpen() {
         CoordinatorScript script = takenOver(NEW_TERM, new LogRecord.HeuristicReported(T, "a", HeuristicKind.COMMIT))
-                .does()
-                .tells(Outcome.ABORTED)
-                .mayLeave(true);
+                .expectNoActions()
+                .expectOutcome(Outcome.ABORTED)
+                .expectRemovable();
         assertThat(script.role().progress().heuristics()).hasSize(1);
         assertThat(script.log().open(T)).extracting(OpenTransaction::phase).isEqualTo(OpenTransaction.Phase.ABORTED);
     }
@@ -92,281 +92,281 @@ class TakeOverTest {
 
     private static CoordinatorScript onePhase() {
         CoordinatorScript script = takenOver(NEW_TERM, new LogRecord.OnePhase(T, A.withWork("t", 2), 1, 2));
-        return script.does("send INQUIRE with fence a").is(Phase.DELEGATED).tells(null);
+        return script.expectActions("send INQUIRE with fence a").expectPhase(Phase.DELEGATED).expectNoOutcome();
     }
 
     @Test
-    void table13_onePhaseWithoutResultIsAskedForWithFence() {
+    void sendsAFencingInquiryWhenTheOnePhaseResultIsMissing() {
         assertThat(onePhase().messageTo("a")).isEqualTo(new Message.Inquire(T, "a", NEW_TERM, true, null));
     }
 
     @Test
-    void table13_onePhaseMemberThatCommittedSettlesIt() {
+    void commitsWhenTheOnePhaseMemberReportsCommitted() {
         onePhase()
-                .reportsState("a", BranchState.COMMITTED)
-                .does("log ONE_PHASE_RESULT COMMITTED")
-                .tells(Outcome.COMMITTED)
-                .logApplies()
-                .does()
-                .mayLeave(true);
+                .receiveState("a", BranchState.COMMITTED)
+                .expectActions("log ONE_PHASE_RESULT COMMITTED")
+                .expectOutcome(Outcome.COMMITTED)
+                .applyNextRecord()
+                .expectNoActions()
+                .expectRemovable();
     }
 
     @Test
-    void table13_onePhaseMemberThatAbortedSettlesIt() {
+    void abortsWhenTheOnePhaseMemberReportsAborted() {
         onePhase()
-                .reportsState("a", BranchState.ABORTED)
-                .does("log ONE_PHASE_RESULT ABORTED")
-                .tells(Outcome.ABORTED)
-                .logApplies()
-                .does()
-                .mayLeave(true);
+                .receiveState("a", BranchState.ABORTED)
+                .expectActions("log ONE_PHASE_RESULT ABORTED")
+                .expectOutcome(Outcome.ABORTED)
+                .applyNextRecord()
+                .expectNoActions()
+                .expectRemovable();
     }
 
     @Test
-    void table13_onePhaseMemberThatIsPreparedIsToldAgain() {
-        CoordinatorScript script = onePhase().reportsState("a", BranchState.PREPARED);
-        script.does("send COMMIT_ONE_PHASE a");
+    void resendsOnePhaseCommitWhenTheMemberReportsPrepared() {
+        CoordinatorScript script = onePhase().receiveState("a", BranchState.PREPARED);
+        script.expectActions("send COMMIT_ONE_PHASE a");
         assertThat(script.messageTo("a")).isEqualTo(new Message.CommitOnePhase(T, "a", NEW_TERM, "t", 2));
-        script.owes("COMMIT_ONE_PHASE a").reportsOutcome("a", Outcome.COMMITTED).does("log ONE_PHASE_RESULT COMMITTED");
+        script.expectPendingMessages("COMMIT_ONE_PHASE a").receiveOutcome("a", Outcome.COMMITTED).expectActions("log ONE_PHASE_RESULT COMMITTED");
     }
 
     @Test
-    void table13_onePhaseMemberThatCannotTellIsAskedAgain() {
+    void retriesTheInquiryWhenTheOnePhaseMemberReportsAnInconclusiveState() {
         for (BranchState state :
                 new BranchState[] {BranchState.UNKNOWN, BranchState.NOT_VOTED, BranchState.PRE_COMMITTED}) {
-            onePhase().reportsState("a", state).does().tells(null).owes("INQUIRE with fence a");
+            onePhase().receiveState("a", state).expectNoActions().expectNoOutcome().expectPendingMessages("INQUIRE with fence a");
         }
     }
 
     @Test
-    void table13_onePhaseIsNeverPresumedAborted_M14() {
-        onePhase().timer().does().abort().accepts().does().tells(null).mayLeave(false);
+    void neverPresumesThatAOnePhaseCommitAborted_M14() {
+        onePhase().fireTimer().expectNoActions().abort().expectAccepted().expectNoActions().expectNoOutcome().expectNotRemovable();
         assertThat(onePhase().role().timer()).isEqualTo(Timer.NONE);
     }
 
-    // Enrolled, members complete
+    // Logged with all members
 
     @Test
-    void table13_enrolledIsAdoptedAndNothingIsSentBeforeThatIsApplied() {
-        adopting(A, B).owes().tells(null).mayLeave(false);
+    void sendsNothingForAnUndecidedTransactionUntilItsAdoptionIsLogged() {
+        adopting(A, B).expectNoPendingMessages().expectNoOutcome().expectNotRemovable();
     }
 
     @Test
-    void table13_adoptedAllAreAskedAgainInTheNewTerm() {
-        CoordinatorScript script = adopting(A, B).logApplies();
-        script.does("send PREPARE a", "send PREPARE b").is(Phase.PREPARING);
+    void resendsPrepareToAllMembersInTheNewTerm() {
+        CoordinatorScript script = adopting(A, B).applyNextRecord();
+        script.expectActions("send PREPARE a", "send PREPARE b").expectPhase(Phase.PREPARING);
         assertThat(script.messageTo("a"))
                 .isEqualTo(new Message.Prepare(T, "a", NEW_TERM, List.of(A, B), DEADLINE, null, null));
     }
 
     @Test
-    void table13_aYesThatAnotherLeaderGotIsAskedForAgain_L3() {
+    void resendsPrepareToAMemberThatVotedYesUnderThePreviousLeader_L3() {
         adopting(A.withVote(Vote.YES), B)
-                .logApplies()
-                .does("send PREPARE a", "send PREPARE b")
-                .votes("b", Vote.YES)
-                .does()
-                .votes("a", Vote.YES)
-                .does("log DECIDE");
+                .applyNextRecord()
+                .expectActions("send PREPARE a", "send PREPARE b")
+                .receiveVote("b", Vote.YES)
+                .expectNoActions()
+                .receiveVote("a", Vote.YES)
+                .expectActions("log DECIDE");
     }
 
     @Test
-    void table13_aHandedOverReadOnlyIsNotAskedForAgain_L3() {
+    void sendsNoPrepareToAMemberWithALoggedReadOnlyVote_L3() {
         adopting(A, READER)
-                .logApplies()
-                .does("send PREPARE a")
-                .votes("a", Vote.YES)
-                .does("log DECIDE")
-                .logApplies()
-                .does("send COMMIT a");
+                .applyNextRecord()
+                .expectActions("send PREPARE a")
+                .receiveVote("a", Vote.YES)
+                .expectActions("log DECIDE")
+                .applyNextRecord()
+                .expectActions("send COMMIT a");
     }
 
     @Test
-    void table13_whenAllLeftReadOnlyTheDecisionFollowsTheAdoption() {
+    void commitsRightAfterAdoptionWhenAllVotesAreReadOnly() {
         adopting(READER)
-                .logApplies()
-                .does("log DECIDE")
-                .logApplies()
-                .does()
-                .tells(Outcome.COMMITTED)
-                .mayLeave(true);
+                .applyNextRecord()
+                .expectActions("log DECIDE")
+                .applyNextRecord()
+                .expectNoActions()
+                .expectOutcome(Outcome.COMMITTED)
+                .expectRemovable();
     }
 
     @Test
-    void table13_theAdopterDecidesInItsOwnTerm() {
+    void newLeaderDecidesInItsOwnTerm() {
         CoordinatorScript script = adopting(A)
-                .logApplies()
-                .votes("a", Vote.YES)
-                .does("log DECIDE")
-                .logApplies()
-                .does("send COMMIT a");
+                .applyNextRecord()
+                .receiveVote("a", Vote.YES)
+                .expectActions("log DECIDE")
+                .applyNextRecord()
+                .expectActions("send COMMIT a");
         assertThat(script.messageTo("a").term()).isEqualTo(NEW_TERM);
         assertThat(script.log().open(T)).extracting(OpenTransaction::owner).isEqualTo(NEW_TERM);
     }
 
     @Test
-    void table13_aParticipantThatLostItsBranchVotesNoAndItAborts() {
+    void abortsWhenAMemberVotesNoToTheNewLeader() {
         adopting(A, B)
-                .logApplies()
-                .votes("a", Vote.NO)
-                .does("log ABORTED")
-                .tells(null)
-                .logApplies()
-                .does("send ABORT b")
-                .tells(Outcome.ABORTED);
+                .applyNextRecord()
+                .receiveVote("a", Vote.NO)
+                .expectActions("log ABORTED")
+                .expectNoOutcome()
+                .applyNextRecord()
+                .expectActions("send ABORT b")
+                .expectOutcome(Outcome.ABORTED);
     }
 
     @Test
-    void table13_pastItsDeadlineItIsAborted() {
+    void abortsWhenTheDeadlinePassesDuringAdoption() {
         CoordinatorScript script = adopting(A, B);
         assertThat(script.role().timer()).isEqualTo(Timer.DEADLINE);
-        script.timer()
-                .does("log ABORTED")
-                .tells(null)
-                .logApplies()
-                .does()
-                .tells(null)
-                .logApplies()
-                .does("send ABORT a", "send ABORT b")
-                .tells(Outcome.ABORTED);
+        script.fireTimer()
+                .expectActions("log ABORTED")
+                .expectNoOutcome()
+                .applyNextRecord()
+                .expectNoActions()
+                .expectNoOutcome()
+                .applyNextRecord()
+                .expectActions("send ABORT a", "send ABORT b")
+                .expectOutcome(Outcome.ABORTED);
     }
 
     @Test
-    void table13_aReplyToTheOldLeaderDoesNotCountForTheNewOne() {
+    void ignoresAVoteMeantForThePreviousLeader() {
         Message older = new Message.Prepare(T, "a", BIRTH_TERM, List.of(A), DEADLINE, null, null);
         adopting(A)
-                .logApplies()
-                .hears(older, new Reply.Voted(T, "a", Vote.YES, null))
-                .does()
-                .is(Phase.PREPARING);
+                .applyNextRecord()
+                .receive(older, new Reply.Voted(T, "a", Vote.YES, null))
+                .expectNoActions()
+                .expectPhase(Phase.PREPARING);
     }
 
-    // Requests that come before the adoption is applied
+    // Requests that arrive before the adoption is applied
 
     @Test
-    void requestsForAnEnrolledTransactionWaitForItsAdoption() {
-        adopting(A).commit().refuses(RequestRefusal.ADOPTING);
-        adopting(A).enlist(B).refuses(RequestRefusal.ADOPTING);
+    void rejectsCommitAndEnlistRequestsDuringAdoption() {
+        adopting(A).commit().expectRejected(RequestRefusal.ADOPTING);
+        adopting(A).enlist(B).expectRejected(RequestRefusal.ADOPTING);
     }
 
     @Test
-    void abortNeedNotWaitForTheAdoption() {
+    void acceptsAnAbortRequestDuringAdoption() {
         adopting(A)
                 .abort()
-                .accepts()
-                .does("log ABORTED")
-                .tells(null)
-                .logApplies()
-                .does()
-                .logApplies()
-                .does("send ABORT a")
-                .tells(Outcome.ABORTED)
-                .because(Code.INITIATOR);
+                .expectAccepted()
+                .expectActions("log ABORTED")
+                .expectNoOutcome()
+                .applyNextRecord()
+                .expectNoActions()
+                .applyNextRecord()
+                .expectActions("send ABORT a")
+                .expectOutcome(Outcome.ABORTED)
+                .expectAbortReason(Code.INITIATOR);
     }
 
-    // The log knows better
+    // Records that are applied before the adoption
 
     @Test
-    void anAdoptionThatFindsADecisionObeysIt() {
+    void sendsCommitWhenADecisionIsLoggedBeforeTheAdoption() {
         adopting(A, B)
-                .elsewhere(decided(A.withVote(Vote.YES), B.withVote(Vote.READ_ONLY)), BIRTH_TERM)
-                .logApplies()
-                .does("send COMMIT a")
-                .tells(Outcome.COMMITTED);
+                .applyExternalRecord(decided(A.withVote(Vote.YES), B.withVote(Vote.READ_ONLY)), BIRTH_TERM)
+                .applyNextRecord()
+                .expectActions("send COMMIT a")
+                .expectOutcome(Outcome.COMMITTED);
     }
 
     @Test
-    void anAdoptionThatFindsADelegationAsksTheMember() {
+    void queriesTheMemberWhenAOnePhaseRecordIsLoggedBeforeTheAdoption() {
         adopting(A)
-                .elsewhere(new LogRecord.OnePhase(T, A, 1, 2), BIRTH_TERM)
-                .logApplies()
-                .does("send INQUIRE with fence a")
-                .tells(null);
+                .applyExternalRecord(new LogRecord.OnePhase(T, A, 1, 2), BIRTH_TERM)
+                .applyNextRecord()
+                .expectActions("send INQUIRE with fence a")
+                .expectNoOutcome();
     }
 
     @Test
-    void anAdoptionThatFindsAnAbortTellsIt() {
+    void sendsAbortWhenAnAbortIsLoggedBeforeTheAdoption() {
         adopting(A)
-                .elsewhere(new LogRecord.Aborted(T), BIRTH_TERM)
-                .logApplies()
-                .does("send ABORT a")
-                .tells(Outcome.ABORTED);
+                .applyExternalRecord(new LogRecord.Aborted(T), BIRTH_TERM)
+                .applyNextRecord()
+                .expectActions("send ABORT a")
+                .expectOutcome(Outcome.ABORTED);
     }
 
     @Test
-    void anAdoptionThatFindsALaterOwnerSaysNothing_G5() {
+    void sendsNothingWhenALaterLeaderAdoptsTheTransactionFirst_G5() {
         adopting(A)
-                .elsewhere(new LogRecord.Adopted(T), NEW_TERM + 1)
-                .logApplies()
-                .does()
-                .is(Phase.DEPOSED)
-                .tells(null)
-                .owes();
+                .applyExternalRecord(new LogRecord.Adopted(T), NEW_TERM + 1)
+                .applyNextRecord()
+                .expectNoActions()
+                .expectPhase(Phase.DEPOSED)
+                .expectNoOutcome()
+                .expectNoPendingMessages();
     }
 
-    // Enrolled, members not complete
+    // Logged without a complete member list
 
     private static CoordinatorScript enlistmentsLost() {
         return takenOver(NEW_TERM, ENROLLED_WITHOUT_MEMBERS)
-                .does("log ADOPT")
-                .logApplies()
-                .does()
-                .is(Phase.ACTIVE)
-                .tells(null);
+                .expectActions("log ADOPT")
+                .applyNextRecord()
+                .expectNoActions()
+                .expectPhase(Phase.ACTIVE)
+                .expectNoOutcome();
     }
 
     @Test
-    void table13_enrolledWithoutMembersIsActiveAgain() {
+    void transactionLoggedWithoutMembersBecomesActiveAgain() {
         enlistmentsLost()
-                .hasMembers()
+                .expectNoMembers()
                 .enlist(A)
-                .accepts()
-                .commit(named("a"))
-                .does("log ENROLL with members", "send PREPARE a");
+                .expectAccepted()
+                .commit(byName("a"))
+                .expectActions("log ENROLL with members", "send PREPARE a");
     }
 
     @Test
-    void table13_withoutABranchThatEnlistedItselfItAborts() {
+    void abortsAnActiveTransactionThatHadASelfEnlistedBranch() {
         takenOver(
                         NEW_TERM,
                         ENROLLED_WITHOUT_MEMBERS,
                         enrolled(A.withWork("none", 0).withVote(Vote.NO)))
-                .does("log ABORTED")
-                .because(Code.COORDINATOR_LOST)
-                .tells(null)
-                .logApplies()
-                .tells(Outcome.ABORTED);
+                .expectActions("log ABORTED")
+                .expectAbortReason(Code.COORDINATOR_LOST)
+                .expectNoOutcome()
+                .applyNextRecord()
+                .expectOutcome(Outcome.ABORTED);
     }
 
     @Test
-    void table13_withoutItsEnlistmentsACommitMustNameTheBranches() {
+    void commitWithoutABranchListAbortsAfterEnlistmentsAreLost() {
         enlistmentsLost()
                 .commit()
-                .accepts()
-                .does("log ABORTED")
-                .because(Code.COORDINATOR_LOST)
-                .logApplies()
-                .does()
-                .tells(Outcome.ABORTED);
+                .expectAccepted()
+                .expectActions("log ABORTED")
+                .expectAbortReason(Code.COORDINATOR_LOST)
+                .applyNextRecord()
+                .expectNoActions()
+                .expectOutcome(Outcome.ABORTED);
     }
 
     @Test
-    void table13_withoutItsEnlistmentsACommitMustNameTheBranchesThoughSomeWereEnlistedSince() {
-        enlistmentsLost().enlist(B).commit().does("log ABORTED").because(Code.COORDINATOR_LOST);
+    void commitWithoutABranchListAbortsEvenIfABranchEnlistedWithTheNewLeader() {
+        enlistmentsLost().enlist(B).commit().expectActions("log ABORTED").expectAbortReason(Code.COORDINATOR_LOST);
     }
 
     @Test
-    void table13_withoutItsEnlistmentsACommitThatNamesTheBranchesGoesOn() {
+    void commitWithABranchListProceedsAfterEnlistmentsAreLost() {
         enlistmentsLost()
-                .commit(at(A), at(B.withVote(Vote.YES)))
-                .does("log ENROLL with members", "send PREPARE a")
-                .votes("a", Vote.YES)
-                .does("log DECIDE");
+                .commit(withEndpoint(A), withEndpoint(B.withVote(Vote.YES)))
+                .expectActions("log ENROLL with members", "send PREPARE a")
+                .receiveVote("a", Vote.YES)
+                .expectActions("log DECIDE");
     }
 
     @Test
-    void table13_withoutItsEnlistmentsASoleMemberMayCommitInOnePhase() {
+    void soleMemberCanCommitInOnePhaseAfterEnlistmentsAreLost() {
         Member sole = new Member("a", "http://a", null, Member.DEFAULT_PROTOCOLS, true, null, null, null);
-        enlistmentsLost().commit(at(sole)).does("log ONE_PHASE").logApplies().does("send COMMIT_ONE_PHASE a");
+        enlistmentsLost().commit(withEndpoint(sole)).expectActions("log ONE_PHASE").applyNextRecord().expectActions("send COMMIT_ONE_PHASE a");
     }
 }

@@ -32,47 +32,47 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Rules L3, L4, L6 and L7 over anything that may happen to a transaction: random events in any order, with any fact
- * that a log may answer, and what the leader says after each.
+ * Tests that the coordinator's messages and outcomes never contradict or run ahead of its log (rules L3, L4, L6 and
+ * L7). Each run feeds one transaction random events and log results, and checks the rules after every step.
  */
 @Tag("L3")
 @Tag("L4")
 @Tag("L6")
 @Tag("L7")
-class LogBeforeWordTest {
+class CoordinatorPropertyTest {
 
     private static final long TERM = 5;
     private static final Member C = new Member("c", "http://c", null, Member.DEFAULT_PROTOCOLS, true, null, null, null);
 
     @Test
-    void noWordIsSaidThatTheLogDoesNotKnow() {
+    void messagesAndOutcomesStayConsistentWithTheLogUnderRandomEvents() {
         Set<String> seen = new LinkedHashSet<>();
         for (long seed = 0; seed < 20_000; seed++) {
-            seen.addAll(new Walk(seed).run());
+            seen.addAll(new RandomRun(seed).run());
         }
-        // The walk must have been everywhere, or it shows nothing.
+        // The runs prove little unless they cover all of these messages, records and final phases.
         assertThat(seen)
                 .contains("Prepare", "Commit", "Abort", "CommitOnePhase", "Inquire")
                 .contains("Decided", "Aborted", "OnePhase", "OnePhaseResult", "Enrolled", "Acknowledged")
                 .contains("HeuristicReported", "COMMITTED", "ABORTED", "DEPOSED", "EXPIRED");
     }
 
-    /** One transaction, driven at random; what is known of it is noted here, not taken from the role. */
-    private static final class Walk {
+    /** Drives one transaction with random events, and tracks the expected state independently of the coordinator. */
+    private static final class RandomRun {
         private final long seed;
         private final Random random;
         private final List<LogRecord.OfTransaction> dispatched = new ArrayList<>();
         private final List<Message> sent = new ArrayList<>();
         private final Set<String> seen = new LinkedHashSet<>();
-        private final Set<String> yes = new LinkedHashSet<>();
-        private final Set<String> answeredWithNo = new LinkedHashSet<>();
+        private final Set<String> yesVoters = new LinkedHashSet<>();
+        private final Set<String> noVoters = new LinkedHashSet<>();
         private CoordinatorRole role;
         private boolean everDispatched;
         private boolean decideDispatched;
         private boolean abortWanted;
         private @Nullable ApplyResult outcome;
 
-        Walk(long seed) {
+        RandomRun(long seed) {
             this.seed = seed;
             random = new Random(seed);
             IntentLog intent = any(List.of(IntentLog.values()));
@@ -84,7 +84,7 @@ class LogBeforeWordTest {
         Set<String> run() {
             for (int i = 0; i < 25 && !role.settled(); i++) {
                 CoordinatorEvent event = event();
-                note(event);
+                track(event);
                 Step step = role.on(event, i);
                 role = step.next();
                 check(step, "seed " + seed + ", event " + i + ": " + event);
@@ -136,17 +136,17 @@ class LogBeforeWordTest {
             };
         }
 
-        /** A dispatched record comes back, with a fact that a log may answer; an outcome that stands never changes. */
+        /** Returns a possible log result for a random queued record. A persisted outcome never changes. */
         private CoordinatorEvent applied() {
             LogRecord.OfTransaction record = dispatched.remove(random.nextInt(dispatched.size()));
             ApplyResult result =
                     outcome != null && (outcome != Known.ONE_PHASE || !(record instanceof LogRecord.OnePhaseResult))
                             ? outcome
-                            : fact(record);
+                            : randomLogResult(record);
             return new CoordinatorEvent.Applied(record, result, null);
         }
 
-        private ApplyResult fact(LogRecord.OfTransaction record) {
+        private ApplyResult randomLogResult(LogRecord.OfTransaction record) {
             if (random.nextInt(12) == 0) {
                 return any(List.of(new ApplyResult.OwnedBy(TERM + 1), Known.EXPIRED, Known.DEAD, Known.ABORTED));
             }
@@ -164,7 +164,7 @@ class LogBeforeWordTest {
             };
         }
 
-        private void note(CoordinatorEvent event) {
+        private void track(CoordinatorEvent event) {
             if (event instanceof CoordinatorEvent.Applied applied && applied.appliedResult() instanceof Known known) {
                 switch (known) {
                     case COMMITTED, ABORTED, ONE_PHASE, DEAD -> outcome = known;
@@ -174,10 +174,10 @@ class LogBeforeWordTest {
             if (event instanceof CoordinatorEvent.Replied replied
                     && replied.reply() instanceof Reply.Voted voted
                     && role.phase() == Phase.PREPARING) {
-                if (voted.vote() == Vote.NO && !yes.contains(voted.branch())) {
-                    answeredWithNo.add(voted.branch());
+                if (voted.vote() == Vote.NO && !yesVoters.contains(voted.branch())) {
+                    noVoters.add(voted.branch());
                 } else if (voted.vote() != Vote.NO) {
-                    yes.add(voted.branch());
+                    yesVoters.add(voted.branch());
                 }
             }
         }
@@ -192,7 +192,7 @@ class LogBeforeWordTest {
                 check(message, when);
                 sent.add(message);
             }
-            role.pendingMessages().forEach(message -> check(message, when + ", owed"));
+            role.pendingMessages().forEach(message -> check(message, when + ", pending"));
             checkOutcome(when);
             seen.add(role.phase().name());
         }
@@ -201,7 +201,7 @@ class LogBeforeWordTest {
             seen.add(record.getClass().getSimpleName());
             if (record instanceof LogRecord.Decided decided) {
                 assertThat(abortWanted).as("L3 %s", when).isFalse();
-                assertThat(answeredWithNo).as("L3 %s", when).isEmpty();
+                assertThat(noVoters).as("L3 %s", when).isEmpty();
                 assertThat(decided.members()).as("L3 %s", when).noneMatch(m -> m.vote() == null || m.vote() == Vote.NO);
                 decideDispatched = true;
             }
@@ -224,8 +224,8 @@ class LogBeforeWordTest {
                 case Message.Inquire m -> assertThat(outcome).as("L6 %s", when).isEqualTo(Known.ONE_PHASE);
                 case Message.Abort m -> {
                     abortWanted = true;
-                    boolean said = outcome == Known.ABORTED || outcome == Known.DEAD;
-                    assertThat(said || !everDispatchedBefore())
+                    boolean abortConfirmed = outcome == Known.ABORTED || outcome == Known.DEAD;
+                    assertThat(abortConfirmed || !everDispatchedBefore())
                             .as("M26 %s", when)
                             .isTrue();
                 }
@@ -236,7 +236,7 @@ class LogBeforeWordTest {
             assertThat(message.term()).isEqualTo(TERM);
         }
 
-        /** A HEURISTIC may follow an abort from memory; it is no reason to have waited. */
+        /** Ignores HEURISTIC records, because they can follow an abort that did not need the log. */
         private boolean everDispatchedBefore() {
             return everDispatched && !onlyHeuristics();
         }
@@ -246,21 +246,21 @@ class LogBeforeWordTest {
         }
 
         private void checkOutcome(String when) {
-            Outcome told = role.outcome();
-            if (told == Outcome.COMMITTED) {
+            Outcome reportedOutcome = role.outcome();
+            if (reportedOutcome == Outcome.COMMITTED) {
                 boolean reported = seen.contains("OnePhaseResult");
                 assertThat(outcome == Known.COMMITTED || reported)
                         .as("L6 %s", when)
                         .isTrue();
             }
-            if (told == Outcome.ABORTED) {
-                boolean said = outcome == Known.ABORTED || outcome == Known.DEAD || seen.contains("OnePhaseResult");
-                assertThat(said || !everDispatchedBefore()).as("M26 %s", when).isTrue();
+            if (reportedOutcome == Outcome.ABORTED) {
+                boolean abortConfirmed = outcome == Known.ABORTED || outcome == Known.DEAD || seen.contains("OnePhaseResult");
+                assertThat(abortConfirmed || !everDispatchedBefore()).as("M26 %s", when).isTrue();
             }
             if (role.settled() && everDispatchedBefore()) {
-                boolean saysNothing = role.outcome() == null;
-                boolean stands = outcome == Known.COMMITTED || outcome == Known.ABORTED || outcome == Known.DEAD;
-                assertThat(saysNothing || stands).as("L7 %s", when).isTrue();
+                boolean noOutcome = role.outcome() == null;
+                boolean persisted = outcome == Known.COMMITTED || outcome == Known.ABORTED || outcome == Known.DEAD;
+                assertThat(noOutcome || persisted).as("L7 %s", when).isTrue();
             }
         }
 

@@ -25,16 +25,19 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What the facts say when they are read late: another instance, or the horizon, was there before. */
+/**
+ * Tests a branch whose stored state may differ from its state in memory, because another instance finished it, the
+ * transaction expired, or an operation had an unknown result.
+ */
 @Tag("P4")
 @Tag("P7")
-class LateFactsTest {
+class StoredBranchStateTest {
 
     private static final TransactionId T = BranchScript.id(Protocol.THREE_PHASE);
-    private static final List<Member> J = members(BANK, "bank-b");
-    private static final Message PREPARE = new Message.Prepare(T, BANK, TERM, J, 10_000, TOKEN, 1);
-    private static final Message PRE_COMMIT = new Message.PreCommit(T, BANK, TERM, J);
-    private static final Message COMMIT = new Message.Commit(T, BANK, TERM, J);
+    private static final List<Member> MEMBERS = members(BANK, "bank-b");
+    private static final Message PREPARE = new Message.Prepare(T, BANK, TERM, MEMBERS, 10_000, TOKEN, 1);
+    private static final Message PRE_COMMIT = new Message.PreCommit(T, BANK, TERM, MEMBERS);
+    private static final Message COMMIT = new Message.Commit(T, BANK, TERM, MEMBERS);
     private static final BranchAction ACK = new BranchAction.Reply(new Reply.Acknowledged(T, BANK));
 
     private static BranchScript preparing() {
@@ -42,68 +45,68 @@ class LateFactsTest {
                 .on(new BranchEvent.WorkRequested(null, true, true))
                 .on(new BranchEvent.WorkBegan(TOKEN, 0))
                 .on(new BranchEvent.UnitEnded(true))
-                .hears(PREPARE)
-                .does(new BranchAction.EndAndPrepare());
+                .receive(PREPARE)
+                .expectActions(new BranchAction.EndAndPrepare());
     }
 
-    /** Pre-committed, and told to commit; nobody knows whether that happened. */
+    /** Returns a pre-committed branch whose commit had an unknown result. */
     private static BranchScript committing() {
         return preparing()
                 .on(new PrepareEnded(PrepareResult.PREPARED))
-                .hears(PRE_COMMIT)
+                .receive(PRE_COMMIT)
                 .on(new KnownWritten(true))
-                .does(ACK)
-                .hears(COMMIT)
-                .does(new CommitPrepared())
+                .expectActions(ACK)
+                .receive(COMMIT)
+                .expectActions(new CommitPrepared())
                 .on(new CommitEnded(false));
     }
 
     @Test
-    void atTheHorizonABranchThatAnotherInstanceRolledBackIsAborted() {
+    void expiredBranchBecomesAbortedWhenAnotherInstanceRolledItBack() {
         BranchScript script = BranchScript.prepared()
                 .on(new HorizonPassed())
-                .finds(Facts.ABORTED)
-                .does();
+                .completeRead(Facts.ABORTED)
+                .expectNoActions();
         assertThat(script.branch().condition()).isInstanceOf(BranchCondition.Aborted.class);
         assertThat(script.branch().mayBeDropped()).isTrue();
     }
 
     @Test
-    void atTheHorizonABranchOfWhichNothingIsLeftIsLeftAlone() {
+    void expiredBranchWithoutStoredStateCanBeDropped() {
         BranchScript script =
-                BranchScript.prepared().on(new HorizonPassed()).findsNothing().does();
+                BranchScript.prepared().on(new HorizonPassed()).completeEmptyRead().expectNoActions();
         assertThat(script.branch().mayBeDropped()).isTrue();
     }
 
     @Test
-    void anUncertainCommitIsTriedAgainByWhoMayFinishAlone() {
+    void lookupRetriesAnUncertainCommitAfterThePreCommitTimeout() {
         committing()
-                .finds(Facts.UNREADABLE)
-                .notes(Notice.UNANSWERED)
+                .completeRead(Facts.UNREADABLE)
+                .expectNotice(Notice.UNANSWERED)
                 .on(new PreCommitTimedOut())
-                .does()
+                .expectNoActions()
                 .on(new OutcomeLearned(LookupOutcome.COMMITTED))
-                .does(new CommitPrepared())
+                .expectActions(new CommitPrepared())
                 .on(new CommitEnded(true))
-                .does();
+                .expectNoActions();
     }
 
     @Test
-    void anUncertainCommitWhoseFactsAreForgottenIsExpired_P7() {
+    void repliesExpiredAfterAnUncertainCommitWhenStoredStateIsNoLongerRetained_P7() {
         BranchScript script =
-                committing().finds(Facts.FORGOTTEN).does(new BranchAction.Reply(new Reply.Expired(T, BANK)));
+                committing().completeRead(Facts.FORGOTTEN).expectActions(new BranchAction.Reply(new Reply.Expired(T, BANK)));
         assertThat(script.branch().mayBeDropped()).isTrue();
     }
 
     @Test
-    void anUncertainPrepareThatHappenedAndIsDecidedIsPreCommitted() {
+    void acknowledgesPreCommitAfterAnUncertainPrepareWhenStoredStateIsPreCommitted() {
         preparing()
                 .on(new PrepareEnded(PrepareResult.UNKNOWN))
-                .finds(Facts.UNREADABLE)
-                .notes(Notice.UNANSWERED)
-                .hears(PRE_COMMIT)
-                .does(new BranchAction.ReadFacts(false))
-                .on(new FactsRead(Facts.PRE_COMMITTED, TOKEN, 1, J))
-                .does(ACK);
+                .completeRead(Facts.UNREADABLE)
+                .expectNotice(Notice.UNANSWERED)
+                .receive(PRE_COMMIT)
+                .expectActions(new BranchAction.ReadFacts(false))
+                .on(new FactsRead(Facts.PRE_COMMITTED, TOKEN, 1, MEMBERS))
+                .expectActions(ACK);
     }
 }

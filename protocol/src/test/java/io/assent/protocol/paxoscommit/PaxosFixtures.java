@@ -15,20 +15,20 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Words for tests: one transaction of two participants, three acceptors. */
-final class PaxosScript {
+/** Provides test data and requests for one transaction with two participants and three acceptors. */
+final class PaxosFixtures {
 
     static final TransactionId T = born(5, 3);
-    static final Registered J = registered("bank-a", "bank-b");
-    static final AcceptorList THREE = acceptors(3);
+    static final Registered PARTICIPANTS = registered("bank-a", "bank-b");
+    static final AcceptorList THREE_ACCEPTORS = acceptors(3);
     /** Term of the leader that seals. */
     static final long LEADER_TERM = 7;
 
-    static final AcceptorId A = THREE.acceptors().get(0).id();
-    static final AcceptorId B = THREE.acceptors().get(1).id();
-    static final AcceptorId C = THREE.acceptors().get(2).id();
+    static final AcceptorId A = THREE_ACCEPTORS.acceptors().get(0).id();
+    static final AcceptorId B = THREE_ACCEPTORS.acceptors().get(1).id();
+    static final AcceptorId C = THREE_ACCEPTORS.acceptors().get(2).id();
 
-    private PaxosScript() {}
+    private PaxosFixtures() {}
 
     static TransactionId born(long term, long sequence) {
         return Births.born(term, sequence, Protocol.PAXOS_COMMIT);
@@ -51,7 +51,7 @@ final class PaxosScript {
     }
 
     static AcceptorRequest.VoteBundle votes(String... participants) {
-        return new AcceptorRequest.VoteBundle(T, J, List.of(participants));
+        return new AcceptorRequest.VoteBundle(T, PARTICIPANTS, List.of(participants));
     }
 
     static AcceptorRequest.Phase1a phase1a(long ballot) {
@@ -75,10 +75,10 @@ final class PaxosScript {
     }
 
     static Proposal proposal(BranchValue ofA, BranchValue ofB) {
-        return new Proposal(J, new TreeMap<>(Map.of("bank-a", ofA, "bank-b", ofB)));
+        return new Proposal(PARTICIPANTS, new TreeMap<>(Map.of("bank-a", ofA, "bank-b", ofB)));
     }
 
-    /** The acceptor after these requests, each of which it takes or refuses. */
+    /** Returns a new acceptor that has accepted or rejected each of the requests. */
     static Acceptor acceptor(AcceptorId self, AcceptorRequest... requests) {
         Acceptor acceptor = new Acceptor(self, Births.GROUP);
         for (AcceptorRequest request : requests) {
@@ -87,7 +87,7 @@ final class PaxosScript {
         return acceptor;
     }
 
-    /** Its reply, after the record that goes with it. */
+    /** Lets the acceptor handle the request, applies the resulting record, and returns the reply. */
     static AcceptorReply reply(Acceptor acceptor, AcceptorRequest request) {
         Acceptor.Step step = acceptor.on(acceptor.self(), request);
         Visits.asked(acceptor, request instanceof AcceptorRequest.OfTransaction r ? r.transaction() : T, request, step);
