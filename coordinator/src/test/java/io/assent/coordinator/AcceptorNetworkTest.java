@@ -76,10 +76,6 @@ class AcceptorNetworkTest {
             settings.add(node + "raft=127.0.0.1:" + (i + 1));
         }
         nodes.add(new SpringApplicationBuilder(FakeCoordinator.class).run(settings.toArray(String[]::new)));
-        // A node's first response is slow, and another node waits only two seconds for it.
-        new Api(ports.get(number - 1))
-                .get("/v1/acceptor", "Authorization", "Bearer " + SECRET)
-                .expect(200);
     }
 
     @AfterEach

@@ -79,9 +79,6 @@ class ClusterChangeTest {
     @DynamicPropertySource
     static void start(DynamicPropertyRegistry registry) {
         OTHER.start();
-        // WireMock's first response is slow, and a node waits only two seconds for a report.
-        otherHosts();
-        new Api(OTHER.port()).post(CATALOG, "{}").expect(200);
         registry.add("assent.cluster.connect-timeout", () -> "30s");
         registry.add("assent.node.data-dir", directory::toString);
     }

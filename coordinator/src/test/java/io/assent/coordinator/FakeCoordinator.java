@@ -49,7 +49,7 @@ import org.springframework.context.annotation.Lazy;
     "io.assent.coordinator.security",
     "io.assent.coordinator.rest"
 })
-@Import(NetworkConfiguration.class)
+@Import({NetworkConfiguration.class, FixedTimeoutExtender.class})
 class FakeCoordinator {
 
     @Bean

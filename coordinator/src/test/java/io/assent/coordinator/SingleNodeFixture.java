@@ -1,5 +1,6 @@
 package io.assent.coordinator;
 
+import io.assent.coordinator.leader.AdjustableClock;
 import static org.awaitility.Awaitility.await;
 
 import io.assent.coordinator.leader.SteadyClock;
@@ -42,7 +43,7 @@ abstract class SingleNodeFixture {
 
     static final Duration TIMEOUT = Duration.ofSeconds(90);
 
-    private static final AdjustableTime TIME = new AdjustableTime();
+    private static final AdjustableClock TIME = new AdjustableClock();
 
     @TempDir
     private static Path directory;
@@ -57,8 +58,8 @@ abstract class SingleNodeFixture {
         this.api = new Api(port);
     }
 
-    static SteadyClock steadyClock() throws NoSuchMethodException {
-        return TIME.newClock();
+    static SteadyClock steadyClock() {
+        return TIME.steadyClock();
     }
 
     @DynamicPropertySource
@@ -94,10 +95,10 @@ abstract class SingleNodeFixture {
         polling.untilAsserted(precondition);
         TIME.pause();
         try {
-            TIME.advanceMillis(deadline - 1 - steadyClock.millis());
+            TIME.advance(Duration.ofMillis(deadline - 1 - steadyClock.millis()));
             // A request that was in flight during the jump counts as slow until it completes.
             polling.untilAsserted(precondition);
-            TIME.advanceMillis(1);
+            TIME.advance(Duration.ofMillis(1));
             polling.until(() -> api.get(path).text("/outcome").equals("ABORTED"));
         } finally {
             TIME.resume();

@@ -1,5 +1,11 @@
 package io.assent.coordinator;
 
+import io.assent.coordinator.security.TestSecurity;
+import io.assent.coordinator.security.SecurityProperties;
+import io.assent.coordinator.security.Callers;
+import org.springframework.context.annotation.Import;
+import org.springframework.context.annotation.Primary;
+import org.springframework.context.annotation.Bean;
 import static com.github.tomakehurst.wiremock.client.WireMock.get;
 import static com.github.tomakehurst.wiremock.client.WireMock.okJson;
 import static com.github.tomakehurst.wiremock.core.WireMockConfiguration.options;
@@ -44,6 +50,7 @@ import org.springframework.test.context.TestPropertySource;
             "assent.security.jwt.roles.on-call=OPERATOR",
             "assent.security.jwt.roles.bank=PARTICIPANT"
         })
+@Import(TokensTest.LongIssuerTimeout.class)
 class TokensTest {
 
     private static final WireMockServer ISSUER =
@@ -52,6 +59,15 @@ class TokensTest {
 
     private final FakeGroup group;
     private final Api api;
+
+    static class LongIssuerTimeout {
+
+        @Bean
+        @Primary
+        Callers callersWithLongTimeout(SecurityProperties properties) {
+            return TestSecurity.callers(properties);
+        }
+    }
 
     TokensTest(FakeGroup group, Api api) {
         this.group = group;
@@ -77,8 +93,6 @@ class TokensTest {
                 .willReturn(okJson("{\"issuer\":\"" + ISSUER.baseUrl() + "\",\"jwks_uri\":\"" + ISSUER.baseUrl()
                         + "/keys\",\"subject_types_supported\":[\"public\"]}")));
         ISSUER.stubFor(get("/keys").willReturn(okJson(new JWKSet(KEY.toPublicJWK()).toString())));
-        // WireMock's first response is slow, and a node waits only two seconds for the keys.
-        new Api(ISSUER.port()).get("/keys").expect(200);
     }
 
     @AfterAll

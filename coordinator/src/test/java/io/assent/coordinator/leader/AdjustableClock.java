@@ -3,12 +3,12 @@ package io.assent.coordinator.leader;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Provides a {@link SteadyClock} that runs in real time, and that a test can advance instead of waiting. */
+/** Provides a {@link SteadyClock} that runs in real time, and that a test can pause and advance. */
 public final class AdjustableClock {
 
-    private final AtomicLong offsetNanos = new AtomicLong();
-    private final SteadyClock clock =
-            new SteadyClock(System.currentTimeMillis(), () -> System.nanoTime() + offsetNanos.get());
+    private boolean paused;
+    private long offsetNanos;
+    private final SteadyClock clock = new SteadyClock(System.currentTimeMillis(), this::nanos);
 
     public SteadyClock steadyClock() {
         return clock;
@@ -18,7 +18,21 @@ public final class AdjustableClock {
         return clock.millis();
     }
 
-    public void advance(Duration time) {
-        offsetNanos.addAndGet(time.toNanos());
+    public synchronized void advance(Duration time) {
+        offsetNanos += time.toNanos();
+    }
+
+    public synchronized void pause() {
+        offsetNanos = nanos();
+        paused = true;
+    }
+
+    public synchronized void resume() {
+        offsetNanos = nanos() - System.nanoTime();
+        paused = false;
+    }
+
+    private synchronized long nanos() {
+        return paused ? offsetNanos : System.nanoTime() + offsetNanos;
     }
 }

@@ -33,7 +33,7 @@ public final class TestSecurity {
                 secret, secretFile, clients, participantSecret, null, List.of(), Map.of(), null, false, false);
     }
 
-    static Callers callers(SecurityProperties properties) {
+    public static Callers callers(SecurityProperties properties) {
         return callers(properties, System::nanoTime);
     }
 

@@ -71,7 +71,7 @@ final class GroupAcceptors implements Acceptors {
         CompletableFuture<AcceptorReply> reply = to.id().replica().equals(localAcceptor.replica())
                 ? localAcceptor.submit(to.id(), request)
                 : connection(atCurrentUrl(to)).submit(request);
-        return reply.orTimeout(NodeClient.TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+        return reply.orTimeout(client.timeout().toMillis(), TimeUnit.MILLISECONDS);
     }
 
     /** Replaces the URL that the log has recorded, because the node may have been given another one since. */

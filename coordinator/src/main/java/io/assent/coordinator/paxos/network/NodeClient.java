@@ -33,7 +33,7 @@ public final class NodeClient implements DisposableBean {
     private static final Logger LOG = LoggerFactory.getLogger(NodeClient.class);
 
     /** The timeout for a complete response. */
-    static final Duration TIMEOUT = Duration.ofSeconds(2);
+    private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
     /** The response size limit. It exceeds a full batch of promises, each with the maximum number of participants. */
     private static final long MAX_RESPONSE_BYTES = 64L * 1024 * 1024;
@@ -60,6 +60,10 @@ public final class NodeClient implements DisposableBean {
                 .connectTimeout(properties.connectTimeout())
                 .executor(Executors.newVirtualThreadPerTaskExecutor())
                 .build();
+    }
+
+    Duration timeout() {
+        return timeout;
     }
 
     /**
