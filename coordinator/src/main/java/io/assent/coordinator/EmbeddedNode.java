@@ -99,6 +99,8 @@ public final class EmbeddedNode implements Supplier<URI>, AutoCloseable {
                 "assent.capacity.check-heap", "false",
                 "assent.raft.space.low", "1MB",
                 "assent.raft.space.ballast", "0",
+                // A leader steps down after a longer JVM pause, such as one at a breakpoint.
+                "assent.raft.election.step-down-wait", "1h",
                 "springdoc.api-docs.enabled", "false");
         ConfigurableEnvironment environment = new StandardServletEnvironment();
         environment.getPropertySources().remove(StandardEnvironment.SYSTEM_PROPERTIES_PROPERTY_SOURCE_NAME);

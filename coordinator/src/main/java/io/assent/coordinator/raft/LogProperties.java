@@ -52,7 +52,8 @@ public record LogProperties(
      * @param timeoutMin Lower bound of the random election timeout. A follower starts an election if it receives
      *     nothing from the leader within that timeout, or sooner if the leader's address refuses connections.
      * @param timeoutMax Upper bound of the random election timeout.
-     * @param stepDownWait Time that a leader waits after losing its majority before it starts another election.
+     * @param stepDownWait Time that a leader waits after losing its majority before it starts another election. A
+     *     leader also steps down after a JVM pause that is longer than this.
      */
     public record Election(
             @DefaultValue("500ms") Duration timeoutMin,
