@@ -157,11 +157,25 @@ public final class BranchListener implements TransactionExecutionListener {
         if (failure == null) {
             TransactionSynchronizationManager.registerSynchronization(new UnitSynchronization(unit));
             if (!unit.isAdvised()) {
-                // Makes a lazy proxy fetch its connection now, so that the unit's first one is the manager's.
-                boolean unused = unit.access().isUsedByCurrentTransaction();
+                fetchConnection(unit);
             }
         } else if (!unit.isAdvised()) {
             unit.owner().end(unit);
+        }
+    }
+
+    /**
+     * Makes a lazy proxy fetch its connection now, so that the unit's first one is the manager's.
+     *
+     * <p>This method must not throw. Spring does not clean up after a failed {@code afterBegin}, so the transaction would
+     * stay bound to the thread, and later requests would join it and never commit. The proxy tries again at the first
+     * statement or at the commit, where Spring handles the failure.
+     */
+    private static void fetchConnection(UnitOfWork unit) {
+        try {
+            boolean unused = unit.access().isUsedByCurrentTransaction();
+        } catch (RuntimeException | Error failure) {
+            unit.access().recordViolation("the local transaction could not obtain its connection: " + failure);
         }
     }
 

@@ -1,5 +1,8 @@
 package io.assent.participant.internal.branch;
 
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.ParameterizedTest;
 import static io.assent.participant.internal.branch.FakeCoordinator.commit;
 import static io.assent.participant.internal.branch.FakeCoordinator.prepare;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -143,6 +146,27 @@ class RoutingDataSourceTest {
         assertThat(bank.hasRecord(transaction, "A")).isTrue();
         assertThat(bank.committed(account)).isFalse();
         assertThat(rowsOfSecondTenant()).isZero();
+    }
+
+    @ParameterizedTest(name = "executes a statement: {0}")
+    @ValueSource(booleans = {true, false})
+    void localTransactionCommitsOnAThreadWhoseInitiatorWasRoutedToAnotherDatabase(boolean executes) throws Exception {
+        TENANT.set("two");
+        try {
+            assertThatThrownBy(() -> bank.work()
+                            .distributed(() -> bank.work().required(() -> executes ? bank.accounts().insert(account) : 0)))
+                    .isInstanceOf(WorkOutsideBranchException.class)
+                    .hasMessageContaining("\"two\"");
+        } finally {
+            TENANT.remove();
+        }
+
+        bank.work().required(() -> bank.accounts().insert(account));
+
+        assertThat(bank.committed(account)).isTrue();
+        assertThat(rowsOfSecondTenant()).isZero();
+        assertThat(TransactionSynchronizationManager.getResourceMap()).isEmpty();
+        assertThat(TransactionSynchronizationManager.isSynchronizationActive()).isFalse();
     }
 
     @Test
