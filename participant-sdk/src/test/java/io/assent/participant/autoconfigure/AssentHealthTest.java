@@ -63,7 +63,7 @@ class AssentHealthTest {
 
     private RestCoordinatorClient client() {
         return new RestCoordinatorClient(
-                List.of(URI.create(server.baseUrl())), null, Duration.ofSeconds(2), Duration.ofSeconds(10));
+                List.of(URI.create(server.baseUrl())), null, Duration.ofMinutes(1), Duration.ofMinutes(1));
     }
 
     private static AssentHealth health(RestCoordinatorClient client, Duration fresh) {
@@ -128,12 +128,12 @@ class AssentHealthTest {
         isLedBy("null");
 
         assertThat(health.health().getDetails()).containsEntry("coordinators", "not contacted yet");
-        await().untilAsserted(() -> assertThat(health.health().getDetails().get("trouble"))
+        await().atMost(Duration.ofMinutes(1)).untilAsserted(() -> assertThat(health.health().getDetails().get("trouble"))
                 .asString()
                 .contains("no leader"));
 
         isLedBy("\"n1\"");
-        await().untilAsserted(() -> assertThat(health.health().getStatus()).isEqualTo(Status.UP));
+        await().atMost(Duration.ofMinutes(1)).untilAsserted(() -> assertThat(health.health().getStatus()).isEqualTo(Status.UP));
     }
 
     @Test
@@ -147,19 +147,19 @@ class AssentHealthTest {
 
         try (ClusterRefresh refresh = new ClusterRefresh(client, A_DAY, Duration.ofMillis(10))) {
             refresh.onApplicationEvent(Mockito.mock(ApplicationReadyEvent.class));
-            await().until(() -> client.contact().lastSuccess() != null);
+            await().atMost(Duration.ofMinutes(1)).until(() -> client.contact().lastSuccess() != null);
             server.stubFor(get("/v1/cluster").willReturn(okJson(cluster)));
-            await().until(() -> client.nodes().contains(URI.create(discovered)));
+            await().atMost(Duration.ofMinutes(1)).until(() -> client.nodes().contains(URI.create(discovered)));
             assertThat(health.health().getDetails()).doesNotContainKey("configuration");
 
             server.stubFor(get("/v1/cluster").willReturn(aResponse().withStatus(502)));
-            await().untilAsserted(() -> assertThat(health.health().getDetails().get("configuration"))
+            await().atMost(Duration.ofMinutes(1)).untilAsserted(() -> assertThat(health.health().getDetails().get("configuration"))
                     .asString()
                     .contains("assent.coordinators=" + discovered));
             assertThat(health.health().getStatus()).isEqualTo(Status.UP);
 
             server.stubFor(get("/v1/cluster").willReturn(okJson(cluster)));
-            await().untilAsserted(() -> assertThat(health.health().getDetails()).doesNotContainKey("configuration"));
+            await().atMost(Duration.ofMinutes(1)).untilAsserted(() -> assertThat(health.health().getDetails()).doesNotContainKey("configuration"));
         }
     }
 

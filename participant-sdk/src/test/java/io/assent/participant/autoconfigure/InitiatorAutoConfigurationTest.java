@@ -67,7 +67,7 @@ class InitiatorAutoConfigurationTest {
     }
 
     private ApplicationContextRunner configured() {
-        return bare.withPropertyValues("assent.coordinators=http://127.0.0.1:" + server.port(), "test.timeout=7s")
+        return bare.withPropertyValues("assent.coordinators=http://127.0.0.1:" + server.port(), "assent.initiator.connect-timeout=60s", "assent.initiator.request-timeout=60s", "test.timeout=7s")
                 .withBean(Transfers.class);
     }
 

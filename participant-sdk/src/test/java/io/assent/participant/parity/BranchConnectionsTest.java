@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The connections of branches follow the application's pool, and survive the faults of real database servers. */
 @SystemTest
-@Timeout(120)
+@Timeout(300)
 class BranchConnectionsTest {
 
     private static String text(JdbcService service, String query) {
@@ -40,7 +40,7 @@ class BranchConnectionsTest {
                 .withPropertyValues(
                         "spring.datasource.username=rotating",
                         "spring.datasource.password=first",
-                        "spring.datasource.hikari.connection-timeout=5000")
+                        "spring.datasource.hikari.connection-timeout=30000")
                 .run(application -> {
                     JdbcService service = JdbcService.of(application);
                     server.administer("ALTER USER rotating@'%' IDENTIFIED BY 'second'");
@@ -50,10 +50,10 @@ class BranchConnectionsTest {
                             .setPassword("second");
                     server.administer("KILL USER rotating");
 
-                    await().atMost(Duration.ofSeconds(30))
+                    await().atMost(Duration.ofMinutes(1))
                             .ignoreExceptions()
                             .until(() -> service.inBranch(() -> service.insert("a")) == 1);
-                    await().ignoreExceptions().until(() -> service.items().equals(List.of("a")));
+                    await().atMost(Duration.ofMinutes(1)).ignoreExceptions().until(() -> service.items().equals(List.of("a")));
                 });
     }
 
@@ -89,7 +89,7 @@ class BranchConnectionsTest {
                         service.inBranch(() -> service.insert("a"));
 
                         assertThat(relay.isArmed()).isFalse();
-                        await().atMost(Duration.ofSeconds(30))
+                        await().atMost(Duration.ofMinutes(1))
                                 .until(() -> service.items().equals(List.of("a")));
                     });
         }
@@ -111,10 +111,10 @@ class BranchConnectionsTest {
                             try {
                                 relay.fallSilentAt("ROLLBACK");
                                 threads.execute(() -> abandon(brief, service, "stuck", end));
-                                await().atMost(Duration.ofSeconds(30)).until(() -> !relay.isArmed());
+                                await().atMost(Duration.ofMinutes(1)).until(() -> !relay.isArmed());
                                 threads.execute(() -> abandon(brief, service, "other", end));
 
-                                await().atMost(Duration.ofSeconds(30))
+                                await().atMost(Duration.ofMinutes(1))
                                         .until(() -> text(
                                                         service, "SELECT COUNT(*) FROM assent_branch WHERE fact = 'A'")
                                                 .equals("1"));

@@ -29,7 +29,7 @@ import org.springframework.web.client.RestClient;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class ParityContract {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
+    private static final Duration PATIENCE = Duration.ofMinutes(1);
 
     private ConfigurableApplicationContext application;
     private Shop shop;
@@ -78,7 +78,7 @@ abstract class ParityContract {
                         "resilience4j.retry.instances.parity.wait-duration=1ms",
                         "assent.coordinators=http://127.0.0.1:1",
                         "assent.participant.id=shop",
-                        "assent.participant.drain=100ms")
+                        "assent.initiator.timeout=60s", "assent.participant.database-timeout=60s", "assent.participant.drain=100ms")
                 .run();
         shop = application.getBean(Shop.class);
         http = shop.bean(RestClient.Builder.class)

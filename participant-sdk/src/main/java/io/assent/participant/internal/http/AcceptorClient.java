@@ -75,9 +75,14 @@ public final class AcceptorClient implements DirectVotes, AutoCloseable {
      */
     public AcceptorClient(
             ClientSecurity security, Recipients recipients, Supplier<List<URI>> coordinators, Duration timeout) {
-        this.access = new AcceptorAccess(recipients, coordinators);
+        this(security, new AcceptorAccess(recipients, coordinators), new JsonPoster(security.tls(), timeout, timeout));
+    }
+
+    /** Creates a client that sends its requests through the given poster, and closes the poster with itself. */
+    AcceptorClient(ClientSecurity security, AcceptorAccess access, JsonPoster post) {
+        this.access = access;
         this.security = security;
-        this.post = new JsonPoster(security.tls(), timeout, timeout);
+        this.post = post;
     }
 
     /** Selects which acceptor URLs in a PREPARE may be called. */

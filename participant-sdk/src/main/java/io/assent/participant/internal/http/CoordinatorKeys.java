@@ -49,6 +49,7 @@ public final class CoordinatorKeys {
     private final Supplier<List<String>> endpoints;
     private final CoordinatorClient coordinators;
     private final InstantSource clock;
+    private final Duration fetchInterval;
     private final Map<String, Long> verifiedBound = new ConcurrentHashMap<>();
     private final Map<String, Long> verifiedUnbound = new ConcurrentHashMap<>();
     private final ReentrantLock fetchLock = new ReentrantLock();
@@ -71,10 +72,21 @@ public final class CoordinatorKeys {
      */
     public CoordinatorKeys(
             String participant, Supplier<List<String>> endpoints, CoordinatorClient coordinators, InstantSource clock) {
+        this(participant, endpoints, coordinators, clock, FETCH_INTERVAL);
+    }
+
+    /** Creates a verifier that requests the keys at most once in the given interval. */
+    CoordinatorKeys(
+            String participant,
+            Supplier<List<String>> endpoints,
+            CoordinatorClient coordinators,
+            InstantSource clock,
+            Duration fetchInterval) {
         this.participant = participant;
         this.endpoints = endpoints;
         this.coordinators = coordinators;
         this.clock = clock;
+        this.fetchInterval = fetchInterval;
     }
 
     List<String> endpoints() {
@@ -164,7 +176,7 @@ public final class CoordinatorKeys {
         try {
             if (!keys.containsKey(id) && nextFetch.isOver()) {
                 fetch();
-                nextFetch = Deadline.in(FETCH_INTERVAL);
+                nextFetch = Deadline.in(fetchInterval);
             }
         } finally {
             fetchLock.unlock();

@@ -89,14 +89,24 @@ public final class RestCoordinatorClient implements CoordinatorClient {
     /** Creates a client whose secret and certificates may change while it runs. */
     public RestCoordinatorClient(
             ClientSecurity security, List<URI> coordinators, Duration connectTimeout, Duration requestTimeout) {
+        this(
+                new CoordinatorHttp(security, connectTimeout, requestTimeout),
+                coordinators,
+                ENLIST_TIMEOUT,
+                REFRESH_TIMEOUT);
+    }
+
+    /** Creates a client with the given timeouts for enlisting a branch and for refreshing the list of nodes. */
+    RestCoordinatorClient(
+            CoordinatorHttp http, List<URI> coordinators, Duration enlistTimeout, Duration refreshTimeout) {
         if (coordinators.isEmpty()) {
             throw new IllegalArgumentException("At least one coordinator URL is required");
         }
         this.coordinators = new Coordinators(coordinators);
-        this.http = new CoordinatorHttp(security, connectTimeout, requestTimeout);
-        this.enlistHttp = http.withTimeout(ENLIST_TIMEOUT);
+        this.http = http;
+        this.enlistHttp = http.withTimeout(enlistTimeout);
         this.batches = new BatchSender(http);
-        this.discovery = new NodeDiscovery(this.coordinators, http.withTimeout(REFRESH_TIMEOUT));
+        this.discovery = new NodeDiscovery(this.coordinators, http.withTimeout(refreshTimeout));
     }
 
     @Override

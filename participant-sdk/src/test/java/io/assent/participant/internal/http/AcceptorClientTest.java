@@ -2,6 +2,10 @@ package io.assent.participant.internal.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.mockito.ArgumentMatchers.any;
+import static org.mockito.ArgumentMatchers.eq;
+import static org.mockito.Mockito.doAnswer;
+import static org.mockito.Mockito.spy;
 
 import io.assent.protocol.AcceptorList;
 import io.assent.protocol.IncarnationKey;
@@ -11,15 +15,18 @@ import io.assent.protocol.TransactionId;
 import io.assent.protocol.message.Message;
 import io.assent.protocol.message.ParticipantAddress;
 import io.assent.protocol.message.VotesForm;
+import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -150,13 +157,31 @@ class AcceptorClientTest {
         await().atMost(SOON).until(() -> three.votes().size() == 1);
     }
 
+    /** Only the request to the silent acceptor has the short timeout. */
     @Test
-    void theOthersGetItWhenOneIsSilent() {
+    void theOthersGetItWhenOneIsSilent() throws IOException {
+        ClientSecurity security = ClientSecurity.of(null);
+        AcceptorAccess access = new AcceptorAccess(AcceptorClient.Recipients.COORDINATORS_AND_THIS_MACHINE, List::of);
+        URI silent = access.votesUrl(two.entry().url()).orElseThrow();
+        try (JsonPoster shortTimeout = new JsonPoster(security.tls(), LONG, SHORT)) {
+            JsonPoster poster = spy(new JsonPoster(security.tls(), LONG, LONG));
+            doAnswer(call -> shortTimeout.send(silent, Map.of(), call.getArgument(2), Object.class)).when(poster).send(eq(silent), any(), any(), any());
+            with(new AcceptorClient(security, access, poster));
+            two.answers(this::whenReleased);
+            client.cast(prepare(1));
+
+            await().atMost(SOON).until(() -> three.votes().size() == 1);
+        }
+    }
+
+    @Test
+    @Timeout(60)
+    void configuredTimeoutEndsTheRequestToASilentAcceptor() {
         with(client(null, SHORT));
         two.answers(this::whenReleased);
-        client.cast(prepare(1));
+        assertThat(client.cast(prepare(1))).isTrue();
 
-        await().atMost(SOON).until(() -> three.votes().size() == 1);
+        client.close(); // Returns only after every request has ended.
     }
 
     @Test

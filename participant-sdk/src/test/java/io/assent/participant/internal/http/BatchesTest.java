@@ -3,6 +3,7 @@ package io.assent.participant.internal.http;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
@@ -45,9 +46,10 @@ class BatchesTest {
     private final AtomicInteger alone = new AtomicInteger();
     private final List<Integer> batches = new CopyOnWriteArrayList<>();
     private final BatchSender client = new BatchSender(
-            new CoordinatorHttp(ClientSecurity.of(null), Duration.ofSeconds(5), Duration.ofSeconds(60)));
+            new CoordinatorHttp(ClientSecurity.of(null), Duration.ofSeconds(60), Duration.ofSeconds(60)));
 
     private HttpServer server;
+    private volatile CompletableFuture<Boolean> mayRespond = CompletableFuture.completedFuture(true);
     private volatile Answering answering = BatchesTest::answerAll;
 
     /** How a batch is answered, after the head of the answer. */
@@ -62,6 +64,7 @@ class BatchesTest {
         server.createContext("/v1/batch", this::batch);
         server.createContext("/v1/transactions", exchange -> {
             alone.incrementAndGet();
+            mayRespond.join();
             BeginRequest request = JSON.readValue(exchange.getRequestBody(), BeginRequest.class);
             byte[] body = JSON.writeValueAsBytes(view(request.name()));
             exchange.getResponseHeaders().set("Content-Type", "application/json");
@@ -81,6 +84,7 @@ class BatchesTest {
         List<BatchRequest.Item> items =
                 JSON.readValue(exchange.getRequestBody(), BatchRequest.class).requests();
         batches.add(items.size());
+        mayRespond.join();
         exchange.sendResponseHeaders(200, 0);
         try (exchange;
                 OutputStream out = exchange.getResponseBody()) {
@@ -135,10 +139,20 @@ class BatchesTest {
                 .name();
     }
 
+    /** Withholds all responses until every caller waits, so that the requests overlap on a machine of any speed. */
     private List<CompletableFuture<String>> beginMany() {
-        return IntStream.range(0, CALLERS)
-                .mapToObj(i -> CompletableFuture.supplyAsync(() -> begin("name-" + i), threads))
+        mayRespond = new CompletableFuture<>();
+        List<Thread> callers = new CopyOnWriteArrayList<>();
+        Executor newThread = task -> callers.add(Thread.ofPlatform().daemon().start(task));
+        List<CompletableFuture<String>> results = IntStream.range(0, CALLERS)
+                .mapToObj(i -> CompletableFuture.supplyAsync(() -> begin("name-" + i), newThread))
                 .toList();
+        await().pollInterval(Duration.ofMillis(1))
+                .atMost(Duration.ofMinutes(1))
+                .until(() -> callers.stream()
+                        .allMatch(caller -> caller.getState() == Thread.State.TIMED_WAITING || !caller.isAlive()));
+        mayRespond.complete(true);
+        return results;
     }
 
     private static List<String> names() {

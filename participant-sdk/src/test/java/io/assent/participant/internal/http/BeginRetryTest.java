@@ -150,7 +150,7 @@ class BeginRetryTest extends TwoCoordinatorsFixture {
     void sendsTheSecretAsBearerToken() {
         String secret = "0123456789abcdef0123456789abcdef";
         RestCoordinatorClient secured = new RestCoordinatorClient(
-                List.of(coordinator.url()), secret, Duration.ofSeconds(2), Duration.ofSeconds(10));
+                List.of(coordinator.url()), secret, TIMEOUT, TIMEOUT);
 
         secured.begin(BEGIN, later());
 

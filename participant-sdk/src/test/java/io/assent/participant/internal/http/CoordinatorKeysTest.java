@@ -16,6 +16,7 @@ import io.assent.transport.RotatingSecret;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Base64;
@@ -39,7 +40,7 @@ class CoordinatorKeysTest {
     private final KeyPair pair = newPair();
     private final CoordinatorClient coordinators = mock(CoordinatorClient.class);
     private final CoordinatorKeys keys = new CoordinatorKeys(
-            "bank-a", () -> List.of(OWN, FALLBACK), coordinators, InstantSource.fixed(Instant.ofEpochSecond(NOW)));
+            "bank-a", () -> List.of(OWN, FALLBACK), coordinators, InstantSource.fixed(Instant.ofEpochSecond(NOW)), Duration.ofDays(1));
 
     private static KeyPair newPair() {
         try {

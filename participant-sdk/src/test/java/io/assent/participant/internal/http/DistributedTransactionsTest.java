@@ -53,7 +53,7 @@ class DistributedTransactionsTest extends InitiatorFixture {
         assertThat(result).isEqualTo("donedone");
         assertThat(coordinator.asked()).containsExactly("begin", "commit");
         assertThat(coordinator.beginBody()).isEqualTo(StubCoordinator.JSON.readTree("""
-                {"protocol":"TWO_PHASE","timeout":"PT20S","name":"transfer","initiator":"shop"}"""));
+                {"protocol":"TWO_PHASE","timeout":"PT1M","name":"transfer","initiator":"shop"}"""));
     }
 
     @Test

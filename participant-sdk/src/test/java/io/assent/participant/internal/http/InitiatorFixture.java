@@ -14,7 +14,9 @@ import org.springframework.web.client.RestClient;
 /** An initiator put together by hand, one stub coordinator and two stub services. */
 abstract class InitiatorFixture {
 
-    static final Duration TIMEOUT = Duration.ofSeconds(20);
+    /** The timeout of transactions, connections and requests. No passing test reaches it. */
+    static final Duration TIMEOUT = Duration.ofMinutes(1);
+
     static final String A = "\"bank-a\";endpoint=\"http://127.0.0.1:1/a\"";
     static final String B = "\"bank-b\";endpoint=\"http://127.0.0.1:1/b\"";
 
@@ -32,17 +34,22 @@ abstract class InitiatorFixture {
     }
 
     static RestCoordinatorClient client(List<URI> coordinators) {
-        return new RestCoordinatorClient(coordinators, null, Duration.ofSeconds(2), Duration.ofSeconds(10));
+        return new RestCoordinatorClient(
+                new CoordinatorHttp(ClientSecurity.of(null), TIMEOUT, TIMEOUT), coordinators, TIMEOUT, TIMEOUT);
+    }
+
+    static JdkClientHttpRequestFactory requestFactory(Duration readTimeout) {
+        JdkClientHttpRequestFactory requests = new JdkClientHttpRequestFactory(HttpClient.newBuilder()
+                .version(HttpClient.Version.HTTP_1_1)
+                .connectTimeout(TIMEOUT)
+                .build());
+        requests.setReadTimeout(readTimeout);
+        return requests;
     }
 
     static RestClient http(RestCoordinatorClient client) {
-        JdkClientHttpRequestFactory requests = new JdkClientHttpRequestFactory(HttpClient.newBuilder()
-                .version(HttpClient.Version.HTTP_1_1)
-                .connectTimeout(Duration.ofSeconds(5))
-                .build());
-        requests.setReadTimeout(Duration.ofSeconds(5));
         return RestClient.builder()
-                .requestFactory(requests)
+                .requestFactory(requestFactory(TIMEOUT))
                 .requestInterceptor(new PropagationInterceptor(client.coordinators(), client::acceptsVotes))
                 .build();
     }

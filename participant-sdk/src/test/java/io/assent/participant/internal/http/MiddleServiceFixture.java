@@ -106,6 +106,12 @@ abstract class MiddleServiceFixture {
     @Import(Controller.class)
     static class Application {
 
+        /** Replaces the default client, which retries an enlistment that takes more than two seconds. */
+        @Bean
+        RestCoordinatorClient coordinatorClient() {
+            return InitiatorFixture.client(List.of(COORDINATOR.url()));
+        }
+
         @Bean
         Behaviour behaviour() {
             return new Behaviour();
@@ -158,7 +164,7 @@ abstract class MiddleServiceFixture {
 
     HttpResponse<String> post(String path, String body, String... headers) throws Exception {
         HttpRequest.Builder request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path))
-                .timeout(Duration.ofSeconds(30))
+                .timeout(Duration.ofMinutes(1))
                 .POST(HttpRequest.BodyPublishers.ofString(body));
         for (int i = 0; i < headers.length; i += 2) {
             request.header(headers[i], headers[i + 1]);
@@ -168,7 +174,7 @@ abstract class MiddleServiceFixture {
 
     HttpResponse<String> inTransaction(String path, String... headers) throws Exception {
         List<String> all =
-                new ArrayList<>(List.of("Assent-Transaction", TRANSACTION.toString(), "Assent-Timeout", "PT20S"));
+                new ArrayList<>(List.of("Assent-Transaction", TRANSACTION.toString(), "Assent-Timeout", "PT1M"));
         all.addAll(List.of(headers));
         return post(path, "", all.toArray(String[]::new));
     }

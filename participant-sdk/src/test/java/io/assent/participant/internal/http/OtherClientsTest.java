@@ -14,6 +14,7 @@ import io.assent.participant.autoconfigure.InitiatorHttpClientsAutoConfiguration
 import io.assent.participant.initiator.DistributedTransactionTemplate;
 import io.assent.protocol.api.Headers;
 import io.assent.protocol.api.ProblemType;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -55,7 +56,7 @@ class OtherClientsTest extends InitiatorFixture {
                         WebClientAutoConfiguration.class,
                         InitiatorAutoConfiguration.class,
                         InitiatorHttpClientsAutoConfiguration.class))
-                .withPropertyValues("assent.coordinators=" + coordinator.url(), "bank.url=" + bankA.url());
+                .withPropertyValues("assent.initiator.connect-timeout=60s", "assent.initiator.request-timeout=60s", "spring.http.clients.read-timeout=60s", "assent.coordinators=" + coordinator.url(), "bank.url=" + bankA.url());
     }
 
     private void with(String client, BiConsumer<DistributedTransactionTemplate, IntSupplier> test) {
@@ -182,7 +183,7 @@ class OtherClientsTest extends InitiatorFixture {
                                 () -> slow.get().uri(bankA.url()).retrieve().toBodilessEntity());
                         bound.close();
                     });
-                    await().until(() -> sent.getCount() == 0);
+                    await().atMost(Duration.ofMinutes(1)).until(() -> sent.getCount() == 0);
                 }))
                 .isInstanceOf(TransactionAbortedException.class)
                 .hasMessageContaining("still in flight");

@@ -4,6 +4,7 @@ import static com.github.tomakehurst.wiremock.client.WireMock.aResponse;
 import static io.assent.participant.internal.http.StubService.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import com.github.tomakehurst.wiremock.client.ResponseDefinitionBuilder;
 import com.github.tomakehurst.wiremock.http.Fault;
@@ -16,10 +17,14 @@ import io.assent.protocol.AbortReason;
 import io.assent.protocol.Protocol;
 import io.micrometer.context.ContextSnapshotFactory;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.URI;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -153,14 +158,13 @@ class PropagationTest extends InitiatorFixture {
 
     @Test
     void callAfterTheDeadlineIsNotSent() {
-        bankA.answers(ok(A + ";calls=1").withFixedDelay(600));
-
-        assertThatThrownBy(() -> template().withTimeout(Duration.ofMillis(500)).execute(transaction -> {
-                    call(bankA);
+        assertThatThrownBy(() -> template().withTimeout(Duration.ofMillis(100)).execute(transaction -> {
+                    transaction.id(); // Begins the transaction, which sets its deadline.
+                    await().atMost(TIMEOUT).until(transaction.deadline()::isOver);
                     return call(bankA);
                 }))
                 .hasMessageContaining("has timed out");
-        assertThat(bankA.calls()).hasSize(1);
+        assertThat(bankA.calls()).isEmpty();
         assertThat(coordinator.asked()).contains("abort").doesNotContain("commit");
     }
 
@@ -317,9 +321,15 @@ class PropagationTest extends InitiatorFixture {
         }
 
         @Test
-        void timeOutMakesTheTransactionRollbackOnlyWhoeverRepeatsTheCall() {
-            bankA.answers(ok(A + ";calls=1").withFixedDelay(8_000), ok(A + ";calls=2"));
+        void timeOutMakesTheTransactionRollbackOnlyWhoeverRepeatsTheCall() throws IOException {
+            bankA.answersWithBranches(A + ";calls=2");
+            ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+            URI silentUrl = URI.create("http://127.0.0.1:" + silent.getLocalPort());
+            AtomicBoolean firstAttempt = new AtomicBoolean(true);
             RestClient retrying = http.mutate()
+                    .requestFactory((url, method) -> firstAttempt.getAndSet(false)
+                            ? requestFactory(Duration.ofMillis(200)).createRequest(silentUrl, method)
+                            : requestFactory(TIMEOUT).createRequest(url, method))
                     .requestInterceptors(all -> all.addFirst((request, body, execution) -> {
                         try {
                             return execution.execute(request, body);
@@ -329,11 +339,12 @@ class PropagationTest extends InitiatorFixture {
                     }))
                     .build();
 
-            assertThatThrownBy(() -> template()
-                            .execute(transaction ->
-                                    retrying.post().uri(bankA.url()).retrieve().body(String.class)))
-                    .isInstanceOf(TransactionAbortedException.class)
-                    .hasMessageContaining("without a response");
+            try (silent) {
+                assertThatThrownBy(() -> template()
+                                .execute(transaction -> retrying.post().uri(bankA.url()).retrieve().body(String.class)))
+                        .isInstanceOf(TransactionAbortedException.class)
+                        .hasMessageContaining("without a response");
+            }
         }
 
         @Test

@@ -27,7 +27,7 @@ class ThroughAGatewayTest extends MiddleServiceFixture {
     private final RestCoordinatorClient coordinators = InitiatorFixture.client(List.of(COORDINATOR.url()));
     private final RestClient http = InitiatorFixture.http(coordinators);
     private final DistributedTransactionTemplate template = new DistributedTransactionTemplate(
-            new DistributedTransactions(coordinators, LocalBranches.NONE, Duration.ofSeconds(20), "shop"));
+            new DistributedTransactions(coordinators, LocalBranches.NONE, Duration.ofMinutes(1), "shop"));
     private Gateway gateway;
 
     @BeforeEach

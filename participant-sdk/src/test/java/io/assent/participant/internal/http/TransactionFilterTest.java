@@ -52,7 +52,7 @@ class TransactionFilterTest extends MiddleServiceFixture {
     void headersBecomeTheContext() throws Exception {
         behaviour.work = response -> {
             assertThat(current().id()).isEqualTo(TRANSACTION);
-            assertThat(current().timeLeft()).isPositive().isLessThanOrEqualTo(Duration.ofSeconds(20));
+            assertThat(current().timeLeft()).isPositive().isLessThanOrEqualTo(Duration.ofMinutes(1));
             assertThat(current().receivedCall()).hasValueSatisfying(call -> {
                 assertThat(call.prepareNow()).isTrue();
                 assertThat(call.live()).containsExactly(new LiveMember("middle", "m1", null));
@@ -65,7 +65,7 @@ class TransactionFilterTest extends MiddleServiceFixture {
                 "Assent-Transaction",
                 TRANSACTION.toString(),
                 "Assent-Timeout",
-                "PT20S",
+                "PT1M",
                 "Assent-Prepare",
                 "now",
                 "Assent-Branches",
@@ -208,7 +208,7 @@ class TransactionFilterTest extends MiddleServiceFixture {
     @Test
     void threadIsLeftWithoutATransactionWhateverBecomesOfTheAnswer() {
         TransactionFilter filter = new TransactionFilter(
-                InitiatorFixture.client(List.of(COORDINATOR.url())), Duration.ofSeconds(20), () -> LocalBranches.NONE);
+                InitiatorFixture.client(List.of(COORDINATOR.url())), Duration.ofMinutes(1), () -> LocalBranches.NONE);
         MockHttpServletRequest request = new MockHttpServletRequest("POST", "/work");
         request.addHeader("Assent-Transaction", TRANSACTION.toString());
 

@@ -2,6 +2,7 @@ package io.assent.participant.internal.jdbc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
@@ -81,6 +82,18 @@ class H2GuardTest {
         return task;
     }
 
+    /** Starts the work, and returns when its thread waits for a lock or has finished. */
+    private static <T> FutureTask<T> startUntilBlocked(Callable<T> work) {
+        FutureTask<T> task = new FutureTask<>(work);
+        Thread thread = Thread.ofPlatform().daemon().start(task);
+        await().pollInterval(Duration.ofMillis(1))
+                .atMost(SOON)
+                .until(() -> task.isDone()
+                        || thread.getState() == Thread.State.WAITING
+                        || thread.getState() == Thread.State.TIMED_WAITING);
+        return task;
+    }
+
     private static <T> T result(FutureTask<T> task) throws Exception {
         return task.get(SOON.toSeconds(), TimeUnit.SECONDS);
     }
@@ -124,7 +137,7 @@ class H2GuardTest {
         Connection connection = begin();
         add(connection, 1);
         FutureTask<Integer> commit = whileSomebodyEndsATransaction(() -> {
-            FutureTask<Integer> task = start(() -> {
+            FutureTask<Integer> task = startUntilBlocked(() -> {
                 connection.commit();
                 return 1;
             });
@@ -139,7 +152,7 @@ class H2GuardTest {
         Connection connection = open();
         Connection reader = open();
         FutureTask<Integer> update = whileSomebodyEndsATransaction(() -> {
-            FutureTask<Integer> task = start(() -> add(connection, 1));
+            FutureTask<Integer> task = startUntilBlocked(() -> add(connection, 1));
             assertThat(balance(reader, 1)).isZero();
             assertThat(task).isNotDone();
             return task;
@@ -167,7 +180,7 @@ class H2GuardTest {
         Connection holder = begin();
         add(holder, 1);
         Connection waiting = open();
-        FutureTask<Integer> update = start(() -> add(waiting, 1));
+        FutureTask<Integer> update = startUntilBlocked(() -> add(waiting, 1));
         add(holder, 2);
         assertThat(update).isNotDone();
         holder.commit();

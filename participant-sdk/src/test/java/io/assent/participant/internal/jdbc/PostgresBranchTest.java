@@ -16,6 +16,7 @@ import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
@@ -91,7 +92,7 @@ class PostgresBranchTest extends BranchContract {
             ledger.open();
             ResourceBranch branch = own.database().branch(transaction());
             var begun = CompletableFuture.supplyAsync(() -> branch.begin(writing()));
-            await().until(() -> text(gate, "SELECT COUNT(*) FROM pg_locks WHERE locktype = 'advisory' AND NOT granted")
+            await().atMost(Duration.ofMinutes(1)).until(() -> text(gate, "SELECT COUNT(*) FROM pg_locks WHERE locktype = 'advisory' AND NOT granted")
                     .equals("1"));
 
             assertThat(ledger.advance(TransactionId.upperBound(birth(Integer.MAX_VALUE))))

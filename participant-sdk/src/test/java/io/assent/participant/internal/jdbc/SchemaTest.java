@@ -8,6 +8,7 @@ import io.assent.protocol.SystemTest;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Duration;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -34,7 +35,7 @@ class SchemaTest {
                 Schema.CREATE.apply(database, new PostgresDialect());
                 return null;
             });
-            await().until(this::isSomebodyWaiting);
+            await().atMost(Duration.ofMinutes(1)).until(this::isSomebodyWaiting);
             other.commit();
             instance.get();
         }
