@@ -11,6 +11,7 @@ import com.tngtech.archunit.junit.ArchTests;
 import com.tngtech.archunit.lang.ArchRule;
 import io.assent.protocol.HouseRules;
 
+/** Tests that the SDK's packages depend on each other only in the permitted directions. */
 @AnalyzeClasses(packages = "io.assent.participant")
 class ArchitectureTest {
 
@@ -31,15 +32,15 @@ class ArchitectureTest {
     static final ArchTests HOUSE_RULES = ArchTests.in(HouseRules.class);
 
     @ArchTest
-    static final ArchRule ROOT_STANDS_ALONE =
+    static final ArchRule API_DOES_NOT_DEPEND_ON_IMPLEMENTATION =
             HouseRules.arrow(ROOT, "the API must not depend on its implementation", IDS, MESSAGE, API, ROLE);
 
     @ArchTest
-    static final ArchRule INITIATOR_KNOWS_NO_BRANCH =
+    static final ArchRule INITIATOR_DOES_NOT_DEPEND_ON_BRANCHES =
             HouseRules.arrow(INITIATOR, "a service may begin transactions and hold no resource", ROOT, IDS, API);
 
     @ArchTest
-    static final ArchRule BRANCH_KNOWS_NO_RESOURCE_KIND = HouseRules.arrow(
+    static final ArchRule BRANCHES_DO_NOT_DEPEND_ON_RESOURCE_KINDS = HouseRules.arrow(
             BRANCH,
             "a resource kind is added without changing the branch life cycle",
             ROOT,
@@ -50,19 +51,19 @@ class ArchitectureTest {
             ROLE);
 
     @ArchTest
-    static final ArchRule JDBC_KNOWS_NO_HTTP = HouseRules.arrow(
+    static final ArchRule JDBC_DOES_NOT_DEPEND_ON_HTTP = HouseRules.arrow(
             JDBC, "a resource does not depend on the transport", ROOT, DIALECT, ADVICE, BRANCH, ACTION, IDS, ROLE);
 
     @ArchTest
-    static final ArchRule ACTIONS_KNOW_NO_DATABASE = HouseRules.arrow(
+    static final ArchRule ACTIONS_DO_NOT_DEPEND_ON_JDBC = HouseRules.arrow(
             ACTION, "actions reach the database only through their journal", ROOT, ACTION_API, BRANCH, IDS, MESSAGE);
 
     @ArchTest
-    static final ArchRule FILES_ARE_ACTIONS = HouseRules.arrow(
+    static final ArchRule FILES_DO_NOT_DEPEND_ON_BRANCHES = HouseRules.arrow(
             ROOT + ".internal.file", "files need no access to a branch", ROOT, ROOT + ".file", API, ACTION_API, ACTION);
 
     @ArchTest
-    static final ArchRule CACHES_ARE_ACTIONS = HouseRules.arrow(
+    static final ArchRule CACHES_DO_NOT_DEPEND_ON_BRANCHES = HouseRules.arrow(
             ROOT + ".internal.cache", "caches need no access to a branch", ROOT, ADVICE, ACTION_API, ACTION);
 
     @ArchTest
@@ -73,5 +74,5 @@ class ArchitectureTest {
             .dependOnClassesThat()
             .resideInAnyPackage("org.springframework.boot.autoconfigure..", "io.assent.participant.autoconfigure..")
             .allowEmptyShould(true)
-            .because("the SDK can be put together by hand, Boot only spares the work");
+            .because("the SDK must be usable without auto-configuration");
 }

@@ -8,6 +8,7 @@ import io.assent.protocol.Vote;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
+/** Tests how the headers {@code Assent-Branch} and {@code Assent-Branches} are written and parsed. */
 class BranchFieldTest {
 
     private static final BranchMember FULL = new BranchMember(
@@ -23,7 +24,7 @@ class BranchFieldTest {
             3);
 
     @Test
-    void writesAStructuredList() {
+    void writesBranchesAsAStructuredHeaderList() {
         assertThat(BranchField.write(List.of(FULL, BranchMember.of(Member.of("b", "http://b/")))))
                 .isEqualTo("\"bank-a\";endpoint=\"http://127.0.0.1:8091/assent/v1/branches\""
                         + ";fallback=\"http://127.0.0.1:8090/assent/v1/branches\";protocols=\"TWO_PHASE THREE_PHASE\""
@@ -31,14 +32,14 @@ class BranchFieldTest {
     }
 
     @Test
-    void readsWhatItWrites() {
+    void branchesSurviveAWriteAndParseRoundTrip() {
         List<BranchMember> members = List.of(FULL, BranchMember.of(Member.of("b", "http://b/")));
 
         assertThat(BranchField.read(List.of(BranchField.write(members)))).isEqualTo(members);
     }
 
     @Test
-    void liveBranchesTravelWithWhoHoldsThem() {
+    void liveBranchesAreWrittenAndParsedWithTheirTokenAndEndpoint() {
         List<LiveMember> live = List.of(new LiveMember("a", "1", "http://a/"), new LiveMember("b", "2", null));
 
         assertThat(BranchField.writeLive(live))
@@ -47,7 +48,7 @@ class BranchFieldTest {
     }
 
     @Test
-    void liveBranchesThatDoNotFitAreLeftOut() {
+    void omitsLiveBranchesThatExceedTheHeaderSizeLimit() {
         assertThat(BranchField.writeLive(List.of(new LiveMember("a", "x".repeat(BranchField.BRANCHES_LIMIT), null))))
                 .isEmpty();
     }

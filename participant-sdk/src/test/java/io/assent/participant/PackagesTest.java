@@ -19,7 +19,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Separates the SDK's public packages from its internal ones. The start of a package's Javadoc says which it is. */
+/**
+ * Tests that the SDK's public packages are separate from its internal ones. The start of a package's Javadoc declares
+ * its kind.
+ */
 class PackagesTest {
 
     private static final Path SOURCES = Path.of("src", "main", "java");
@@ -69,14 +72,14 @@ class PackagesTest {
     }
 
     @Test
-    void everyPackageSaysWhetherItIsForUsers() {
+    void everyPackageIsDocumentedAsPublicOrInternal() {
         Set<String> all = CLASSES.stream().map(JavaClass::getPackageName).collect(Collectors.toSet());
         assertThat(forUsers).isNotEmpty();
         assertThat(Stream.of(forUsers, internal).flatMap(Set::stream)).containsExactlyInAnyOrderElementsOf(all);
     }
 
     @Test
-    void whatTheManualNamesIsForUsers() {
+    void manualMentionsNoInternalType() {
         Set<String> named =
                 PAGES.stream().flatMap(page -> typeNamesIn(read(page))).collect(Collectors.toSet());
         assertThat(named).contains("Branch", "DistributedTransactional", "Dialect");
@@ -85,14 +88,14 @@ class PackagesTest {
     }
 
     @Test
-    void codeInFencedBlocksIsChecked() {
+    void typeNamesAreFoundInFencedAndInlineMarkdownCode() {
         assertThat(typeNamesIn("```java\nFenced first;\n```\n\nProse with `Inline` code.\n\n```sh\nSecond\n```\n"))
                 .containsExactly("Fenced", "Inline", "Second");
     }
 
     /** No public signature exposes an internal type. */
     @Test
-    void whatIsForUsersKnowsNothingInternal() {
+    void publicPackagesDoNotDependOnInternalPackages() {
         assertThat(classesIn(forUsers)
                         .flatMap(type -> type.getDirectDependenciesFromSelf().stream())
                         .filter(dependency ->
@@ -102,7 +105,7 @@ class PackagesTest {
 
     /** Auto-configuration classes are exempt, because Spring Boot instantiates them by name. */
     @Test
-    void whatIsInternalIsOnlyPublicWhereAnotherPackageOfTheSdkNeedsIt() {
+    void internalTypeIsPublicOnlyIfAnotherPackageUsesIt() {
         Predicate<JavaClass> needed = type -> type.getDirectDependenciesToSelf().stream()
                 .anyMatch(dependency ->
                         !dependency.getOriginClass().getPackageName().equals(type.getPackageName()));

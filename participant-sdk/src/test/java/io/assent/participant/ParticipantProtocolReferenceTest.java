@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Verifies that the reference documents every response of a participant, and that each has a test. */
+/** Tests that the reference documents every response of a participant, and that each response has a test. */
 class ParticipantProtocolReferenceTest {
 
     private static final ReferencePage PAGE = ReferencePage.read("participant-protocol.md");
@@ -38,7 +38,7 @@ class ParticipantProtocolReferenceTest {
     }
 
     @Test
-    void documentedResponsesAreThoseThatHaveTests() {
+    void documentedResponsesMatchTheTestedResponses() {
         Stream<DocumentedResponse> headers =
                 PROPAGATION_HEADERS.stream().map(name -> new DocumentedResponse("", "header " + name));
 

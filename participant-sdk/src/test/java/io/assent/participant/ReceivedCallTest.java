@@ -8,10 +8,11 @@ import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
+/** Tests the construction of a {@link ReceivedCall}. */
 class ReceivedCallTest {
 
     @Test
-    void aCallCanBeCreatedFromTokensAlone() {
+    void callCreatedFromTokensHasLiveBranchesWithoutEndpoints() {
         Map<String, String> tokens = Map.of("bank-a", "first", "bank-b", "second");
 
         ReceivedCall call =

@@ -25,7 +25,7 @@ import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** The checks of handlers and values, and actions in an application that has disabled the SDK. */
+/** Tests the validation of action handlers and arguments, and actions in an application that has disabled the SDK. */
 class ActionAutoConfigurationTest {
 
     private final ApplicationContextRunner withoutMode =
@@ -103,7 +103,7 @@ class ActionAutoConfigurationTest {
     }
 
     @Test
-    void addsNothingWithoutAHandler() {
+    void backsOffWithoutAnActionHandlerBean() {
         disabled.run(context -> assertThat(context).doesNotHaveBean(ActionAutoConfiguration.class));
     }
 
@@ -130,7 +130,7 @@ class ActionAutoConfigurationTest {
     }
 
     @Test
-    void rejectsArgumentsThatDoNotSurviveStorage() {
+    void rejectsArgumentsThatDoNotSurviveAJsonRoundTrip() {
         disabled.withBean(Uploads.class)
                 .withBean(Callbacks.class)
                 .withBean(Items.class)
@@ -151,7 +151,7 @@ class ActionAutoConfigurationTest {
     }
 
     @Test
-    void keepsFinalFieldsAndSets() {
+    void serializedArgumentKeepsItsFinalFieldsAndSets() {
         Basket basket = new Basket();
         basket.getItems().add(new Item());
 
@@ -169,7 +169,7 @@ class ActionAutoConfigurationTest {
     }
 
     @Test
-    void rejectsArgumentsThatWouldLoseAPart() {
+    void rejectsArgumentsThatWouldLosePropertiesWhenSerialized() {
         Basket basket = new Basket();
         basket.getItems().add(new GiftItem());
         basket.text = "has no setter";
@@ -186,7 +186,7 @@ class ActionAutoConfigurationTest {
     }
 
     @Test
-    void keepsTheScaleAndTheOffsetOfValuesAndCallsInterceptors() {
+    void argumentKeepsDecimalScaleAndTimeOffsetAndInterceptorsSeeEachStep() {
         List<String> steps = new ArrayList<>();
         ActionInterceptor interceptor = (handler, step, action, call) -> {
             steps.add(handler + " " + step);
@@ -207,7 +207,7 @@ class ActionAutoConfigurationTest {
     }
 
     @Test
-    void disabledSdkFollowsTheLocalTransactionAndItsSavepoints() {
+    void actionsFollowTheLocalTransactionAndItsSavepointsWhenTheSdkIsDisabled() {
         disabled.withBean(Texts.class).run(context -> {
             Actions actions = context.getBean(Actions.class);
             Texts texts = context.getBean(Texts.class);

@@ -38,7 +38,7 @@ import org.springframework.boot.health.contributor.Status;
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 
-/** What the SDK adds to an application's health. */
+/** Tests the SDK's health indicator against a stub coordinator. */
 class AssentHealthTest {
 
     private static final Duration A_DAY = Duration.ofDays(1);
@@ -70,13 +70,13 @@ class AssentHealthTest {
         return new AssentHealth(client, Optional::empty, fresh);
     }
 
-    private void answers(String state, String outcome) {
+    private void stubTransaction(String state, String outcome) {
         server.stubFor(any(anyUrl())
                 .willReturn(okJson("{\"id\":\"" + TRANSACTION + "\",\"state\":\"" + state + "\",\"outcome\":" + outcome
                         + ",\"heuristics\":[],\"branches\":[],\"group\":0,\"term\":1}")));
     }
 
-    private void isLedBy(String leader) {
+    private void stubLeader(String leader) {
         server.stubFor(get("/v1/cluster")
                 .willReturn(okJson("{\"nodes\":[],\"groups\":[{\"id\":0,\"leader\":" + leader
                         + ",\"term\":1,\"replicas\":[]}],\"handedOverVotes\":\"accept\"}")));
@@ -87,33 +87,33 @@ class AssentHealthTest {
     }
 
     @Test
-    void saysWhatRequestsHaveToldAndAsksNothingItself() {
+    void reportsTheResultOfRecentRequestsWithoutProbingTheCoordinator() {
         RestCoordinatorClient client = client();
-        answers("ACTIVE", "null");
+        stubTransaction("ACTIVE", "null");
         begin(client);
 
-        Health well = health(client, A_DAY).health();
-        assertThat(well.getStatus()).isEqualTo(Status.UP);
-        assertThat(well.getDetails()).containsEntry("coordinators", "available").containsKey("lastAnswer");
+        Health healthy = health(client, A_DAY).health();
+        assertThat(healthy.getStatus()).isEqualTo(Status.UP);
+        assertThat(healthy.getDetails()).containsEntry("coordinators", "available").containsKey("lastAnswer");
 
         server.stubFor(any(anyUrl()).willReturn(aResponse().withStatus(503)));
         assertThatThrownBy(() -> begin(client)).isInstanceOf(CoordinatorUnavailableException.class);
 
-        Health ill = health(client, A_DAY).health();
-        assertThat(ill.getStatus()).isEqualTo(Status.UNKNOWN);
-        assertThat(ill.getDetails())
+        Health unhealthy = health(client, A_DAY).health();
+        assertThat(unhealthy.getStatus()).isEqualTo(Status.UNKNOWN);
+        assertThat(unhealthy.getDetails())
                 .containsEntry("coordinators", "unavailable")
-                .containsEntry("lastAnswer", well.getDetails().get("lastAnswer"));
-        assertThat(ill.getDetails().get("trouble")).asString().contains(server.baseUrl(), "503");
+                .containsEntry("lastAnswer", healthy.getDetails().get("lastAnswer"));
+        assertThat(unhealthy.getDetails().get("trouble")).asString().contains(server.baseUrl(), "503");
         assertThat(server.getAllServeEvents())
                 .allSatisfy(event -> assertThat(event.getRequest().getUrl()).isEqualTo("/v1/transactions"));
     }
 
     /** A participant that is slow is not the coordinators' fault. */
     @Test
-    void aCommitThatIsNotDecidedYetIsAnAnswer() {
+    void statusIsUpAfterACommitResponseWithAPendingOutcome() {
         RestCoordinatorClient client = client();
-        answers("PREPARING", "null");
+        stubTransaction("PREPARING", "null");
 
         assertThatThrownBy(() -> client.commit(TRANSACTION, List.of(), Deadline.in(Duration.ZERO)))
                 .isInstanceOf(OutcomeUnknownException.class);
@@ -121,27 +121,27 @@ class AssentHealthTest {
         assertThat(health(client, A_DAY).health().getStatus()).isEqualTo(Status.UP);
     }
 
-    /** Nobody would ever notice that they are back, where transactions are only begun while the health is good. */
+    /** Without a probe, a service that gets traffic only while healthy would never detect a recovery. */
     @Test
-    void hasThemAskedWhenNothingWasHeardForAWhile() {
+    void probesTheCoordinatorsWhenTheLastContactIsStale() {
         AssentHealth health = health(client(), Duration.ZERO);
-        isLedBy("null");
+        stubLeader("null");
 
         assertThat(health.health().getDetails()).containsEntry("coordinators", "not contacted yet");
         await().atMost(Duration.ofMinutes(1)).untilAsserted(() -> assertThat(health.health().getDetails().get("trouble"))
                 .asString()
                 .contains("no leader"));
 
-        isLedBy("\"n1\"");
+        stubLeader("\"n1\"");
         await().atMost(Duration.ofMinutes(1)).untilAsserted(() -> assertThat(health.health().getStatus()).isEqualTo(Status.UP));
     }
 
     @Test
-    void anIdleServiceDiscoversNodesAndReportsThatNoConfiguredOneResponds() {
+    void idleServiceDiscoversNodesAndWarnsWhileNoConfiguredNodeResponds() {
         String discovered = server.baseUrl() + "/new";
         String cluster = "{\"nodes\":[{\"id\":\"n2\",\"url\":\"" + discovered + "\",\"state\":\"UP\"}],\"groups\":[]}";
         server.stubFor(get("/new/v1/cluster").willReturn(okJson(cluster)));
-        isLedBy("\"n1\"");
+        stubLeader("\"n1\"");
         RestCoordinatorClient client = client();
         AssentHealth health = health(client, A_DAY);
 
@@ -171,7 +171,7 @@ class AssentHealthTest {
     }
 
     @Test
-    void isThereWithActuatorUnlessItIsSwitchedOff() {
+    void indicatorIsRegisteredWithActuatorUnlessDisabled() {
         application().run(context -> assertThat(context).hasSingleBean(HealthIndicator.class));
         application()
                 .withPropertyValues("management.health.assent.enabled=false")
@@ -184,9 +184,9 @@ class AssentHealthTest {
                         .doesNotHaveBean("assentHealthIndicator"));
     }
 
-    /** As it is done to measure, to trace or to repeat calls. */
+    /** Applications wrap the client to measure, trace or retry calls. */
     @Test
-    void aClientThatTheApplicationWrapsDoesNotKeepItFromStarting() {
+    void wrappedCoordinatorClientAllowsStartupAndReportsUnknown() {
         application()
                 .withBean(BeanPostProcessor.class, WrappingClients::new)
                 .run(context -> assertThat(

@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** {@code docs/developing/errors.md} lists every exception and startup failure. */
+/** Tests that {@code docs/developing/errors.md} lists every exception and startup failure. */
 class ErrorsPageTest {
 
     private static final Path SOURCES = Path.of("src/main/java/io/assent/participant");
@@ -24,7 +24,7 @@ class ErrorsPageTest {
     }
 
     @Test
-    void everyRefusalToStartIsExplained() throws IOException {
+    void everyStartupFailureIsDocumented() throws IOException {
         List<String> refusals;
         try (Stream<Path> sources = Files.walk(SOURCES)) {
             refusals = sources.filter(file -> file.toString().endsWith(".java"))
@@ -37,7 +37,7 @@ class ErrorsPageTest {
     }
 
     @Test
-    void everyExceptionThatApplicationsSeeIsExplained() throws IOException {
+    void everyPublicExceptionIsDocumented() throws IOException {
         try (Stream<Path> types = Files.list(SOURCES)) {
             assertThat(types.map(file -> file.getFileName().toString())
                             .filter(name -> name.endsWith("Exception.java"))

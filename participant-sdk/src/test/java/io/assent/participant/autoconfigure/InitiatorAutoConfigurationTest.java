@@ -36,6 +36,7 @@ import org.springframework.boot.restclient.autoconfigure.RestTemplateAutoConfigu
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.web.client.RestClient;
 
+/** Tests the beans, the properties and the annotation of an initiator against a stub coordinator. */
 class InitiatorAutoConfigurationTest {
 
     private static final String ID = "0000000000000000000000000000000000000000";
@@ -80,7 +81,7 @@ class InitiatorAutoConfigurationTest {
                 .getBodyAsString();
     }
 
-    /** Methods as a service writes them. */
+    /** An application bean with annotated methods. */
     static class Transfers {
 
         @DistributedTransactional
@@ -121,7 +122,7 @@ class InitiatorAutoConfigurationTest {
     }
 
     @Test
-    void annotatedMethodRunsInATransactionOfTheDefaults() {
+    void annotatedMethodRunsInATransactionWithTheConfiguredDefaults() {
         configured()
                 .withPropertyValues("assent.initiator.timeout=9s", "spring.application.name=shop")
                 .run(context -> {
@@ -147,7 +148,7 @@ class InitiatorAutoConfigurationTest {
     }
 
     @Test
-    void wrongAnnotationFailsBeforeAnythingBegins() {
+    void invalidTimeoutOrAsyncReturnTypeFailsBeforeATransactionBegins() {
         configured().run(context -> {
             assertThatThrownBy(() -> context.getBean(Transfers.class).wrong()).hasMessageContaining("3 weeks");
             assertThatThrownBy(() -> context.getBean(Transfers.class).later())
@@ -165,7 +166,7 @@ class InitiatorAutoConfigurationTest {
         "true, java.lang.IllegalStateException, commit",
         "true, java.lang.IllegalArgumentException, abort"
     })
-    void rollbackRulesAreSprings(boolean byRules, Class<? extends Exception> failure, String end) {
+    void exceptionCommitsOrAbortsAccordingToSpringsRollbackRules(boolean byRules, Class<? extends Exception> failure, String end) {
         configured().run(context -> {
             Transfers transfers = context.getBean(Transfers.class);
             Exception thrown = failure.getConstructor().newInstance();
@@ -184,7 +185,7 @@ class InitiatorAutoConfigurationTest {
     }
 
     @Test
-    void customizersPutTheInterceptorLast() {
+    void propagationInterceptorIsLastInRestClientAndRestTemplate() {
         configured().run(context -> {
             context.getBean(RestClient.Builder.class)
                     .requestInterceptors(all -> assertThat(all).last().isInstanceOf(PropagationInterceptor.class));
@@ -196,7 +197,7 @@ class InitiatorAutoConfigurationTest {
     }
 
     @Test
-    void ownClientReplacesTheOneOfTheStarter() {
+    void customCoordinatorClientBeanReplacesTheDefault() {
         RestCoordinatorClient own = new RestCoordinatorClient(
                 List.of(URI.create("http://127.0.0.1:1")), null, Duration.ofSeconds(1), Duration.ofSeconds(8));
         configured()
@@ -221,7 +222,7 @@ class InitiatorAutoConfigurationTest {
                 "assent.initiator.connect-timeout=0s | must be positive",
                 "assent.initiator.request-timeout=1s | at least 8s"
             })
-    void wrongSettingStopsTheStartWithASentence(String setting, String sentence) {
+    void invalidPropertyFailsStartupWithAnExplanation(String setting, String sentence) {
         configured()
                 .withPropertyValues(setting)
                 .run(context -> assertThat(context)
@@ -232,7 +233,7 @@ class InitiatorAutoConfigurationTest {
     }
 
     @Test
-    void secretIsNeverShown() {
+    void propertiesToStringHidesTheSecrets() {
         configured()
                 .withPropertyValues(
                         "assent.security.secret=0123456789abcdef0123456789abcdef",

@@ -14,6 +14,7 @@ import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
+/** Tests that an invalid security property fails startup with a description and an action. */
 @ExtendWith(OutputCaptureExtension.class)
 class SecurityPropertyAnalyzerTest {
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import org.junit.jupiter.api.Test;
 
+/** Tests the check for a supported Spring Boot version. */
 class SpringBootVersionCheckTest {
 
     @Test

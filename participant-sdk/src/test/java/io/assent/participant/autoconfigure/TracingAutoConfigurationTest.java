@@ -10,7 +10,7 @@ import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 
-/** Actuator brings observations for metrics; only a tracer makes the SDK use them. */
+/** Tests that the SDK traces only if there is a tracer. Actuator's observation registry alone is not enough. */
 class TracingAutoConfigurationTest {
 
     private final ApplicationContextRunner application = new ApplicationContextRunner()
@@ -19,7 +19,7 @@ class TracingAutoConfigurationTest {
             .withBean(ObservationRegistry.class, ObservationRegistry::create);
 
     @Test
-    void isOffWithoutATracer() {
+    void tracingIsDisabledWithoutATracer() {
         application.run(
                 context -> assertThat(context.getBean(Tracing.class).isOn()).isFalse());
         application
@@ -32,7 +32,7 @@ class TracingAutoConfigurationTest {
     }
 
     @Test
-    void isOnWithOne() {
+    void tracingIsEnabledWithATracerBean() {
         application
                 .withBean(Tracer.class, () -> Mockito.mock(Tracer.class))
                 .run(context ->

@@ -32,7 +32,7 @@ interface Boundary {
 
     Object withFallback(Callable<?> work) throws Exception;
 
-    /** The reference. */
+    /** Plain {@code @Transactional}, which provides the expected results. */
     class Local implements Boundary {
 
         @Override

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The connections of branches follow the application's pool, and survive the faults of real database servers. */
+/** Tests that branch connections use the settings of the application's pool, and survive faults of real databases. */
 @SystemTest
 @Timeout(300)
 class BranchConnectionsTest {

@@ -39,7 +39,7 @@ import org.springframework.jdbc.datasource.AbstractDataSource;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 
-/** Pools and wrappers apply in a branch as they do in a local transaction, or the application does not start. */
+/** Tests that pools and wrappers apply in a branch as in a local transaction, or else that startup fails. */
 class DataSourceArrangementsTest {
 
     private static final ThreadLocal<@Nullable String> TENANT = new ThreadLocal<>();
@@ -129,19 +129,19 @@ class DataSourceArrangementsTest {
     }
 
     @Test
-    void aTenantWrapperAroundItsOwnPoolApplies() {
+    void tenantWrapperAroundItsOwnPoolSelectsTheSchemaInABranch() {
         JdbcService.runner()
                 .withBean(DataSource.class, () -> new Tenants(configured(new HikariDataSource())))
                 .run(DataSourceArrangementsTest::assertTenantsAreSeparate);
     }
 
     @Test
-    void aTenantWrapperAroundAPoolBeanApplies() {
+    void tenantWrapperAroundAPoolBeanSelectsTheSchemaInABranch() {
         wrapperAroundPoolBean(Tenants::new).run(DataSourceArrangementsTest::assertTenantsAreSeparate);
     }
 
     @Test
-    void anOpaqueWrapperAroundAPoolBeanApplies() {
+    void opaqueWrapperAroundAPoolBeanSelectsTheSchemaInABranch() {
         wrapperAroundPoolBean(Opaque::new).run(DataSourceArrangementsTest::assertTenantsAreSeparate);
     }
 
@@ -210,7 +210,7 @@ class DataSourceArrangementsTest {
     }
 
     @Test
-    void theBypassCanBeAccepted() {
+    void bypassWrappersPropertyAllowsAWrapperThatBranchesBypass() {
         JdbcService.runner()
                 .withBean(DataSource.class, () -> configured(new TenantPool()))
                 .withPropertyValues("assent.participant.bypass-wrappers=true")
@@ -230,7 +230,7 @@ class DataSourceArrangementsTest {
 
     @Test
     @Timeout(120)
-    void springBootsLazyConnectionFetchWorks() {
+    void branchesCommitAndRollBackWithLazyConnectionFetch() {
         JdbcService.runner()
                 .withPropertyValues("spring.datasource.connection-fetch=lazy")
                 .run(application -> JdbcService.assertCommitsAndRollsBack(JdbcService.of(application)));
@@ -263,7 +263,7 @@ class DataSourceArrangementsTest {
         "org.apache.commons.dbcp2.BasicDataSource, spring.datasource.dbcp2.connection-init-sqls",
         "com.zaxxer.hikari.HikariDataSource, spring.datasource.hikari.connection-init-sql"
     })
-    void everyPoolWorksFromItsUrlAndInitializesBranchConnections(String pool, String initSql) {
+    void branchesCommitAndRunTheInitSqlWithEverySupportedPool(String pool, String initSql) {
         JdbcService.runner()
                 .withPropertyValues("spring.datasource.type=" + pool, initSql + "=SET @shop = 7")
                 .run(application -> {

@@ -7,7 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
-/** The manual lists exactly the differences that the scenarios assert. */
+/** Tests that every deliberate difference from {@code @Transactional} has a scenario and a row in the manual. */
 class DifferencesTest {
 
     @Test

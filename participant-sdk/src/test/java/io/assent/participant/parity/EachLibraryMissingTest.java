@@ -33,7 +33,7 @@ import org.springframework.util.ClassUtils;
 import org.springframework.web.context.support.GenericWebApplicationContext;
 
 /**
- * Starts a participant without each optional dependency of the SDK in turn. It must be safe, or must not start.
+ * Tests that a participant works correctly or fails to start when any one optional dependency is missing.
  *
  * <p>Only the SDK's classes are loaded again, which is much faster than {@link MissingLibrariesTest}. A
  * {@code FilteredClassLoader} alone would affect the conditions but not the linking of those classes.
@@ -155,7 +155,7 @@ class EachLibraryMissingTest {
 
     @ParameterizedTest
     @MethodSource("optionalDependencies")
-    void aServiceWithoutTheLibraryIsSafeOrSaysWhatItNeeds(String library) throws Exception {
+    void serviceWithoutAnOptionalLibraryWorksOrFailsStartupNamingTheDependency(String library) throws Exception {
         Pattern jars = Pattern.compile("/(" + JARS.getOrDefault(library, library) + ")[^/]*\\.jar");
         assertThat(System.getProperty("java.class.path").replace(File.separatorChar, '/'))
                 .containsPattern(jars);

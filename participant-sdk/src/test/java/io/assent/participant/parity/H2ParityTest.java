@@ -1,5 +1,6 @@
 package io.assent.participant.parity;
 
+/** Tests the {@link ParityContract} on H2. */
 class H2ParityTest extends ParityContract {
 
     @Override

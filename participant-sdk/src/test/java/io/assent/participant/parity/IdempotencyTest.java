@@ -27,7 +27,7 @@ import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.test.context.assertj.AssertableWebApplicationContext;
 import org.springframework.boot.test.context.runner.ContextConsumer;
 
-/** Work with an idempotency key commits at most once. */
+/** Tests that work with an idempotency key commits at most once. */
 class IdempotencyTest {
 
     static class KeyedCoordinator extends InProcessCoordinator {
@@ -77,7 +77,7 @@ class IdempotencyTest {
     }
 
     @Test
-    void aRetryAfterACommitReportsItAndDoesNotRunTheWork() {
+    void retryAfterACommitReportsAlreadyCommittedAndSkipsTheWork() {
         with(application -> {
             Orders orders = application.getBean(Orders.class);
             String key = "any text, with \u00fc and spaces ".repeat(20);
@@ -94,7 +94,7 @@ class IdempotencyTest {
     }
 
     @Test
-    void aRetryAfterAnAbortRunsInANewTransactionAndThenCountsAsCommitted() {
+    void retriesRunTheWorkAgainOnlyUntilAnAttemptCommits() {
         with(application -> {
             DistributedTransactionTemplate template = application
                     .getBean(DistributedTransactionTemplate.class)
@@ -129,7 +129,7 @@ class IdempotencyTest {
     }
 
     @Test
-    void aDuplicateOfAnUndecidedTransactionEndsInAConflict() {
+    void duplicateOfAnUndecidedTransactionThrowsTransactionInProgress() {
         with(application -> {
             DistributedTransactionTemplate template = application
                     .getBean(DistributedTransactionTemplate.class)
@@ -144,7 +144,7 @@ class IdempotencyTest {
     }
 
     @Test
-    void aMissingKeyRunsTheWorkEachTimeAndAnIneffectiveOneIsRejected() {
+    void blankKeyRunsTheWorkEachTimeAndAnUnusableKeyIsRejected() {
         with(application -> {
             Orders orders = application.getBean(Orders.class);
             orders.place(null, runs::incrementAndGet);

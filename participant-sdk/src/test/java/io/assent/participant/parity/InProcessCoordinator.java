@@ -32,7 +32,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
 
-/** A minimal two-phase coordinator for the participants of one application. It delivers its messages before a request returns. */
+/**
+ * A minimal two-phase coordinator for the participants of one application. It delivers its messages before a request
+ * returns.
+ */
 public class InProcessCoordinator implements CoordinatorClient {
 
     private static final long TERM = 3;

@@ -25,7 +25,10 @@ import org.springframework.context.annotation.AnnotationConfigApplicationContext
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.event.TransactionalEventListener;
 
-/** A transactional event that a joining method publishes is never dropped silently, even without a participant ID. */
+/**
+ * Tests that a transactional event from a method that joins a transaction is never dropped silently, even in a service
+ * without a participant ID.
+ */
 class JoinedEventTest {
 
     static class Listener {

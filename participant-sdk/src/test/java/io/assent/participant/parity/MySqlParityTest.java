@@ -3,6 +3,7 @@ package io.assent.participant.parity;
 import io.assent.participant.server.DatabaseServer;
 import io.assent.protocol.FullTierTest;
 
+/** Tests the {@link ParityContract} on MySQL. */
 @FullTierTest
 class MySqlParityTest extends ParityContract {
 

@@ -25,11 +25,14 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.UnexpectedRollbackException;
 import org.springframework.web.client.RestClient;
 
-/** Runs every scenario under {@code @Transactional}, in a branch and in an initiator, and compares the results. */
+/**
+ * Tests that each scenario has the same result in a branch and in an initiator as under {@code @Transactional}, apart
+ * from the documented differences. Each subclass runs the scenarios on one database engine.
+ */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class ParityContract {
 
-    private static final Duration PATIENCE = Duration.ofMinutes(1);
+    private static final Duration AWAIT_TIMEOUT = Duration.ofMinutes(1);
 
     private ConfigurableApplicationContext application;
     private Shop shop;
@@ -97,7 +100,7 @@ abstract class ParityContract {
     }
 
     @TestFactory
-    Stream<DynamicTest> behavesAsUnderTransactional() {
+    Stream<DynamicTest> scenarioMatchesPlainTransactionalExceptForDocumentedDifferences() {
         return all().stream()
                 .filter(scenario ->
                         scenario.engines().isEmpty() || scenario.engines().contains(engine()))
@@ -140,7 +143,7 @@ abstract class ParityContract {
     private void awaitState(List<String> expected, Run run) {
         await().pollInSameThread()
                 .pollDelay(Duration.ZERO)
-                .atMost(PATIENCE)
+                .atMost(AWAIT_TIMEOUT)
                 .untilAsserted(() -> assertThat(state()).as("%s", run).isEqualTo(expected));
     }
 

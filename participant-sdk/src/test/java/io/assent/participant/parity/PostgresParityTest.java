@@ -3,6 +3,7 @@ package io.assent.participant.parity;
 import io.assent.participant.server.DatabaseServer;
 import io.assent.protocol.SystemTest;
 
+/** Tests the {@link ParityContract} on PostgreSQL. */
 @SystemTest
 class PostgresParityTest extends ParityContract {
 

@@ -37,7 +37,7 @@ import org.springframework.transaction.annotation.EnableTransactionManagement;
 import org.springframework.transaction.annotation.RollbackOn;
 import org.springframework.transaction.annotation.Transactional;
 
-/** What the SDK does to the startup of an application, with and without its properties. */
+/** Tests how an application starts and behaves when the SDK is configured, unconfigured or disabled. */
 @ExtendWith(OutputCaptureExtension.class)
 class StartupTest {
 
@@ -87,7 +87,7 @@ class StartupTest {
     }
 
     @Test
-    void adviceOfTheSameOrderStaysOutsideAsItDoesForTransactional() {
+    void cacheAdviceWrapsTheTransactionSoAnAbortedResultIsNotCached() {
         JdbcService.runner().withUserConfiguration(Caching.class, Cached.class).run(application -> {
             assertThatThrownBy(application.getBean(Cached.class)::aborts)
                     .isInstanceOf(TransactionAbortedException.class);
@@ -100,7 +100,7 @@ class StartupTest {
     }
 
     @Test
-    void aBranchMethodThatWouldCommitByItselfIsRejected() {
+    void branchMethodWithRequiresNewIsRejected() {
         JdbcService.runner()
                 .withUserConfiguration(Cached.class)
                 .run(application -> assertThatThrownBy(() -> JdbcService.of(application)
@@ -112,7 +112,7 @@ class StartupTest {
     }
 
     @Test
-    void withoutCoordinatorsTheSdkIsInactiveAndSaysSoOnce(CapturedOutput output) {
+    void withoutCoordinatorsTheSdkIsInactiveAndLogsOneNotice(CapturedOutput output) {
         org.springframework.boot.logging.LoggingSystem.get(getClass().getClassLoader())
                 .setLogLevel("io.assent.participant.autoconfigure", org.springframework.boot.logging.LogLevel.INFO);
         JdbcService.withoutAssentProperties().run(application -> {

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A message names whom to send votes to: it must not make a participant call whatever it likes. */
+/** Tests which acceptor URLs in a PREPARE may receive votes. The tests only validate URLs and send no requests. */
 class AcceptorAccessTest {
 
     private static final List<URI> COORDINATORS =
@@ -22,7 +22,7 @@ class AcceptorAccessTest {
     private final AcceptorAccess strict = new AcceptorAccess(Recipients.COORDINATORS, () -> COORDINATORS);
 
     @Test
-    void votesGoBelowTheBaseUrl() {
+    void appendsTheVotesPathToTheBaseUrl() {
         assertThat(open.votesUrl("http://127.0.0.1:8081/"))
                 .contains(URI.create("http://127.0.0.1:8081/v1/acceptor/votes"));
     }
@@ -38,7 +38,7 @@ class AcceptorAccessTest {
                 "http://Coordinator-1:8080/",
                 "https://coordinator-2"
             })
-    void withoutASecretCoordinatorsAndThisMachineAreCalled(String url) {
+    void allowsKnownCoordinatorsAndLoopbackUrlsWithoutASecret(String url) {
         assertThat(open.votesUrl(url)).isPresent();
     }
 
@@ -53,7 +53,7 @@ class AcceptorAccessTest {
                 "http://169.254.169.254",
                 "http://coordinator-3:8080"
             })
-    void withoutASecretNobodyElseIsCalled(String url) {
+    void allowsUnknownAcceptorUrlsOnlyWithASecret(String url) {
         assertThat(open.votesUrl(url)).isEmpty();
         assertThat(secured.votesUrl(url)).isPresent();
     }
@@ -61,7 +61,7 @@ class AcceptorAccessTest {
     /** Any participant can send a PREPARE, and could name itself in it. */
     @ParameterizedTest
     @ValueSource(strings = {"http://127.0.0.1:8081", "http://localhost:8081", "http://coordinator-3:8080"})
-    void aSecretOfTheServiceGoesToKnownCoordinatorsOnly(String url) {
+    void coordinatorsOnlyModeRejectsLoopbackAndUnknownUrls(String url) {
         assertThat(strict.votesUrl(url)).isEmpty();
         assertThat(strict.votesUrl("http://coordinator-1:8080")).isPresent();
     }
@@ -79,7 +79,7 @@ class AcceptorAccessTest {
                 "http://127.0.0.1:99999",
                 "http://127.0.0.1 :80"
             })
-    void whatIsNoBaseUrlIsNeverCalled(String url) {
+    void rejectsAnAcceptorUrlThatIsNotABaseUrl(String url) {
         assertThat(open.votesUrl(url)).isEmpty();
         assertThat(secured.votesUrl(url)).isEmpty();
     }

@@ -30,13 +30,13 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** How a vote reaches acceptors: F+1 of them, the others when it is needed, and nobody twice. */
+/** Tests that a vote is sent once to a majority of three acceptors, and to the remaining acceptor only on failure. */
 class AcceptorClientTest {
 
     private static final String SECRET = "0123456789abcdef0123456789abcdef";
     private static final Duration LONG = Duration.ofSeconds(60);
     private static final Duration SHORT = Duration.ofMillis(300);
-    private static final Duration SOON = Duration.ofSeconds(60);
+    private static final Duration AWAIT_TIMEOUT = Duration.ofSeconds(60);
     private static final long TERM = 3;
     private static final IncarnationKey KEY = new IncarnationKey(new byte[IncarnationKey.LENGTH]);
     private static final List<Member> MEMBERS =
@@ -48,17 +48,17 @@ class AcceptorClientTest {
     private final CountDownLatch released = new CountDownLatch(1);
     private AcceptorClient client = client(null, LONG);
 
-    private static AcceptorClient client(@Nullable String secret, Duration patience) {
+    private static AcceptorClient client(@Nullable String secret, Duration timeout) {
         return new AcceptorClient(
                 ClientSecurity.of(secret),
                 secret == null
                         ? AcceptorClient.Recipients.COORDINATORS_AND_THIS_MACHINE
                         : AcceptorClient.Recipients.ALL,
                 () -> List.of(URI.create("http://coordinator:8080")),
-                patience);
+                timeout);
     }
 
-    private void with(AcceptorClient other) {
+    private void replaceClient(AcceptorClient other) {
         client.close();
         client = other;
     }
@@ -90,21 +90,21 @@ class AcceptorClientTest {
     }
 
     @Test
-    void aVoteGoesToTheFirstMajorityAlone() {
+    void sendsAVoteOnlyToTheFirstMajorityOfAcceptors() {
         assertThat(client.cast(prepare(1))).isTrue();
 
-        await().atMost(SOON)
+        await().atMost(AWAIT_TIMEOUT)
                 .untilAsserted(
                         () -> assertThat(List.of(one.votes().size(), two.votes().size()))
                                 .containsExactly(1, 1));
-        client.close(); // Waits for what is under way.
+        client.close(); // Waits for the requests in flight.
         assertThat(three.requests()).isEmpty();
     }
 
     @Test
-    void aVoteRegistersTheMembersAsTheyWereNamed() {
+    void voteListsTheParticipantsInTheOrderOfThePrepare() {
         client.cast(prepare(1));
-        await().atMost(SOON).until(() -> !one.requests().isEmpty());
+        await().atMost(AWAIT_TIMEOUT).until(() -> !one.requests().isEmpty());
 
         FakeAcceptor.Received received = one.requests().getFirst();
         assertThat(received.form().acceptor()).isEqualTo("one");
@@ -120,11 +120,11 @@ class AcceptorClientTest {
     }
 
     @Test
-    void theSecretIsShown() {
-        with(client(SECRET, LONG));
+    void sendsTheSecretAsABearerToken() {
+        replaceClient(client(SECRET, LONG));
         client.cast(prepare(1));
 
-        await().atMost(SOON).until(() -> !one.requests().isEmpty());
+        await().atMost(AWAIT_TIMEOUT).until(() -> !one.requests().isEmpty());
         assertThat(one.requests().getFirst().authorization()).isEqualTo("Bearer " + SECRET);
     }
 
@@ -139,45 +139,45 @@ class AcceptorClientTest {
 
     @ParameterizedTest
     @MethodSource("refusals")
-    void theOthersGetItWhenOneDoesNotAccept(Function<VotesForm, FakeAcceptor.Answer> refusal) {
+    void failsOverWhenAnAcceptorRejectsTheVoteOrRespondsInvalidly(Function<VotesForm, FakeAcceptor.Answer> refusal) {
         two.answers(refusal);
         client.cast(prepare(1));
 
-        await().atMost(SOON).until(() -> three.votes().size() == 1);
+        await().atMost(AWAIT_TIMEOUT).until(() -> three.votes().size() == 1);
         client.close();
         assertThat(two.requests()).hasSize(1);
         assertThat(three.requests()).hasSize(1);
     }
 
     @Test
-    void theOthersGetItWhenOneIsGone() {
+    void failsOverWhenAnAcceptorIsUnreachable() {
         two.close();
         client.cast(prepare(1));
 
-        await().atMost(SOON).until(() -> three.votes().size() == 1);
+        await().atMost(AWAIT_TIMEOUT).until(() -> three.votes().size() == 1);
     }
 
     /** Only the request to the silent acceptor has the short timeout. */
     @Test
-    void theOthersGetItWhenOneIsSilent() throws IOException {
+    void failsOverWhenAnAcceptorTimesOut() throws IOException {
         ClientSecurity security = ClientSecurity.of(null);
         AcceptorAccess access = new AcceptorAccess(AcceptorClient.Recipients.COORDINATORS_AND_THIS_MACHINE, List::of);
         URI silent = access.votesUrl(two.entry().url()).orElseThrow();
         try (JsonPoster shortTimeout = new JsonPoster(security.tls(), LONG, SHORT)) {
             JsonPoster poster = spy(new JsonPoster(security.tls(), LONG, LONG));
             doAnswer(call -> shortTimeout.send(silent, Map.of(), call.getArgument(2), Object.class)).when(poster).send(eq(silent), any(), any(), any());
-            with(new AcceptorClient(security, access, poster));
+            replaceClient(new AcceptorClient(security, access, poster));
             two.answers(this::whenReleased);
             client.cast(prepare(1));
 
-            await().atMost(SOON).until(() -> three.votes().size() == 1);
+            await().atMost(AWAIT_TIMEOUT).until(() -> three.votes().size() == 1);
         }
     }
 
     @Test
     @Timeout(60)
     void configuredTimeoutEndsTheRequestToASilentAcceptor() {
-        with(client(null, SHORT));
+        replaceClient(client(null, SHORT));
         two.answers(this::whenReleased);
         assertThat(client.cast(prepare(1))).isTrue();
 
@@ -185,19 +185,19 @@ class AcceptorClientTest {
     }
 
     @Test
-    void theOthersGetItOnceWhenTwoDoNotAccept() {
+    void failsOverOnlyOnceWhenTwoAcceptorsRejectTheVote() {
         one.answers(form -> FakeAcceptor.says(form, false));
         two.answers(form -> FakeAcceptor.says(form, false));
         client.cast(prepare(1));
 
-        await().atMost(SOON).until(() -> three.votes().size() == 1);
+        await().atMost(AWAIT_TIMEOUT).until(() -> three.votes().size() == 1);
         client.close();
         assertThat(three.requests()).hasSize(1);
         assertThat(one.requests()).hasSize(1);
     }
 
     @Test
-    void anAnswerAboutAnotherVoteAcceptsNothing() {
+    void failsOverWhenTheResponseAcceptsADifferentVote() {
         two.answers(form -> FakeAcceptor.says(
                 new VotesForm(
                         form.acceptor(),
@@ -206,7 +206,7 @@ class AcceptorClientTest {
                 true));
         client.cast(prepare(1));
 
-        await().atMost(SOON).until(() -> three.votes().size() == 1);
+        await().atMost(AWAIT_TIMEOUT).until(() -> three.votes().size() == 1);
     }
 
     @Test
@@ -214,7 +214,7 @@ class AcceptorClientTest {
         two.answers(form -> new FakeAcceptor.Answer(307, one.entry().url() + "/v1/acceptor/votes", ""));
         client.cast(prepare(1));
 
-        await().atMost(SOON).until(() -> three.votes().size() == 1);
+        await().atMost(AWAIT_TIMEOUT).until(() -> three.votes().size() == 1);
         client.close();
         assertThat(one.requests()).hasSize(1);
     }
@@ -226,20 +226,20 @@ class AcceptorClientTest {
         for (int requests = 1; requests <= 4; requests++) {
             client.cast(prepare(votes++));
             int expected = requests;
-            await().atMost(SOON).until(() -> one.requests().size() == expected);
+            await().atMost(AWAIT_TIMEOUT).until(() -> one.requests().size() == expected);
         }
         while (votes < 304) {
             assertThat(client.cast(prepare(votes++))).isTrue();
         }
         released.countDown();
 
-        await().atMost(SOON).until(() -> one.votes().size() == 304);
+        await().atMost(AWAIT_TIMEOUT).until(() -> one.votes().size() == 304);
         assertThat(one.requests()).hasSize(6);
         assertThat(one.requests()).allMatch(request -> request.votes().size() <= AcceptorClient.MAX_VOTES_PER_REQUEST);
     }
 
     @Test
-    void whatIsTooMuchIsLeftToTheLeader() {
+    void rejectsNewVotesWhileThePendingVoteLimitIsReached() {
         one.answers(this::whenReleased);
         for (int i = 0; i < AcceptorClient.MAX_PENDING_VOTES; i++) {
             assertThat(client.cast(prepare(i))).isTrue();
@@ -247,32 +247,32 @@ class AcceptorClientTest {
         assertThat(client.cast(prepare(AcceptorClient.MAX_PENDING_VOTES))).isFalse();
         released.countDown();
 
-        await().atMost(SOON).until(() -> client.cast(prepare(AcceptorClient.MAX_PENDING_VOTES + 1)));
+        await().atMost(AWAIT_TIMEOUT).until(() -> client.cast(prepare(AcceptorClient.MAX_PENDING_VOTES + 1)));
     }
 
     @Test
-    void whoCannotReachAMajorityTellsNobody() {
-        AcceptorList.Entry stranger = new AcceptorList.Entry(two.entry().id(), "http://stranger.example:8080");
+    void sendsNoVoteUnlessAMajorityOfAcceptorUrlsIsAllowed() {
+        AcceptorList.Entry disallowed = new AcceptorList.Entry(two.entry().id(), "http://stranger.example:8080");
         AcceptorList.Entry another = new AcceptorList.Entry(three.entry().id(), "http://another.example:8080");
 
-        assertThat(client.cast(prepare(1, one.entry(), stranger, another))).isFalse();
+        assertThat(client.cast(prepare(1, one.entry(), disallowed, another))).isFalse();
         assertThat(client.cast(prepare(2))).isTrue();
-        await().atMost(SOON).until(() -> one.votes().size() == 1);
+        await().atMost(AWAIT_TIMEOUT).until(() -> one.votes().size() == 1);
         assertThat(one.votes().getFirst().transaction())
                 .isEqualTo(prepare(2).transaction().toString());
     }
 
     @Test
-    void aStrangerIsPassedOver() {
-        AcceptorList.Entry stranger = new AcceptorList.Entry(two.entry().id(), "http://stranger.example:8080");
+    void skipsAnAcceptorWhoseUrlIsNotAllowed() {
+        AcceptorList.Entry disallowed = new AcceptorList.Entry(two.entry().id(), "http://stranger.example:8080");
 
-        assertThat(client.cast(prepare(1, one.entry(), stranger, three.entry())))
+        assertThat(client.cast(prepare(1, one.entry(), disallowed, three.entry())))
                 .isTrue();
-        await().atMost(SOON).until(() -> three.votes().size() == 1);
+        await().atMost(AWAIT_TIMEOUT).until(() -> three.votes().size() == 1);
     }
 
     @Test
-    void whoIsNoMemberTellsNobody() {
+    void sendsNoVoteForABranchThatThePrepareDoesNotList() {
         Message.Prepare prepare = prepare(1);
 
         assertThat(client.cast(new Message.Prepare(
@@ -281,7 +281,7 @@ class AcceptorClientTest {
     }
 
     @Test
-    void nothingIsTakenAtTheEnd() {
+    void rejectsVotesAfterClose() {
         client.close();
 
         assertThat(client.cast(prepare(1))).isFalse();

@@ -12,7 +12,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What becomes a batch. */
+/** Tests how queued requests to a coordinator are grouped into batches. */
 class BatchCollectorTest {
 
     private final BatchCollector queue = new BatchCollector();
@@ -24,7 +24,7 @@ class BatchCollectorTest {
     }
 
     @Test
-    void whatHoldsLocksOvertakesWhatIsNew() {
+    void commitRequestsAreBatchedBeforeEarlierBeginRequests() {
         PendingRequest commit = new PendingRequest(
                 new BatchRequest.Item("id", null, null, new CommitRequest(null, null, null), null),
                 new CompletableFuture<>());
@@ -38,7 +38,7 @@ class BatchCollectorTest {
     }
 
     @Test
-    void whatItsCallerHasGivenUpIsNotSent() {
+    void withdrawnRequestIsLeftOutOfTheBatch() {
         PendingRequest kept = begin();
         PendingRequest givenUp = begin();
         queue.add(kept);
@@ -49,7 +49,7 @@ class BatchCollectorTest {
     }
 
     @Test
-    void thereIsOneSenderUntilItFindsNothing() {
+    void newSenderIsNeededOnlyAfterThePreviousSenderFindsTheQueueEmpty() {
         assertThat(queue.add(begin())).isTrue();
         assertThat(queue.next()).hasSize(1);
         assertThat(queue.add(begin())).isFalse();
@@ -60,7 +60,7 @@ class BatchCollectorTest {
 
     @Test
     @Timeout(60)
-    void whoIsLeftOfManyDoesNotWaitForThemAndThenAsksAlone() {
+    void afterALoadPeakASingleRequestIsSentPromptlyAndBatchingStops() {
         IntStream.range(0, 64).forEach(i -> queue.enter());
         IntStream.range(0, 64).forEach(i -> queue.leave());
         queue.recordLatency(Duration.ofDays(1).toNanos());

@@ -26,11 +26,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.http.HttpMethod;
 import org.springframework.transaction.CannotCreateTransactionException;
 
-/** How the client retries a begin request, and when it gives up. */
+/** Tests how the client retries a begin request, and when it gives up. */
 class BeginRetryTest extends TwoCoordinatorsFixture {
 
     @Test
-    void isRepeatedAtAllCoordinatorsUntilOneAnswers() {
+    void retriesAcrossCoordinatorsUntilBeginSucceeds() {
         coordinator.close();
         second.server()
                 .stubFor(post("/v1/transactions")
@@ -44,13 +44,13 @@ class BeginRetryTest extends TwoCoordinatorsFixture {
                         .whenScenarioStateIs("ready")
                         .willReturn(json(201, view("ACTIVE", null))));
 
-        assertThat(both.begin(BEGIN, later())).isEqualTo(TRANSACTION);
+        assertThat(both.begin(BEGIN, longDeadline())).isEqualTo(TRANSACTION);
 
-        assertThat(second.asked()).containsExactly("begin", "begin");
+        assertThat(second.requests()).containsExactly("begin", "begin");
     }
 
     @Test
-    void staysWithALeaderThatIsOverloaded() {
+    void doesNotFailOverWhenTheLeaderIsOverloaded() {
         Coordinators known = new Coordinators(List.of(second.url(), coordinator.url()));
         known.recordLeader(0, coordinator.url());
         coordinator.onBegin(problem(ProblemType.OVERLOADED));
@@ -60,16 +60,16 @@ class BeginRetryTest extends TwoCoordinatorsFixture {
         assertThatThrownBy(() -> CoordinatorRetry.call(
                         known,
                         0,
-                        CoordinatorRetry.Limits.until(soon()),
+                        CoordinatorRetry.Limits.until(shortDeadline()),
                         at -> http.send(HttpMethod.POST, at.resolve("/v1/transactions"), BEGIN, TransactionView.class)))
                 .hasMessageContaining("429");
 
-        assertThat(second.asked()).isEmpty();
+        assertThat(second.requests()).isEmpty();
     }
 
     @Test
-    void bearsNoKey() {
-        client.begin(BEGIN, later());
+    void sendsNoIdempotencyKeyByDefault() {
+        client.begin(BEGIN, longDeadline());
 
         assertThat(coordinator
                         .server()
@@ -83,20 +83,20 @@ class BeginRetryTest extends TwoCoordinatorsFixture {
     }
 
     @Test
-    void isUnavailableWhenNobodyAnswers() {
+    void throwsUnavailableIfNoCoordinatorIsReadyByTheDeadline() {
         coordinator.close();
         second.onAnything(problem(ProblemType.NOT_READY));
 
-        assertThatThrownBy(() -> both.begin(BEGIN, soon()))
+        assertThatThrownBy(() -> both.begin(BEGIN, shortDeadline()))
                 .isInstanceOf(CoordinatorUnavailableException.class)
                 .isInstanceOf(CannotCreateTransactionException.class)
                 .hasMessageContaining("begin");
     }
 
-    /** Without the limit it would ask for a day. */
+    /** Without the limit for unreachable coordinators, the client would retry for a day. */
     @Test
     @Timeout(60)
-    void isGivenUpSoonWhenNoCoordinatorIsThere() {
+    void givesUpBeforeTheDeadlineIfAllCoordinatorsAreUnreachable() {
         coordinator.close();
         second.close();
 
@@ -107,12 +107,12 @@ class BeginRetryTest extends TwoCoordinatorsFixture {
     }
 
     @Test
-    void goesOnWhileOneCoordinatorIsThereThatHasNoLeaderYet() {
-        Coordinators asked = new Coordinators(List.of(URI.create("http://gone"), URI.create("http://electing")));
+    void keepsRetryingWhileAReachableCoordinatorHasNoLeader() {
+        Coordinators known = new Coordinators(List.of(URI.create("http://gone"), URI.create("http://electing")));
         int[] rounds = new int[1];
 
         String answer =
-                CoordinatorRetry.call(asked, 0, new CoordinatorRetry.Limits(later(), Duration.ZERO), coordinator -> {
+                CoordinatorRetry.call(known, 0, new CoordinatorRetry.Limits(longDeadline(), Duration.ZERO), coordinator -> {
                     if (coordinator.getHost().equals("gone")) {
                         throw new NoResponseException("gone", Duration.ZERO, new ConnectException());
                     }
@@ -126,10 +126,10 @@ class BeginRetryTest extends TwoCoordinatorsFixture {
     }
 
     @Test
-    void isRefusedWhenTheRequestIsWrong() {
+    void throwsRefusedIfTheCoordinatorRespondsWith401() {
         coordinator.onBegin(problem(ProblemType.UNAUTHENTICATED));
 
-        assertThatThrownBy(() -> client.begin(BEGIN, later()))
+        assertThatThrownBy(() -> client.begin(BEGIN, longDeadline()))
                 .isInstanceOfSatisfying(CoordinatorRefusedException.class, refused -> {
                     assertThat(refused.status()).isEqualTo(401);
                     assertThat(refused.type()).contains(ProblemType.UNAUTHENTICATED);
@@ -139,11 +139,11 @@ class BeginRetryTest extends TwoCoordinatorsFixture {
 
     @ParameterizedTest
     @ValueSource(ints = {404, 405, 302, 500, 502})
-    void errorThatIsNotOneOfAssentsIsNoAnswer(int status) {
+    void failsOverOnAnErrorResponseThatIsNotFromACoordinator(int status) {
         coordinator.onBegin(aResponse().withStatus(status).withBody("<html>"));
 
-        assertThat(both.begin(BEGIN, later())).isEqualTo(TRANSACTION);
-        assertThat(both.begin(BEGIN, later())).isEqualTo(TRANSACTION);
+        assertThat(both.begin(BEGIN, longDeadline())).isEqualTo(TRANSACTION);
+        assertThat(both.begin(BEGIN, longDeadline())).isEqualTo(TRANSACTION);
     }
 
     @Test
@@ -152,7 +152,7 @@ class BeginRetryTest extends TwoCoordinatorsFixture {
         RestCoordinatorClient secured = new RestCoordinatorClient(
                 List.of(coordinator.url()), secret, TIMEOUT, TIMEOUT);
 
-        secured.begin(BEGIN, later());
+        secured.begin(BEGIN, longDeadline());
 
         assertThat(coordinator
                         .server()

@@ -32,10 +32,10 @@ import org.springframework.mock.web.MockServletConfig;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** What the endpoint answers before a message is looked at. */
+/** Tests how the participant endpoint authenticates, validates and limits requests before it handles their messages. */
 class BranchEndpointTest {
 
-    private static final String NOTHING = "{\"messages\":[]}";
+    private static final String EMPTY_BATCH = "{\"messages\":[]}";
     private static final int REQUESTS = 64;
 
     private static MockHttpServletResponse post(
@@ -80,24 +80,24 @@ class BranchEndpointTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "{", "{}", "[]", "{\"messages\":null}", "{\"messages\":7}"})
-    void whatIsNoBatchIsRefused(String body) throws Exception {
+    void rejectsABodyThatIsNotAMessageBatch(String body) throws Exception {
         assertProblem(post(batch -> unexpected(), null, body, null), ProblemType.INVALID_REQUEST);
     }
 
     @Test
-    void theSecretIsDemandedBeforeTheBodyIsRead() throws Exception {
+    void rejectsAWrongSecretBeforeParsingTheBody() throws Exception {
         MockHttpServletResponse refused = post(batch -> unexpected(), "s".repeat(32), "{", "Bearer wrong");
 
         assertProblem(refused, ProblemType.UNAUTHENTICATED);
         assertThat(refused.getHeader("WWW-Authenticate")).isEqualTo("Bearer");
-        assertThat(post(batch -> new ReplyBatch(List.of()), "s".repeat(32), NOTHING, "Bearer " + "s".repeat(32))
+        assertThat(post(batch -> new ReplyBatch(List.of()), "s".repeat(32), EMPTY_BATCH, "Bearer " + "s".repeat(32))
                         .getStatus())
                 .isEqualTo(200);
     }
 
-    /** The secret is what all participants know: where signatures are required it lets peers ask, and nobody decide. */
+    /** All participants know the secret, so it authorizes only the inquiries of peers. */
     @Test
-    void whereSignaturesAreRequiredTheSecretIsNotEnoughToDecide() throws Exception {
+    void rejectsAnUnsignedCommitWithTheSecretIfSignaturesAreRequired() throws Exception {
         String secret = "s".repeat(32);
         String commit = "{\"messages\":[{\"type\":\"COMMIT\",\"transaction\":\"x\",\"branch\":\"bank-a\"}]}";
         BranchEndpoint closed = new BranchEndpoint(batch -> unexpected(), access(secret, true, false));
@@ -108,32 +108,32 @@ class BranchEndpointTest {
         assertProblem(post(forPeers, commit, null), ProblemType.UNAUTHENTICATED);
     }
 
-    /** That a message names who asks does not make it a question. */
+    /** A {@code from} field does not turn a message into an inquiry. */
     @ParameterizedTest
     @ValueSource(strings = {"PREPARE", "PRE_COMMIT", "COMMIT", "COMMIT_ONE_PHASE", "ABORT"})
-    void aPeerDecidesNothing(String type) throws Exception {
-        assertProblem(asPeer("{\"messages\":[" + ofPeer(type) + "]}"), ProblemType.FORBIDDEN);
+    void forbidsPrepareAndDecisionMessagesFromAPeerParticipant(String type) throws Exception {
+        assertProblem(postAsPeer("{\"messages\":[" + peerMessage(type) + "]}"), ProblemType.FORBIDDEN);
     }
 
-    /** Below a horizon the rows are deleted that tell a commit from an abort. */
+    /** Advancing the horizon deletes the rows that distinguish a commit from an abort. */
     @Test
-    void aPeerMayAskAndMovesNoHorizon() throws Exception {
+    void peerMayInquireButMayNotAdvanceTheRetentionHorizon() throws Exception {
         String horizons = "\"horizons\":[\"" + "v".repeat(40) + "\"]";
 
-        assertThat(asPeer("{\"messages\":[" + ofPeer("INQUIRE") + "],\"horizons\":[]}")
+        assertThat(postAsPeer("{\"messages\":[" + peerMessage("INQUIRE") + "],\"horizons\":[]}")
                         .getStatus())
                 .isEqualTo(200);
-        assertProblem(asPeer("{\"messages\":[" + ofPeer("INQUIRE") + "]," + horizons + "}"), ProblemType.FORBIDDEN);
-        assertProblem(asPeer("{\"messages\":[]," + horizons + "}"), ProblemType.FORBIDDEN);
+        assertProblem(postAsPeer("{\"messages\":[" + peerMessage("INQUIRE") + "]," + horizons + "}"), ProblemType.FORBIDDEN);
+        assertProblem(postAsPeer("{\"messages\":[]," + horizons + "}"), ProblemType.FORBIDDEN);
     }
 
-    private static String ofPeer(String type) {
+    private static String peerMessage(String type) {
         return "{\"type\":\"%s\",\"transaction\":\"%s\",\"branch\":\"bank-a\",\"from\":\"bank-b\"}"
                 .formatted(type, Births.born(1, 1, Protocol.THREE_PHASE));
     }
 
-    /** With the secret, and without the signature that is required of coordinators. */
-    private static MockHttpServletResponse asPeer(String body) {
+    /** Posts with the secret, but without the signature that is required of coordinators. */
+    private static MockHttpServletResponse postAsPeer(String body) {
         String secret = "s".repeat(32);
         return post(
                 new BranchEndpoint(batch -> new ReplyBatch(List.of()), access(secret, true, true)),
@@ -142,7 +142,7 @@ class BranchEndpointTest {
     }
 
     @Test
-    void requestsOverTheLimitsAreRefused() throws Exception {
+    void rejectsARequestWithTooManyMessagesOrBytes() throws Exception {
         String many = "{\"messages\":[" + String.join(",", Collections.nCopies(257, "{\"transaction\":\"x\"}")) + "]}";
         String large = "{\"messages\":[],\"padding\":\"" + "x".repeat(512 * 1024) + "\"}";
 
@@ -151,7 +151,7 @@ class BranchEndpointTest {
     }
 
     @Test
-    void tooManyRequestsAtOnceAreRefusedUnprocessed() throws Exception {
+    void rejectsARequestAboveTheConcurrencyLimitWithRetryAfter() throws Exception {
         CountDownLatch inside = new CountDownLatch(REQUESTS);
         CountDownLatch release = new CountDownLatch(1);
         BranchEndpoint endpoint = new BranchEndpoint(
@@ -163,11 +163,11 @@ class BranchEndpointTest {
                 access(null, false, false));
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             List<Future<MockHttpServletResponse>> served = IntStream.range(0, REQUESTS)
-                    .mapToObj(i -> threads.submit(() -> post(endpoint, NOTHING, null)))
+                    .mapToObj(i -> threads.submit(() -> post(endpoint, EMPTY_BATCH, null)))
                     .toList();
             await(inside);
 
-            MockHttpServletResponse refused = post(endpoint, NOTHING, null);
+            MockHttpServletResponse refused = post(endpoint, EMPTY_BATCH, null);
 
             release.countDown();
             assertProblem(refused, ProblemType.NOT_READY);
@@ -176,11 +176,11 @@ class BranchEndpointTest {
                 assertThat(each.get().getStatus()).isEqualTo(200);
             }
         }
-        assertThat(post(endpoint, NOTHING, null).getStatus()).isEqualTo(200);
+        assertThat(post(endpoint, EMPTY_BATCH, null).getStatus()).isEqualTo(200);
     }
 
     private static ReplyBatch unexpected() {
-        throw new AssertionError("no message of a refused request is worked on");
+        throw new AssertionError("the messages of a rejected request must not be handled");
     }
 
     private static void await(CountDownLatch latch) {

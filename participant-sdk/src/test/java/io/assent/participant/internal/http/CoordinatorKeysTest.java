@@ -26,7 +26,10 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.springframework.mock.web.MockHttpServletRequest;
 
-/** Whom a participant takes for a coordinator by its signature. */
+/**
+ * Tests how a participant authenticates coordinators and peers. A bound signature covers the endpoint URL as well as
+ * the participant ID.
+ */
 class CoordinatorKeysTest {
 
     private static final long NOW = 1_800_000_000L;
@@ -50,11 +53,11 @@ class CoordinatorKeysTest {
         }
     }
 
-    private void coordinatorsTell(KeyPair known) {
-        coordinatorsTell(known, null);
+    private void publishKey(KeyPair known) {
+        publishKey(known, null);
     }
 
-    private void coordinatorsTell(KeyPair known, @Nullable Boolean bindsEndpoint) {
+    private void publishKey(KeyPair known, @Nullable Boolean bindsEndpoint) {
         String text = Base64.getEncoder().encodeToString(known.getPublic().getEncoded());
         when(coordinators.keys(any()))
                 .thenReturn(new KeysView(
@@ -67,8 +70,8 @@ class CoordinatorKeysTest {
     }
 
     @Test
-    void aSignatureForThisParticipantIsTakenAndTheKeysAreAskedForOnce() {
-        coordinatorsTell(pair);
+    void acceptsASignatureForThisParticipantAndFetchesTheKeysOnce() {
+        publishKey(pair);
         String signature = sign(pair, "bank-a", NOW + 10);
 
         assertThat(keys.verify(null, signature)).isTrue();
@@ -78,18 +81,18 @@ class CoordinatorKeysTest {
         verify(coordinators, times(1)).keys(any());
     }
 
-    /** What one participant has been sent must not let it speak to another one. */
+    /** A participant must not be able to replay a signature to another participant. */
     @Test
-    void whatWasSignedForAnotherParticipantIsRefused() {
-        coordinatorsTell(pair);
+    void rejectsASignatureForAnotherParticipant() {
+        publishKey(pair);
 
         assertThat(keys.verify(null, sign(pair, "bank-b", NOW + 10))).isFalse();
         assertThat(keys.verify(null, sign(pair, "bank-a 1", NOW + 10))).isFalse();
     }
 
     @Test
-    void anotherKeyAnOldSignatureAndOtherTextAreRefused() {
-        coordinatorsTell(pair);
+    void rejectsForgedExpiredAndMalformedSignatures() {
+        publishKey(pair);
         String good = sign(pair, "bank-a", NOW + 10);
 
         assertThat(keys.verify(null, sign(newPair(), "bank-a", NOW + 10))).isFalse();
@@ -103,7 +106,7 @@ class CoordinatorKeysTest {
     }
 
     @Test
-    void withoutKeysNothingIsTaken() {
+    void rejectsSignaturesWithoutRefetchingRightAfterAFailedKeyFetch() {
         when(coordinators.keys(any())).thenThrow(new CoordinatorUnavailableException("none", null));
 
         assertThat(keys.verify(null, sign(pair, "bank-a", NOW + 10))).isFalse();
@@ -117,8 +120,8 @@ class CoordinatorKeysTest {
     }
 
     @Test
-    void boundSignatureIsValidOnlyForThisInstancesUrls() {
-        coordinatorsTell(pair, true);
+    void endpointBoundSignatureIsValidOnlyForTheUrlsOfThisInstance() {
+        publishKey(pair, true);
 
         assertThat(keys.verify(signFor(OWN), null)).isTrue();
         assertThat(keys.verify(signFor(FALLBACK), null)).isTrue();
@@ -126,8 +129,8 @@ class CoordinatorKeysTest {
     }
 
     @Test
-    void unboundSignatureIsRejectedOnceItsSignerOffersTheBoundForm() {
-        coordinatorsTell(pair, true);
+    void rejectsAnUnboundSignatureIfTheKeyAdvertisesEndpointBinding() {
+        publishKey(pair, true);
         String unbound = sign(pair, "bank-a", NOW + 10);
 
         assertThat(keys.verify(null, unbound)).isFalse();
@@ -137,8 +140,8 @@ class CoordinatorKeysTest {
 
     /** During a rolling upgrade, an old node relays the keys of new nodes without the flag. */
     @Test
-    void boundSignatureProvesThatItsSignerOffersTheBoundForm() {
-        coordinatorsTell(pair, null);
+    void rejectsUnboundSignaturesAfterAnEndpointBoundSignatureOfTheSameKey() {
+        publishKey(pair, null);
         String unbound = sign(pair, "bank-a", NOW + 10);
         assertThat(keys.verify(null, unbound)).isTrue();
 
@@ -154,8 +157,8 @@ class CoordinatorKeysTest {
     }
 
     @Test
-    void boundSignatureReplacesASecretThatTheCoordinatorWithholds() {
-        coordinatorsTell(pair, null);
+    void endpointBoundSignatureAuthenticatesACoordinatorThatSendsNoSecret() {
+        publishKey(pair, null);
         EndpointAccess access = new EndpointAccess(RotatingSecret.fixed(SECRET), keys, false, null, false);
 
         assertThat(identify(access, Map.of(Headers.COORDINATOR_SIGNATURE, sign(pair, "bank-a", NOW + 10))))
@@ -167,7 +170,7 @@ class CoordinatorKeysTest {
     }
 
     @Test
-    void whatAPeerSendsToOneEndpointIsUselessAtAnother() {
+    void peerCredentialsForOneEndpointAreRejectedAtAnother() {
         RotatingSecret secret = RotatingSecret.fixed(SECRET);
         PeerSecret peer = new PeerSecret(secret, false);
         EndpointAccess access = new EndpointAccess(secret, keys, true, peer, true);
@@ -180,13 +183,13 @@ class CoordinatorKeysTest {
     }
 
     @Test
-    void anonymousCallerIsNoPeerWhereSignaturesAreRequired() {
+    void rejectsAnAnonymousCallerIfSignaturesAreRequired() {
         assertThat(identify(new EndpointAccess(null, keys, true, null, true), Map.of()))
                 .isEqualTo(EndpointAccess.Sender.UNKNOWN);
     }
 
     @Test
-    void unguardedEndpointRejectsWebPages() {
+    void endpointWithoutAuthenticationRejectsRequestsWithAnOriginHeader() {
         EndpointAccess access = new EndpointAccess(null, keys, false, null, false);
 
         assertThat(identify(access, Map.of())).isEqualTo(EndpointAccess.Sender.COORDINATOR);

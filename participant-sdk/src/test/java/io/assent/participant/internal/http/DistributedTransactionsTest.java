@@ -33,42 +33,42 @@ import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import tools.jackson.databind.JsonNode;
 
-/** When a transaction begins, who ends it and how. */
+/** Tests when a template begins, joins, commits and aborts a distributed transaction. */
 class DistributedTransactionsTest extends InitiatorFixture {
 
     @Test
-    void workWithoutCallsBeginsNothing() {
+    void workWithoutRemoteCallsSendsNoCoordinatorRequest() {
         assertThat(template().<String>execute(transaction -> "local")).isEqualTo("local");
 
-        assertThat(coordinator.asked()).isEmpty();
+        assertThat(coordinator.requests()).isEmpty();
     }
 
     @Test
-    void twoServicesCostOneBeginAndOneCommit() {
-        bankA.answersWithBranches(A + ";calls=1");
-        bankB.answersWithBranches(B + ";calls=1");
+    void callingTwoServicesSendsOneBeginAndOneCommitRequest() {
+        bankA.respondWithBranches(A + ";calls=1");
+        bankB.respondWithBranches(B + ";calls=1");
 
         String result = template().withName("transfer").execute(transaction -> call(bankA) + call(bankB));
 
         assertThat(result).isEqualTo("donedone");
-        assertThat(coordinator.asked()).containsExactly("begin", "commit");
+        assertThat(coordinator.requests()).containsExactly("begin", "commit");
         assertThat(coordinator.beginBody()).isEqualTo(StubCoordinator.JSON.readTree("""
                 {"protocol":"TWO_PHASE","timeout":"PT1M","name":"transfer","initiator":"shop"}"""));
     }
 
     @Test
-    void callsThatTouchedNothingCommitAnEmptySet() {
-        bankA.answersNothing();
+    void commitsWithoutBranchesIfNoCallReportedABranch() {
+        bankA.respondWithoutBranches();
 
         template().execute(transaction -> call(bankA));
 
-        assertThat(coordinator.asked()).containsExactly("begin", "commit");
+        assertThat(coordinator.requests()).containsExactly("begin", "commit");
         assertThat(coordinator.commitBody().path("branches")).isEmpty();
     }
 
     @Test
-    void failureAbortsAndIsThrownAsItIs() {
-        bankA.answersWithBranches(A + ";calls=1");
+    void exceptionAbortsTheTransactionAndIsRethrownUnchanged() {
+        bankA.respondWithBranches(A + ";calls=1");
         IllegalStateException failure = new IllegalStateException("no money");
 
         assertThatThrownBy(() -> template().execute(transaction -> {
@@ -76,7 +76,7 @@ class DistributedTransactionsTest extends InitiatorFixture {
                     throw failure;
                 }))
                 .isSameAs(failure);
-        assertThat(coordinator.asked()).containsExactly("begin", "abort");
+        assertThat(coordinator.requests()).containsExactly("begin", "abort");
         assertThat(coordinator.abortBody().path("message").asString()).contains("no money");
         assertThat(coordinator
                         .abortBody()
@@ -84,14 +84,14 @@ class DistributedTransactionsTest extends InitiatorFixture {
                         .path(0)
                         .path("endpoint")
                         .asString())
-                .as("whom the coordinator tells at once")
+                .as("the endpoint that the coordinator notifies immediately")
                 .isEqualTo("http://127.0.0.1:1/a");
     }
 
     @Test
-    void failureIsThrownAsItIsAlsoWhenAbortCannotBeAsked() {
+    void originalExceptionIsRethrownEvenIfTheAbortRequestIsRejected() {
         coordinator.onAbort(problem(ProblemType.UNAUTHENTICATED));
-        bankA.answersWithBranches(A + ";calls=1");
+        bankA.respondWithBranches(A + ";calls=1");
 
         assertThatThrownBy(() -> template().execute(transaction -> {
                     call(bankA);
@@ -101,8 +101,8 @@ class DistributedTransactionsTest extends InitiatorFixture {
     }
 
     @Test
-    void ownRollbackOnlyAbortsSilently() {
-        bankA.answersWithBranches(A + ";calls=1");
+    void rollbackOnlyInTheOutermostScopeAbortsWithoutAnException() {
+        bankA.respondWithBranches(A + ";calls=1");
 
         String result = template().execute(transaction -> {
             transaction.setRollbackOnly("only tried");
@@ -110,21 +110,21 @@ class DistributedTransactionsTest extends InitiatorFixture {
         });
 
         assertThat(result).isEqualTo("done");
-        assertThat(coordinator.asked()).containsExactly("begin", "abort");
+        assertThat(coordinator.requests()).containsExactly("begin", "abort");
     }
 
     @Test
-    void nothingWasBegunWhenNoCoordinatorAnswers() {
+    void serviceIsNotCalledIfNoCoordinatorRespondsToBegin() {
         coordinator.onBegin(aResponse().withFault(Fault.EMPTY_RESPONSE));
 
         assertThatThrownBy(() -> template().withTimeout(Duration.ofMillis(300)).execute(transaction -> call(bankA)))
                 .isInstanceOf(CoordinatorUnavailableException.class);
         assertThat(bankA.calls()).isEmpty();
-        assertThat(coordinator.asked()).containsOnly("begin");
+        assertThat(coordinator.requests()).containsOnly("begin");
     }
 
     @Test
-    void transactionInsideAWritingLocalTransactionIsRefused() {
+    void cannotBeginInsideAReadWriteLocalTransaction() {
         TransactionSynchronizationManager.setActualTransactionActive(true);
         try {
             assertThatThrownBy(() -> template().execute(transaction -> "never"))
@@ -141,8 +141,8 @@ class DistributedTransactionsTest extends InitiatorFixture {
     class Joining {
 
         @Test
-        void requiredJoinsAndOnlyTheBeginnerCommits() {
-            bankA.answersWithBranches(A + ";calls=1", A + ";calls=2");
+        void requiredJoinsAndOnlyTheOutermostScopeCommits() {
+            bankA.respondWithBranches(A + ";calls=1", A + ";calls=2");
 
             template()
                     .execute(outer -> template().execute(inner -> {
@@ -150,12 +150,12 @@ class DistributedTransactionsTest extends InitiatorFixture {
                         return call(bankA);
                     }));
 
-            assertThat(coordinator.asked()).containsExactly("begin", "commit");
+            assertThat(coordinator.requests()).containsExactly("begin", "commit");
         }
 
         @Test
-        void failureOfAJoinerThatIsSwallowedAbortsWithAnException() {
-            bankA.answersWithBranches(A + ";calls=1");
+        void caughtExceptionOfAnInnerScopeStillAbortsAndThrows() {
+            bankA.respondWithBranches(A + ";calls=1");
 
             assertThatThrownBy(() -> template().execute(outer -> {
                         call(bankA);
@@ -169,11 +169,11 @@ class DistributedTransactionsTest extends InitiatorFixture {
                         assertThat(aborted.reason().code()).isEqualTo(AbortReason.Code.INITIATOR);
                         assertThat(aborted).hasMessageContaining("inner failure");
                     });
-            assertThat(coordinator.asked()).containsExactly("begin", "abort");
+            assertThat(coordinator.requests()).containsExactly("begin", "abort");
         }
 
         @Test
-        void rollbackOnlyOfAJoinerIsNoSilentAbort() {
+        void rollbackOnlyInAnInnerScopeThrowsTransactionAborted() {
             assertThatThrownBy(() -> template()
                             .execute(outer -> template().<String>execute(inner -> {
                                 inner.setRollbackOnly("a joiner's wish");
@@ -184,8 +184,8 @@ class DistributedTransactionsTest extends InitiatorFixture {
         }
 
         @Test
-        void requiresNewBeginsItsOwn() {
-            bankA.answersWithBranches(A + ";calls=1");
+        void requiresNewBeginsASeparateTransaction() {
+            bankA.respondWithBranches(A + ";calls=1");
 
             template().execute(outer -> {
                 call(bankA);
@@ -197,7 +197,7 @@ class DistributedTransactionsTest extends InitiatorFixture {
                 return "both";
             });
 
-            assertThat(coordinator.asked()).containsExactly("begin", "begin", "commit", "commit");
+            assertThat(coordinator.requests()).containsExactly("begin", "begin", "commit", "commit");
         }
 
         @Test
@@ -211,8 +211,8 @@ class DistributedTransactionsTest extends InitiatorFixture {
         }
 
         @Test
-        void transactionOfARequestIsJoinedAndNotCommittedHere() {
-            bankA.answersWithBranches(A + ";calls=1");
+        void joinsTheTransactionOfAnIncomingRequestWithoutCompletingIt() {
+            bankA.respondWithBranches(A + ";calls=1");
             TransactionContext received = TransactionContext.received(new ReceivedCall(
                     TRANSACTION, Protocol.TWO_PHASE, TIMEOUT, false, List.of(), Set.of(), AnswerPath.UNTOLD));
             TransactionContext.Scope bound = received.bind();
@@ -226,7 +226,7 @@ class DistributedTransactionsTest extends InitiatorFixture {
                 bound.close();
             }
 
-            assertThat(coordinator.asked()).isEmpty();
+            assertThat(coordinator.requests()).isEmpty();
             assertThat(received.isRollbackOnly()).isTrue();
             assertThat(received.answerMembers())
                     .singleElement()
@@ -261,8 +261,8 @@ class DistributedTransactionsTest extends InitiatorFixture {
         };
 
         @Test
-        void isPreparedAndHandedOverWithItsVote() {
-            bankA.answersWithBranches(A + ";calls=1");
+        void localBranchIsPreparedAndItsVoteIsSentWithTheCommitRequest() {
+            bankA.respondWithBranches(A + ";calls=1");
 
             template(local).execute(transaction -> call(bankA) + transaction.id());
 
@@ -274,21 +274,21 @@ class DistributedTransactionsTest extends InitiatorFixture {
         }
 
         @Test
-        void beginsTheTransactionWithItsFirstWork() {
+        void readingTheTransactionIdBeginsTheTransaction() {
             template(local).execute(transaction -> transaction.id().toString());
 
-            assertThat(coordinator.asked()).containsExactly("begin", "commit");
+            assertThat(coordinator.requests()).containsExactly("begin", "commit");
         }
 
         @Test
-        void isNotPreparedWhenNothingWasBegun() {
+        void localBranchIsNotPreparedIfNoTransactionBegan() {
             template(local).execute(transaction -> "nothing");
 
             assertThat(events).containsExactly("enter", "leave");
         }
 
         @Test
-        void thatCannotPrepareAborts() {
+        void localBranchThatVotesNoAbortsTheTransaction() {
             vote = Vote.NO;
 
             assertThatThrownBy(() -> template(local).execute(TransactionContext::id))
@@ -297,11 +297,11 @@ class DistributedTransactionsTest extends InitiatorFixture {
                         assertThat(aborted.branch()).isEqualTo("shop");
                     });
             assertThat(events).endsWith("prepare", "rollBack");
-            assertThat(coordinator.asked()).containsExactly("begin", "abort");
+            assertThat(coordinator.requests()).containsExactly("begin", "abort");
         }
 
         @Test
-        void isRolledBackWhenTheWorkFails() {
+        void localBranchRollsBackWhenTheWorkThrows() {
             assertThatThrownBy(() -> template(local).execute(transaction -> {
                         transaction.id();
                         throw new IllegalStateException("no money");
@@ -311,7 +311,7 @@ class DistributedTransactionsTest extends InitiatorFixture {
         }
 
         @Test
-        void isRolledBackWhenTheOutcomeIsAbort() {
+        void localBranchRollsBackWhenTheCoordinatorAborts() {
             coordinator.onCommit(problem(ProblemType.TRANSACTION_ABORTED));
 
             assertThatThrownBy(() -> template(local).execute(TransactionContext::id))
@@ -320,7 +320,7 @@ class DistributedTransactionsTest extends InitiatorFixture {
         }
 
         @Test
-        void staysPreparedWhenTheOutcomeIsUnknown() {
+        void localBranchStaysPreparedWhenTheOutcomeIsUnknown() {
             coordinator.onCommit(problem(ProblemType.EXPIRED));
 
             assertThatThrownBy(() -> template(local).execute(TransactionContext::id))

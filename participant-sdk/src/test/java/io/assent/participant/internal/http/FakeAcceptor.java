@@ -18,19 +18,19 @@ import java.util.concurrent.Executors;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** An acceptor over real HTTP: it keeps what it is sent, and answers as it is told. */
+/** An HTTP server that acts as an acceptor. It records requests and sends configurable responses. */
 public final class FakeAcceptor implements AutoCloseable {
 
-    /** What one request said. */
+    /** A recorded request. */
     public record Received(@Nullable String authorization, VotesForm form) {
 
-        /** Its votes. */
+        /** Returns the votes in the request. */
         public List<VotesForm.Item> votes() {
             return Objects.requireNonNull(form.votes());
         }
     }
 
-    /** What it answers. */
+    /** An HTTP response. */
     public record Answer(int status, String location, String body) {
 
         static Answer of(int status) {
@@ -42,9 +42,9 @@ public final class FakeAcceptor implements AutoCloseable {
     private final HttpServer server;
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
     private final List<Received> requests = new CopyOnWriteArrayList<>();
-    private volatile Function<VotesForm, Answer> manners = form -> says(form, true);
+    private volatile Function<VotesForm, Answer> responder = form -> says(form, true);
 
-    /** One that accepts every vote. */
+    /** Starts an acceptor that accepts every vote. */
     public FakeAcceptor(String name) {
         this.name = name;
         try {
@@ -57,12 +57,12 @@ public final class FakeAcceptor implements AutoCloseable {
         server.start();
     }
 
-    /** Answers so from now on. */
-    public void answers(Function<VotesForm, Answer> newManners) {
-        manners = newManners;
+    /** Sets the function that creates the responses to later requests. */
+    public void answers(Function<VotesForm, Answer> newResponder) {
+        responder = newResponder;
     }
 
-    /** The answer to these votes that accepts them all, or none. */
+    /** Returns a response that accepts or rejects all of these votes. */
     public static Answer says(VotesForm form, boolean accepted) {
         List<VotesAnswerForm.Item> items = Objects.requireNonNull(form.votes()).stream()
                 .map(vote ->
@@ -71,19 +71,19 @@ public final class FakeAcceptor implements AutoCloseable {
         return new Answer(200, "", WireJson.MAPPER.writeValueAsString(new VotesAnswerForm(items)));
     }
 
-    /** How a PREPARE names it. */
+    /** Returns the entry for this acceptor in a PREPARE. */
     public AcceptorList.Entry entry() {
         return new AcceptorList.Entry(
                 new AcceptorId(name, 1 + name.hashCode()),
                 "http://127.0.0.1:" + server.getAddress().getPort());
     }
 
-    /** Everything it was sent so far. */
+    /** Returns the requests received so far. */
     public List<Received> requests() {
         return requests;
     }
 
-    /** Every vote it was sent so far. */
+    /** Returns the votes received so far. */
     public List<VotesForm.Item> votes() {
         return requests.stream().flatMap(request -> request.votes().stream()).toList();
     }
@@ -92,7 +92,7 @@ public final class FakeAcceptor implements AutoCloseable {
         try (exchange) {
             VotesForm form = WireJson.MAPPER.readValue(exchange.getRequestBody().readAllBytes(), VotesForm.class);
             requests.add(new Received(exchange.getRequestHeaders().getFirst("Authorization"), form));
-            Answer answer = manners.apply(form);
+            Answer answer = responder.apply(form);
             if (!answer.location().isEmpty()) {
                 exchange.getResponseHeaders().set("Location", answer.location());
             }

@@ -19,13 +19,13 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 
-/** A reverse proxy as there are many: it passes calls on, and of the headers of their answers what it is told to. */
+/** A reverse proxy that can drop Assent's response headers or replace a response with an error. */
 public final class Gateway implements AutoCloseable {
 
-    private static final Set<String> OWN = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
+    private static final Set<String> CONNECTION_HEADERS = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
 
     static {
-        OWN.addAll(List.of("Host", "Connection", "Content-Length", "Transfer-Encoding", "Upgrade", "HTTP2-Settings"));
+        CONNECTION_HEADERS.addAll(List.of("Host", "Connection", "Content-Length", "Transfer-Encoding", "Upgrade", "HTTP2-Settings"));
     }
 
     private final HttpClient http = HttpClient.newBuilder()
@@ -37,13 +37,13 @@ public final class Gateway implements AutoCloseable {
     private final List<String> targets;
     private final AtomicInteger calls = new AtomicInteger();
 
-    /** Whether headers of answers that it does not know are dropped. */
-    volatile boolean strict;
+    /** Whether the {@code Assent-*} headers of responses are dropped. */
+    volatile boolean dropsAssentHeaders;
 
-    /** The status that it answers with by itself once the service has answered; 0: it passes the answer on. */
-    volatile int failure;
+    /** The status that replaces the service's response, or 0 to forward the response. */
+    volatile int errorStatus;
 
-    /** One that leads calls to these base URLs in turn. */
+    /** Starts a gateway that forwards requests to these base URLs in turn. */
     public Gateway(String... targets) {
         this.targets = List.of(targets);
         try {
@@ -52,16 +52,16 @@ public final class Gateway implements AutoCloseable {
             throw new UncheckedIOException(e);
         }
         server.setExecutor(threads);
-        server.createContext("/", this::passOn);
+        server.createContext("/", this::forward);
         server.start();
     }
 
-    /** Where it listens. */
+    /** Returns the base URL of the gateway. */
     public String url() {
         return "http://127.0.0.1:" + server.getAddress().getPort();
     }
 
-    private void passOn(HttpExchange call) throws IOException {
+    private void forward(HttpExchange call) throws IOException {
         String target = targets.get(calls.getAndIncrement() % targets.size());
         try (call) {
             HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(target + call.getRequestURI()))
@@ -70,18 +70,18 @@ public final class Gateway implements AutoCloseable {
                             HttpRequest.BodyPublishers.ofByteArray(
                                     call.getRequestBody().readAllBytes()));
             copy(call.getRequestHeaders(), request::header);
-            HttpResponse<byte[]> answer = http.send(request.build(), HttpResponse.BodyHandlers.ofByteArray());
-            if (failure != 0) {
-                call.sendResponseHeaders(failure, -1);
+            HttpResponse<byte[]> response = http.send(request.build(), HttpResponse.BodyHandlers.ofByteArray());
+            if (errorStatus != 0) {
+                call.sendResponseHeaders(errorStatus, -1);
                 return;
             }
-            copy(answer.headers().map(), (name, value) -> {
-                if (!strict || !name.regionMatches(true, 0, "assent-", 0, 7)) {
+            copy(response.headers().map(), (name, value) -> {
+                if (!dropsAssentHeaders || !name.regionMatches(true, 0, "assent-", 0, 7)) {
                     call.getResponseHeaders().add(name, value);
                 }
             });
-            call.sendResponseHeaders(answer.statusCode(), answer.body().length == 0 ? -1 : answer.body().length);
-            call.getResponseBody().write(answer.body());
+            call.sendResponseHeaders(response.statusCode(), response.body().length == 0 ? -1 : response.body().length);
+            call.getResponseBody().write(response.body());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
@@ -89,7 +89,7 @@ public final class Gateway implements AutoCloseable {
 
     private static void copy(Map<String, List<String>> headers, BiConsumer<String, String> to) {
         headers.forEach((name, values) -> {
-            if (!OWN.contains(name) && !name.startsWith(":")) {
+            if (!CONNECTION_HEADERS.contains(name) && !name.startsWith(":")) {
                 values.forEach(value -> to.accept(name, value));
             }
         });

@@ -23,10 +23,10 @@ import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.web.client.ResourceAccessException;
 import org.springframework.web.client.RestClient;
 
-/** The clients that Boot chooses from send a call of a transaction once, and others as often as they like. */
+/** Tests that the HTTP clients that Spring Boot supports neither retry nor follow redirects inside a transaction. */
 class HttpClientsTest {
 
-    private final StubCoordinator coordinator = StubCoordinator.willing();
+    private final StubCoordinator coordinator = StubCoordinator.succeeding();
     private final StubService service = new StubService();
 
     @AfterEach
@@ -80,11 +80,11 @@ class HttpClientsTest {
     @ValueSource(strings = {"http-components", "jetty", "reactor"})
     void redirectIsFollowedOutsideOfTransactionsOnly(String client) {
         with(client, caller -> {
-            service.answers(redirect(), aResponse().withStatus(200));
+            service.respond(redirect(), aResponse().withStatus(200));
             assertThat(caller.outside()).isEqualTo(200);
             assertThat(service.calls()).hasSize(2);
 
-            service.answers(redirect(), aResponse().withStatus(200));
+            service.respond(redirect(), aResponse().withStatus(200));
             assertThat(caller.inTransaction()).isEqualTo(303);
             assertThat(service.calls()).hasSize(1);
         });
@@ -92,24 +92,24 @@ class HttpClientsTest {
 
     @ParameterizedTest
     @ValueSource(ints = {429, 503})
-    void busyServiceIsCalledAgainOutsideOfTransactionsOnly(int status) {
+    void status429Or503IsRetriedOnlyOutsideATransaction(int status) {
         with("http-components", caller -> {
-            service.answers(aResponse().withStatus(status).withHeader("Retry-After", "0"), aResponse());
+            service.respond(aResponse().withStatus(status).withHeader("Retry-After", "0"), aResponse());
             assertThat(caller.outside()).isEqualTo(200);
 
-            service.answers(aResponse().withStatus(status).withHeader("Retry-After", "0"), aResponse());
+            service.respond(aResponse().withStatus(status).withHeader("Retry-After", "0"), aResponse());
             assertThat(caller.inTransaction()).isEqualTo(status);
             assertThat(service.calls()).hasSize(1);
         });
     }
 
     @Test
-    void lostAnswerIsAskedForAgainOutsideOfTransactionsOnly() {
+    void callWithALostResponseIsRetriedOnlyOutsideATransaction() {
         with("http-components", caller -> {
-            service.answers(aResponse().withFault(Fault.EMPTY_RESPONSE), aResponse());
+            service.respond(aResponse().withFault(Fault.EMPTY_RESPONSE), aResponse());
             assertThat(caller.outside()).isEqualTo(200);
 
-            service.answers(aResponse().withFault(Fault.EMPTY_RESPONSE), aResponse());
+            service.respond(aResponse().withFault(Fault.EMPTY_RESPONSE), aResponse());
             assertThatThrownBy(caller::inTransaction).isInstanceOf(ResourceAccessException.class);
             assertThat(service.calls()).hasSize(1);
         });

@@ -22,7 +22,7 @@ import java.util.stream.Stream;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.Test;
 
-/** Tests leases against a clock that only the test advances. */
+/** Tests the leasing of transaction IDs, with a clock that only the test advances. */
 class IdLeasesTest implements IdLeases.Requests {
 
     private static final BeginRequest ORDER = new BeginRequest("TWO_PHASE", "PT30S", "order", null, null);
@@ -100,7 +100,7 @@ class IdLeasesTest implements IdLeases.Requests {
     }
 
     @Test
-    void aFailedLeaseIsNotRetriedAtOnceAndLeavesBeginsToTheCaller() {
+    void failedLeaseYieldsNoIdsAndIsNotRetriedImmediately() {
         unsupported = true;
         beginForASecond(ORDER, 200);
         eventually().until(() -> leaseRequests.get() == 1);

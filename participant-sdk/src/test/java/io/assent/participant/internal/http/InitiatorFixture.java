@@ -11,7 +11,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.springframework.http.client.JdkClientHttpRequestFactory;
 import org.springframework.web.client.RestClient;
 
-/** An initiator put together by hand, one stub coordinator and two stub services. */
+/** Provides an initiator without a Spring context, one stub coordinator and two stub services. */
 abstract class InitiatorFixture {
 
     /** The timeout of transactions, connections and requests. No passing test reaches it. */
@@ -20,7 +20,7 @@ abstract class InitiatorFixture {
     static final String A = "\"bank-a\";endpoint=\"http://127.0.0.1:1/a\"";
     static final String B = "\"bank-b\";endpoint=\"http://127.0.0.1:1/b\"";
 
-    final StubCoordinator coordinator = StubCoordinator.willing();
+    final StubCoordinator coordinator = StubCoordinator.succeeding();
     final StubService bankA = new StubService();
     final StubService bankB = new StubService();
     final RestCoordinatorClient client = client(List.of(coordinator.url()));

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The response to a begin request with an idempotency key is lost, and the work still commits at most once. */
+/** Tests that work commits at most once when the response to a begin request with an idempotency key is lost. */
 class KeyedBeginTest {
 
     private static final StubCoordinator COORDINATOR = new StubCoordinator();
@@ -43,7 +43,7 @@ class KeyedBeginTest {
 
     @BeforeEach
     void reset() {
-        COORDINATOR.isWilling();
+        COORDINATOR.resetToSucceed();
     }
 
     @AfterAll
@@ -98,7 +98,7 @@ class KeyedBeginTest {
     }
 
     @Test
-    void aLostRequestThatBeganNothingIsOnlyRepeated() {
+    void lostBeginThatCreatedNoTransactionIsRetriedWithoutAnAbort() {
         loseFirstResponseThen(json(201, view("ACTIVE", null)));
 
         template.executeWithoutResult(context -> runs.incrementAndGet());
@@ -108,7 +108,7 @@ class KeyedBeginTest {
     }
 
     @Test
-    void anEarlierCommitIsReported() {
+    void retriedBeginThrowsAlreadyCommittedIfTheKeyHasCommitted() {
         loseFirstResponseThen(json(200, view("COMMITTED", "COMMITTED")));
 
         assertAlreadyCommitted();
@@ -116,7 +116,7 @@ class KeyedBeginTest {
     }
 
     @Test
-    void aDuplicateThatCommitsBeforeTheAbortIsReported() {
+    void throwsAlreadyCommittedIfADuplicateCommitsBeforeItCanBeAborted() {
         loseFirstResponseThen(json(200, view("ACTIVE", null)));
         COORDINATOR.onAbort(problem(ProblemType.ALREADY_COMMITTED, null, view("COMMITTED", "COMMITTED")));
         COORDINATOR.onGet(json(200, view("COMMITTED", "COMMITTED")));

@@ -37,18 +37,18 @@ import org.springframework.web.client.RestClient;
 import org.springframework.web.client.RestTemplate;
 
 /**
- * A service in the middle, between a caller and another service. Its start and its servers are shared by all tests and
- * end with them.
+ * Provides a Spring Boot service that receives calls in a transaction and calls a downstream stub service. All
+ * subclasses share the application context and the stub servers.
  */
 @SpringBootTest(
         classes = MiddleServiceFixture.Application.class,
         webEnvironment = SpringBootTest.WebEnvironment.RANDOM_PORT)
 abstract class MiddleServiceFixture {
 
-    static final StubCoordinator COORDINATOR = StubCoordinator.willing();
-    static final StubService BEHIND = new StubService();
+    static final StubCoordinator COORDINATOR = StubCoordinator.succeeding();
+    static final StubService DOWNSTREAM = new StubService();
     static final String B = "\"bank-b\";endpoint=\"http://127.0.0.1:1/b\"";
-    static final BranchMember OWN =
+    static final BranchMember LOCAL_BRANCH =
             BranchMember.of(Member.of("middle", "http://127.0.0.1:1/m").withWork("m1", 1));
 
     private final HttpClient http = HttpClient.newHttpClient();
@@ -60,7 +60,7 @@ abstract class MiddleServiceFixture {
     Behaviour behaviour;
 
     @Autowired
-    RolledBack rolledBack;
+    RollbackRecorder rolledBack;
 
     @DynamicPropertySource
     static void coordinators(DynamicPropertyRegistry registry) {
@@ -70,19 +70,19 @@ abstract class MiddleServiceFixture {
     }
 
     @BeforeEach
-    void forget() {
-        COORDINATOR.isWilling();
+    void resetStubs() {
+        COORDINATOR.resetToSucceed();
         rolledBack.contexts.clear();
-        BEHIND.answersWithBranches(B + ";token=\"b\";calls=1");
+        DOWNSTREAM.respondWithBranches(B + ";token=\"b\";calls=1");
     }
 
-    /** What the service does with a request; set anew by each test. */
+    /** Holds the code that handles a request. Each test sets its own. */
     static final class Behaviour {
         volatile Consumer<HttpServletResponse> work = response -> {};
     }
 
-    /** The service's own branches, which tests only report: notes where they must be rolled back. */
-    static final class RolledBack implements LocalBranches {
+    /** Replaces the service's local branches, and records the transactions in which they roll back. */
+    static final class RollbackRecorder implements LocalBranches {
         final List<TransactionContext> contexts = new ArrayList<>();
 
         @Override
@@ -118,8 +118,8 @@ abstract class MiddleServiceFixture {
         }
 
         @Bean
-        RolledBack rolledBack() {
-            return new RolledBack();
+        RollbackRecorder rolledBack() {
+            return new RollbackRecorder();
         }
 
         @Bean
@@ -153,8 +153,8 @@ abstract class MiddleServiceFixture {
         String behind(HttpServletResponse response, @RequestBody(required = false) String kind) {
             behaviour.work.accept(response);
             return "template".equals(kind)
-                    ? template.postForObject(BEHIND.url(), "x", String.class)
-                    : client.post().uri(BEHIND.url()).body("x").retrieve().body(String.class);
+                    ? template.postForObject(DOWNSTREAM.url(), "x", String.class)
+                    : client.post().uri(DOWNSTREAM.url()).body("x").retrieve().body(String.class);
         }
     }
 
@@ -179,9 +179,9 @@ abstract class MiddleServiceFixture {
         return post(path, "", all.toArray(String[]::new));
     }
 
-    /** What the coordinator was asked for, but for the list of its nodes, which each service reads at its start. */
-    static List<String> asked() {
-        return COORDINATOR.asked().stream()
+    /** Returns the coordinator's requests without the GET requests, which the service also sends in the background. */
+    static List<String> coordinatorRequests() {
+        return COORDINATOR.requests().stream()
                 .filter(request -> !request.startsWith("GET"))
                 .toList();
     }

@@ -19,11 +19,11 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
-/** Verifies that a client follows the nodes of a cluster that changes. Only {@code coordinator} is configured. */
+/** Tests that a client tracks the nodes of a changing cluster. Only {@code coordinator} is configured. */
 @ExtendWith(OutputCaptureExtension.class)
 class NodeDiscoveryTest extends TwoCoordinatorsFixture {
 
-    private static void lists(StubCoordinator node, Object... urls) {
+    private static void stubNodeList(StubCoordinator node, Object... urls) {
         List<ClusterView.Node> nodes = Stream.of(urls)
                 .map(url -> new ClusterView.Node("n", url.toString(), "UP", null))
                 .toList();
@@ -32,20 +32,20 @@ class NodeDiscoveryTest extends TwoCoordinatorsFixture {
 
     @Test
     void aRemovedNodeIsNoLongerContactedEvenIfItWasTheLeader() {
-        lists(coordinator, coordinator.url(), second.url());
+        stubNodeList(coordinator, coordinator.url(), second.url());
         client.refreshNodes();
         coordinator.onBegin(json(201, view("ACTIVE", null))
                 .withHeader(Headers.LEADER, second.url().toString()));
-        client.begin(BEGIN, later());
-        client.begin(BEGIN, later());
-        assertThat(second.asked()).containsExactly("begin");
+        client.begin(BEGIN, longDeadline());
+        client.begin(BEGIN, longDeadline());
+        assertThat(second.requests()).containsExactly("begin");
 
-        lists(coordinator, coordinator.url());
+        stubNodeList(coordinator, coordinator.url());
         client.refreshNodes();
-        client.begin(BEGIN, later());
+        client.begin(BEGIN, longDeadline());
 
         assertThat(client.nodes()).containsExactly(coordinator.url());
-        assertThat(second.asked()).containsExactly("begin");
+        assertThat(second.requests()).containsExactly("begin");
     }
 
     @Test
@@ -54,7 +54,7 @@ class NodeDiscoveryTest extends TwoCoordinatorsFixture {
             node.onBegin(json(201, view("ACTIVE", null))
                     .withHeader(Headers.LEADER, node.url().toString()));
         }
-        client.begin(BEGIN, later());
+        client.begin(BEGIN, longDeadline());
         ClusterView grown = new ClusterView(
                 List.of(
                         new ClusterView.Node("n1", coordinator.url().toString(), "UP", null),
@@ -65,27 +65,27 @@ class NodeDiscoveryTest extends TwoCoordinatorsFixture {
                 "accept");
         coordinator.server().stubFor(get("/v1/cluster").willReturn(json(200, grown)));
 
-        for (int refresh = 0; refresh < 64 && second.asked().isEmpty(); refresh++) {
+        for (int refresh = 0; refresh < 64 && second.requests().isEmpty(); refresh++) {
             client.refreshNodes();
-            client.begin(BEGIN, later());
+            client.begin(BEGIN, longDeadline());
         }
-        client.begin(BEGIN, later());
+        client.begin(BEGIN, longDeadline());
 
-        assertThat(second.asked()).containsExactly("begin", "begin");
+        assertThat(second.requests()).containsExactly("begin", "begin");
     }
 
     @Test
     void discoveredNodesReplaceTheConfiguredOnesWithOneWarning(CapturedOutput output) {
-        lists(coordinator, coordinator.url(), second.url());
+        stubNodeList(coordinator, coordinator.url(), second.url());
         client.refreshNodes();
         assertThat(client.configurationWarning()).isEmpty();
         coordinator.close();
-        lists(second, second.url());
+        stubNodeList(second, second.url());
 
         client.refreshNodes();
         client.refreshNodes();
 
-        assertThat(client.begin(BEGIN, later())).isEqualTo(TRANSACTION);
+        assertThat(client.begin(BEGIN, longDeadline())).isEqualTo(TRANSACTION);
         String warning = client.configurationWarning().orElseThrow();
         assertThat(warning).contains(coordinator.url().toString(), "restart", "assent.coordinators=" + second.url());
         assertThat(output.getAll()).containsOnlyOnce(warning);
@@ -100,10 +100,10 @@ class NodeDiscoveryTest extends TwoCoordinatorsFixture {
     /** An expired deadline permits one attempt, as does one that a connect timeout uses up. */
     @Test
     void anUnreachableAddressIsTriedLast() {
-        lists(coordinator, coordinator.url(), second.url());
+        stubNodeList(coordinator, coordinator.url(), second.url());
         client.refreshNodes();
         coordinator.close();
-        client.begin(BEGIN, later());
+        client.begin(BEGIN, longDeadline());
 
         assertThat(client.begin(BEGIN, Deadline.in(Duration.ZERO))).isEqualTo(TRANSACTION);
     }
@@ -118,9 +118,9 @@ class NodeDiscoveryTest extends TwoCoordinatorsFixture {
     }
 
     @Test
-    void aConfiguredNodeThatRejectsTheRequestIsAlive() {
-        lists(coordinator, coordinator.url(), second.url());
-        lists(second, coordinator.url(), second.url());
+    void configuredNodeThatRespondsWith401CausesNoUnreachableWarning() {
+        stubNodeList(coordinator, coordinator.url(), second.url());
+        stubNodeList(second, coordinator.url(), second.url());
         client.refreshNodes();
         coordinator.onAnything(problem(ProblemType.UNAUTHENTICATED));
 
@@ -131,9 +131,9 @@ class NodeDiscoveryTest extends TwoCoordinatorsFixture {
     }
 
     @Test
-    void anOutdatedListHidesNoNodeAndInvalidUrlsAreIgnored() {
-        lists(coordinator, "http://127.0.0.1:1/", "null", "not a URL", "ftp://127.0.0.1:1");
-        lists(second, second.url());
+    void mergesTheNodeListsOfAllCoordinatorsAndIgnoresInvalidUrls() {
+        stubNodeList(coordinator, "http://127.0.0.1:1/", "null", "not a URL", "ftp://127.0.0.1:1");
+        stubNodeList(second, second.url());
 
         both.refreshNodes();
 

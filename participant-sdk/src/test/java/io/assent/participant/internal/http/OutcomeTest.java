@@ -33,16 +33,16 @@ import org.springframework.transaction.TransactionSystemException;
 import org.springframework.transaction.UnexpectedRollbackException;
 import tools.jackson.databind.JsonNode;
 
-/** How the client interprets the responses to commit, abort and lookup requests, and when it retries. */
+/** Tests how the client interprets the responses to commit, abort and lookup requests, and when it retries. */
 class OutcomeTest extends TwoCoordinatorsFixture {
 
-    private static final List<Member> NOBODY = List.of();
+    private static final List<Member> NO_BRANCHES = List.of();
 
     @Nested
     class Commit {
 
         @Test
-        void isRepeatedWhenTheAnswerWasLost() {
+        void retriesCommitWhenTheResponseIsLost() {
             coordinator.onCommit(aResponse().withFault(Fault.EMPTY_RESPONSE));
             second.onCommit(aResponse().withFault(Fault.CONNECTION_RESET_BY_PEER));
             second.server()
@@ -57,12 +57,12 @@ class OutcomeTest extends TwoCoordinatorsFixture {
                             .whenScenarioStateIs("again")
                             .willReturn(json(200, view("COMMITTED", "COMMITTED"))));
 
-            assertThat(both.commit(TRANSACTION, NOBODY, later()).outcome()).isEqualTo("COMMITTED");
-            assertThat(coordinator.asked()).isNotEmpty().containsOnly("commit");
+            assertThat(both.commit(TRANSACTION, NO_BRANCHES, longDeadline()).outcome()).isEqualTo("COMMITTED");
+            assertThat(coordinator.requests()).isNotEmpty().containsOnly("commit");
         }
 
         @Test
-        void isRepeatedWhileTheOutcomeIsNotKnown() {
+        void retriesCommitWhileTheOutcomeIsPending() {
             coordinator
                     .server()
                     .stubFor(post(urlPathMatching(".*/commit"))
@@ -77,13 +77,13 @@ class OutcomeTest extends TwoCoordinatorsFixture {
                             .whenScenarioStateIs("decided")
                             .willReturn(json(200, view("COMMITTING", "COMMITTED"))));
 
-            assertThat(client.commit(TRANSACTION, NOBODY, later()).state()).isEqualTo("COMMITTING");
-            assertThat(coordinator.asked()).containsExactly("commit", "commit");
+            assertThat(client.commit(TRANSACTION, NO_BRANCHES, longDeadline()).state()).isEqualTo("COMMITTING");
+            assertThat(coordinator.requests()).containsExactly("commit", "commit");
         }
 
         @Test
-        void ofNothingNamesAnEmptySet() {
-            client.commit(TRANSACTION, NOBODY, later());
+        void commitWithoutBranchesSendsABranchArrayAndABoundedWait() {
+            client.commit(TRANSACTION, NO_BRANCHES, longDeadline());
 
             assertThat(coordinator.commitBody().path("branches").isArray()).isTrue();
             assertThat(Duration.parse(coordinator.commitBody().path("wait").asString()))
@@ -92,34 +92,34 @@ class OutcomeTest extends TwoCoordinatorsFixture {
         }
 
         @Test
-        void followsTheLeaderThatIsNamed() {
+        void sendsLaterCommitsToTheNodeInTheLeaderHeader() {
             coordinator.onCommit(json(200, view("COMMITTED", "COMMITTED")).withHeader("Assent-Leader", url(second)));
             second.onCommit(json(200, view("COMMITTED", "COMMITTED")).withHeader("Assent-Leader", url(second)));
 
             for (int i = 0; i < 6; i++) {
-                both.commit(TRANSACTION, NOBODY, later());
+                both.commit(TRANSACTION, NO_BRANCHES, longDeadline());
             }
 
-            assertThat(coordinator.asked()).hasSizeLessThanOrEqualTo(1);
-            assertThat(second.asked()).hasSizeGreaterThanOrEqualTo(5);
+            assertThat(coordinator.requests()).hasSizeLessThanOrEqualTo(1);
+            assertThat(second.requests()).hasSizeGreaterThanOrEqualTo(5);
         }
 
         @Test
-        void followsALeaderOutsideTheConfigurationOnlyIfTheClusterNamesIt() {
+        void followsAnUnconfiguredLeaderOnlyIfTheClusterListsThatNode() {
             coordinator.onCommit(json(200, view("COMMITTED", "COMMITTED")).withHeader("Assent-Leader", url(second)));
-            client.commit(TRANSACTION, NOBODY, later());
-            client.commit(TRANSACTION, NOBODY, later());
-            assertThat(second.asked()).as("a stranger's word").isEmpty();
+            client.commit(TRANSACTION, NO_BRANCHES, longDeadline());
+            client.commit(TRANSACTION, NO_BRANCHES, longDeadline());
+            assertThat(second.requests()).as("requests to a node that the cluster has not listed").isEmpty();
 
             ClusterView.Node node = new ClusterView.Node("n2", url(second), "UP", null);
             coordinator.onAnything(json(200, new ClusterView(List.of(node), List.of(), "accept")));
-            client.cluster(later());
+            client.cluster(longDeadline());
             coordinator.server().resetMappings();
             coordinator.onCommit(json(200, view("COMMITTED", "COMMITTED")).withHeader("Assent-Leader", url(second)));
-            client.commit(TRANSACTION, NOBODY, later());
-            client.commit(TRANSACTION, NOBODY, later());
+            client.commit(TRANSACTION, NO_BRANCHES, longDeadline());
+            client.commit(TRANSACTION, NO_BRANCHES, longDeadline());
 
-            assertThat(second.asked()).containsExactly("commit");
+            assertThat(second.requests()).containsExactly("commit");
         }
 
         private static String url(StubCoordinator coordinator) {
@@ -127,11 +127,11 @@ class OutcomeTest extends TwoCoordinatorsFixture {
         }
 
         @Test
-        void isAbortedWithTheReason() {
+        void abortedResponseThrowsWithTheReasonAndTheBranch() {
             coordinator.onCommit(problem(
                     ProblemType.TRANSACTION_ABORTED, new ReasonView("VOTE_NO", "bank-b", "no such account"), null));
 
-            assertThatThrownBy(() -> client.commit(TRANSACTION, NOBODY, later()))
+            assertThatThrownBy(() -> client.commit(TRANSACTION, NO_BRANCHES, longDeadline()))
                     .isInstanceOf(UnexpectedRollbackException.class)
                     .isInstanceOfSatisfying(TransactionAbortedException.class, aborted -> {
                         assertThat(aborted.reason().code()).isEqualTo(AbortReason.Code.VOTE_NO);
@@ -141,20 +141,20 @@ class OutcomeTest extends TwoCoordinatorsFixture {
         }
 
         @Test
-        void isAbortedAlsoForAReasonOfALaterVersion() {
+        void abortedResponseWithAnUnknownReasonCodeStillThrowsAborted() {
             coordinator.onCommit(
                     problem(ProblemType.TRANSACTION_ABORTED, new ReasonView("SUNSPOTS", null, null), null));
 
-            assertThatThrownBy(() -> client.commit(TRANSACTION, NOBODY, later()))
+            assertThatThrownBy(() -> client.commit(TRANSACTION, NO_BRANCHES, longDeadline()))
                     .isInstanceOf(TransactionAbortedException.class)
                     .hasMessageContaining("SUNSPOTS");
         }
 
         @Test
-        void outcomeIsUnknownWhenNobodyTellsItInTime() {
+        void outcomeIsUnknownIfNoCoordinatorRespondsByTheDeadline() {
             coordinator.onCommit(aResponse().withFault(Fault.EMPTY_RESPONSE));
 
-            assertThatThrownBy(() -> client.commit(TRANSACTION, NOBODY, soon()))
+            assertThatThrownBy(() -> client.commit(TRANSACTION, NO_BRANCHES, shortDeadline()))
                     .isInstanceOf(TransactionSystemException.class)
                     .isInstanceOfSatisfying(OutcomeUnknownException.class, unknown -> {
                         assertThat(unknown.transaction()).isEqualTo(TRANSACTION);
@@ -165,19 +165,19 @@ class OutcomeTest extends TwoCoordinatorsFixture {
         }
 
         @Test
-        void outcomeIsUnknownWhenItHasBeenForgotten() {
+        void outcomeIsUnknownIfTheTransactionRecordHasExpired() {
             coordinator.onCommit(problem(ProblemType.EXPIRED));
 
-            assertThatThrownBy(() -> client.commit(TRANSACTION, NOBODY, later()))
+            assertThatThrownBy(() -> client.commit(TRANSACTION, NO_BRANCHES, longDeadline()))
                     .isInstanceOf(OutcomeUnknownException.class)
                     .hasMessageContaining("operator");
         }
 
         @Test
-        void mismatchAfterAnAbortIsAnAbort() {
+        void branchMismatchOnAnAbortedTransactionThrowsAborted() {
             coordinator.onCommit(problem(ProblemType.BRANCH_MISMATCH, null, view("ABORTED", "ABORTED")));
 
-            assertThatThrownBy(() -> client.commit(TRANSACTION, NOBODY, later()))
+            assertThatThrownBy(() -> client.commit(TRANSACTION, NO_BRANCHES, longDeadline()))
                     .isInstanceOf(TransactionAbortedException.class);
         }
     }
@@ -186,21 +186,21 @@ class OutcomeTest extends TwoCoordinatorsFixture {
     class Abort {
 
         @Test
-        void tellsWhenCommitHadBeenDecided() {
+        void abortReturnsCommittedIfTheTransactionHasAlreadyCommitted() {
             coordinator.onAbort(problem(ProblemType.ALREADY_COMMITTED));
 
-            assertThat(client.abort(TRANSACTION, "no", later())).isEqualTo(Outcome.COMMITTED);
+            assertThat(client.abort(TRANSACTION, "no", longDeadline())).isEqualTo(Outcome.COMMITTED);
         }
 
         @Test
-        void carriesTheReason() {
-            assertThat(client.abort(TRANSACTION, "changed my mind", later())).isEqualTo(Outcome.ABORTED);
+        void abortRequestIncludesTheReason() {
+            assertThat(client.abort(TRANSACTION, "changed my mind", longDeadline())).isEqualTo(Outcome.ABORTED);
 
             assertThat(coordinator.abortBody().path("message").asString()).isEqualTo("changed my mind");
         }
 
         @Test
-        void isAskedWithoutBranchesWhereACoordinatorOfAnOlderVersionKnowsNone() {
+        void retriesAbortWithoutBranchesIfAnOlderCoordinatorRejectsThem() {
             coordinator
                     .server()
                     .stubFor(post(urlPathMatching(".*/abort"))
@@ -208,43 +208,43 @@ class OutcomeTest extends TwoCoordinatorsFixture {
                             .willReturn(problem(ProblemType.INVALID_REQUEST)));
 
             List<Member> branches = List.of(Member.of("bank-a", "http://127.0.0.1:1/a"));
-            assertThat(client.abort(TRANSACTION, "no", branches, later())).isEqualTo(Outcome.ABORTED);
+            assertThat(client.abort(TRANSACTION, "no", branches, longDeadline())).isEqualTo(Outcome.ABORTED);
 
-            assertThat(coordinator.asked()).containsExactly("abort", "abort");
+            assertThat(coordinator.requests()).containsExactly("abort", "abort");
         }
     }
 
     @Test
-    void lookupAsksForManyBranchesAtOnce() {
+    void lookupSendsAListOfBranchesAndReturnsTheirOutcomes() {
         coordinator.onAnything(json(
                 200,
                 new LookupAnswer(
                         List.of(new LookupAnswer.Item(TRANSACTION.toString(), "bank-a", "PENDING")), List.of())));
 
-        LookupAnswer answer = client.lookup(List.of(new LookupRequest.Item(TRANSACTION.toString(), "bank-a")), later());
+        LookupAnswer answer = client.lookup(List.of(new LookupRequest.Item(TRANSACTION.toString(), "bank-a")), longDeadline());
 
         assertThat(answer.outcomes().getFirst().outcome()).isEqualTo("PENDING");
-        JsonNode asked = StubCoordinator.JSON.readTree(
+        JsonNode request = StubCoordinator.JSON.readTree(
                 coordinator.server().getAllServeEvents().getFirst().getRequest().getBody());
-        assertThat(asked.path("branches").path(0).path("branch").asString()).isEqualTo("bank-a");
+        assertThat(request.path("branches").path(0).path("branch").asString()).isEqualTo("bank-a");
     }
 
     @Test
-    void clusterTellsWhetherVotesAreTaken() {
+    void clientLearnsFromTheClusterStatusThatEarlyVotesAreIgnored() {
         coordinator.onAnything(json(200, new ClusterView(List.of(), List.of(), "ignore")));
         assertThat(client.acceptsVotes()).isTrue();
 
-        client.cluster(later());
+        client.cluster(longDeadline());
 
         assertThat(client.acceptsVotes()).isFalse();
     }
 
     @Test
-    void interruptedThreadStopsAsking() {
+    void interruptStopsRetriesAndKeepsTheInterruptFlag() {
         coordinator.onAnything(problem(ProblemType.NO_QUORUM));
         Thread.currentThread().interrupt();
         try {
-            assertThatThrownBy(() -> client.begin(BEGIN, later())).isInstanceOf(CoordinatorUnavailableException.class);
+            assertThatThrownBy(() -> client.begin(BEGIN, longDeadline())).isInstanceOf(CoordinatorUnavailableException.class);
         } finally {
             assertThat(Thread.interrupted()).isTrue();
         }

@@ -38,13 +38,13 @@ import org.springframework.web.client.ResourceAccessException;
 import org.springframework.web.client.RestClient;
 import tools.jackson.databind.JsonNode;
 
-/** The headers of a call as the initiator writes and reads them. */
+/** Tests how an initiator writes the propagation headers of a call and handles those of the response. */
 @Tag("L8")
 class PropagationTest extends InitiatorFixture {
 
     @Test
     void callCarriesTheTransactionItsProtocolTheCoordinatorsAndTheTimeLeft() {
-        bankA.answersWithBranches(A + ";token=\"t\";calls=1");
+        bankA.respondWithBranches(A + ";token=\"t\";calls=1");
 
         template().execute(transaction -> call(bankA));
 
@@ -62,23 +62,23 @@ class PropagationTest extends InitiatorFixture {
     }
 
     @Test
-    void callOutsideATransactionCarriesNothing() {
-        bankA.answersNothing();
+    void callOutsideATransactionHasNoAssentHeaders() {
+        bankA.respondWithoutBranches();
 
         call(bankA);
 
         assertThat(bankA.calls().getFirst().getAllHeaderKeys())
                 .noneMatch(name -> name.regionMatches(true, 0, "assent-", 0, 7));
-        assertThat(coordinator.asked()).isEmpty();
+        assertThat(coordinator.requests()).isEmpty();
     }
 
     @Test
-    void secondCallToAHostNamesTheTokensThatItsAnswersCarried() {
-        bankA.answersWithBranches(
+    void secondCallToAHostSendsTheBranchTokensOfItsEarlierResponses() {
+        bankA.respondWithBranches(
                 "\"bank-a.files\";endpoint=\"http://127.0.0.1:1/f\";token=\"f1\";calls=1, " + A
                         + ";token=\"k3\";calls=1",
                 A + ";token=\"k3\";calls=2");
-        bankB.answersWithBranches(B + ";token=\"other\";calls=1");
+        bankB.respondWithBranches(B + ";token=\"other\";calls=1");
 
         template().execute(transaction -> call(bankB) + call(bankA) + call(bankA));
 
@@ -89,13 +89,13 @@ class PropagationTest extends InitiatorFixture {
     }
 
     @Test
-    void tokensBeyondFourKilobytesAreLeftOut() {
+    void branchesHeaderIsOmittedAboveFourKilobytes() {
         StringBuilder members = new StringBuilder(A + ";token=\"k3\";calls=1");
         for (int i = 0; i < 80; i++) {
             members.append(", \"bank-").append(i).append("\";endpoint=\"http://127.0.0.1:1/\";token=\"");
             members.append("x".repeat(50)).append("\";calls=1");
         }
-        bankA.answersWithBranches(members.toString());
+        bankA.respondWithBranches(members.toString());
 
         template().execute(transaction -> call(bankA) + call(bankA));
 
@@ -103,8 +103,8 @@ class PropagationTest extends InitiatorFixture {
     }
 
     @Test
-    void prepareNowTravelsInTwoPhaseOnly() {
-        bankA.answersWithBranches(A + ";calls=1;vote=yes");
+    void prepareHeaderIsSentOnlyInTwoPhaseCommit() {
+        bankA.respondWithBranches(A + ";calls=1;vote=yes");
 
         template().execute(transaction -> lastCall());
         template().withProtocol(Protocol.THREE_PHASE).execute(transaction -> lastCall());
@@ -118,8 +118,8 @@ class PropagationTest extends InitiatorFixture {
     }
 
     @Test
-    void contextTravelsToOtherThreadsWithMicrometer() throws Exception {
-        bankA.answersWithBranches(A + ";calls=1");
+    void micrometerPropagatesTheTransactionToOtherThreads() throws Exception {
+        bankA.respondWithBranches(A + ";calls=1");
         assertThat(TransactionContextAccessor.KEY).isNotEmpty();
         try (ExecutorService other = Executors.newSingleThreadExecutor()) {
             template()
@@ -139,9 +139,9 @@ class PropagationTest extends InitiatorFixture {
     }
 
     @Test
-    void callAfterTheEndIsRefusedBeforeItIsSent() {
+    void callAfterTheTransactionHasEndedIsNotSent() {
         TransactionContext[] ended = new TransactionContext[1];
-        bankA.answersWithBranches(A + ";calls=1");
+        bankA.respondWithBranches(A + ";calls=1");
         template().execute(transaction -> {
             ended[0] = transaction;
             return call(bankA);
@@ -165,20 +165,20 @@ class PropagationTest extends InitiatorFixture {
                 }))
                 .hasMessageContaining("has timed out");
         assertThat(bankA.calls()).isEmpty();
-        assertThat(coordinator.asked()).contains("abort").doesNotContain("commit");
+        assertThat(coordinator.requests()).contains("abort").doesNotContain("commit");
     }
 
     @Nested
-    class Branches {
+    class BranchHeader {
 
         @Test
-        void severalLinesAndJoinedLinesMeanTheSame() {
-            bankA.answers(ok(A + ";calls=1", B + ";calls=1"));
+        void repeatedAndCommaSeparatedBranchHeadersAreEquivalent() {
+            bankA.respond(ok(A + ";calls=1", B + ";calls=1"));
             template().execute(transaction -> call(bankA));
             JsonNode lines = coordinator.commitBody().path("branches");
             coordinator.server().resetRequests();
 
-            bankA.answers(ok(A + ";calls=1," + B + ";calls=1"));
+            bankA.respond(ok(A + ";calls=1," + B + ";calls=1"));
             template().execute(transaction -> call(bankA));
 
             assertThat(coordinator.commitBody().path("branches")).isEqualTo(lines);
@@ -186,8 +186,8 @@ class PropagationTest extends InitiatorFixture {
         }
 
         @Test
-        void allParametersAreHandedOver() {
-            bankA.answersWithBranches(A + ";fallback=\"http://127.0.0.1:2/a\";protocols=\"TWO_PHASE THREE_PHASE\""
+        void branchHeaderParametersAreCopiedToTheCommitRequest() {
+            bankA.respondWithBranches(A + ";fallback=\"http://127.0.0.1:2/a\";protocols=\"TWO_PHASE THREE_PHASE\""
                     + ";token=\"k3\";calls=1;one-phase;later=?0");
 
             template().execute(transaction -> call(bankA));
@@ -212,32 +212,32 @@ class PropagationTest extends InitiatorFixture {
                     "\"bank-a\";endpoint=\"http://127.0.0.1:1/a",
                     "(\"bank-a\")"
                 })
-        void aFieldThatCannotBeUnderstoodAborts(String field) {
-            bankA.answersWithBranches(field);
+        void malformedBranchHeaderAbortsTheTransaction(String field) {
+            bankA.respondWithBranches(field);
 
             assertThatThrownBy(() -> template().execute(transaction -> call(bankA)))
                     .isInstanceOf(TransactionAbortedException.class)
                     .hasMessageContaining("has an invalid Assent-Branch header");
-            assertThat(coordinator.asked()).containsExactly("begin", "abort");
+            assertThat(coordinator.requests()).containsExactly("begin", "abort");
         }
 
         @Test
-        void twoEndpointsOfOneParticipantAbort() {
-            bankA.answersWithBranches(A + ";calls=1", "\"bank-a\";endpoint=\"http://127.0.0.1:1/other\";calls=2");
+        void conflictingEndpointsOfOneParticipantAbortTheTransaction() {
+            bankA.respondWithBranches(A + ";calls=1", "\"bank-a\";endpoint=\"http://127.0.0.1:1/other\";calls=2");
 
             assertAborts(AbortReason.Code.BRANCH_MISMATCH);
         }
 
         @Test
-        void twoTokensOfOneParticipantAbort_L8() {
-            bankA.answersWithBranches(A + ";token=\"k3\";calls=1", A + ";token=\"k4\";calls=1");
+        void conflictingTokensOfOneParticipantAbortTheTransaction_L8() {
+            bankA.respondWithBranches(A + ";token=\"k3\";calls=1", A + ";token=\"k4\";calls=1");
 
             assertAborts(AbortReason.Code.BRANCH_MISMATCH);
         }
 
         @Test
-        void voteNoAborts() {
-            bankA.answersWithBranches(A + ";calls=1", A + ";calls=2;vote=no");
+        void responseThatVotesNoAbortsTheTransaction() {
+            bankA.respondWithBranches(A + ";calls=1", A + ";calls=2;vote=no");
 
             assertAborts(AbortReason.Code.VOTE_NO);
         }
@@ -249,13 +249,13 @@ class PropagationTest extends InitiatorFixture {
                         assertThat(aborted.branch()).isEqualTo("bank-a");
                         assertThat(aborted.transaction()).isEqualTo(StubCoordinator.TRANSACTION);
                     });
-            assertThat(coordinator.asked()).containsExactly("begin", "abort");
+            assertThat(coordinator.requests()).containsExactly("begin", "abort");
         }
 
         @Test
-        void callsAreTheSumOfTheAnswersSeen_L8() {
-            bankA.answersWithBranches(A + ";token=\"k3\";calls=1", A + ";token=\"k3\";calls=2");
-            bankB.answersWithBranches(B + ";token=\"b\";calls=1, " + A + ";token=\"k3\";calls=5;seen=3");
+        void commitRequestCountsDirectAndIndirectResponsesPerBranch_L8() {
+            bankA.respondWithBranches(A + ";token=\"k3\";calls=1", A + ";token=\"k3\";calls=2");
+            bankB.respondWithBranches(B + ";token=\"b\";calls=1, " + A + ";token=\"k3\";calls=5;seen=3");
 
             template().execute(transaction -> call(bankA) + call(bankB) + call(bankA));
 
@@ -266,9 +266,9 @@ class PropagationTest extends InitiatorFixture {
         }
 
         @Test
-        void voteIsHandedOverIfItsCallsAreTheAnswersSeen_L8() {
-            bankA.answersWithBranches(A + ";calls=1", A + ";calls=2;vote=yes");
-            bankB.answersWithBranches(B + ";calls=1;vote=read-only");
+        void commitRequestIncludesAVoteIfEveryResponseOfTheBranchArrived_L8() {
+            bankA.respondWithBranches(A + ";calls=1", A + ";calls=2;vote=yes");
+            bankB.respondWithBranches(B + ";calls=1;vote=read-only");
 
             template().execute(transaction -> call(bankA) + call(bankA) + call(bankB));
 
@@ -278,8 +278,8 @@ class PropagationTest extends InitiatorFixture {
         }
 
         @Test
-        void voteIsLeftOutIfAnAnswerOfItsBranchWasNeverSeen_L8() {
-            bankA.answersWithBranches(A + ";calls=2;vote=yes");
+        void commitRequestOmitsAVoteIfAResponseOfTheBranchIsMissing_L8() {
+            bankA.respondWithBranches(A + ";calls=2;vote=yes");
 
             template().execute(transaction -> call(bankA));
 
@@ -289,8 +289,8 @@ class PropagationTest extends InitiatorFixture {
         }
 
         @Test
-        void errorAnswersNameTheirBranchesToo() {
-            bankA.answers(aResponse().withStatus(422).withHeader("Assent-Branch", A + ";calls=1"));
+        void branchReportedInAnErrorResponseIsIncludedInTheCommit() {
+            bankA.respond(aResponse().withStatus(422).withHeader("Assent-Branch", A + ";calls=1"));
 
             template().execute(transaction -> {
                 assertThatThrownBy(() -> call(bankA)).isInstanceOf(HttpClientErrorException.class);
@@ -302,14 +302,14 @@ class PropagationTest extends InitiatorFixture {
     }
 
     @Nested
-    class LostAnswers {
+    class LostResponses {
 
         @ParameterizedTest
         @EnumSource(
                 value = Fault.class,
                 names = {"EMPTY_RESPONSE", "CONNECTION_RESET_BY_PEER"})
-        void callThatEndedWithoutAnAnswerMakesTheTransactionRollbackOnly(Fault fault) {
-            bankA.answers(aResponse().withFault(fault));
+        void callWithoutAResponseMakesTheTransactionRollbackOnly(Fault fault) {
+            bankA.respond(aResponse().withFault(fault));
 
             assertThatThrownBy(() -> template().execute(transaction -> {
                         assertThatThrownBy(() -> call(bankA)).isInstanceOf(ResourceAccessException.class);
@@ -317,12 +317,12 @@ class PropagationTest extends InitiatorFixture {
                     }))
                     .isInstanceOf(TransactionAbortedException.class)
                     .hasMessageContaining("without a response");
-            assertThat(coordinator.asked()).containsExactly("begin", "abort");
+            assertThat(coordinator.requests()).containsExactly("begin", "abort");
         }
 
         @Test
-        void timeOutMakesTheTransactionRollbackOnlyWhoeverRepeatsTheCall() throws IOException {
-            bankA.answersWithBranches(A + ";calls=2");
+        void readTimeoutAbortsTheTransactionEvenIfARetrySucceeds() throws IOException {
+            bankA.respondWithBranches(A + ";calls=2");
             ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
             URI silentUrl = URI.create("http://127.0.0.1:" + silent.getLocalPort());
             AtomicBoolean firstAttempt = new AtomicBoolean(true);
@@ -348,20 +348,20 @@ class PropagationTest extends InitiatorFixture {
         }
 
         @Test
-        void repeatableCallsLiftTheRule() {
-            bankA.answers(aResponse().withFault(Fault.EMPTY_RESPONSE), ok(A + ";calls=1"));
+        void lostResponseDoesNotAbortIfCallsAreDeclaredRepeatable() {
+            bankA.respond(aResponse().withFault(Fault.EMPTY_RESPONSE), ok(A + ";calls=1"));
 
             template().withRepeatableCalls().execute(transaction -> {
                 assertThatThrownBy(() -> call(bankA)).isInstanceOf(ResourceAccessException.class);
                 return call(bankA);
             });
 
-            assertThat(coordinator.asked()).containsExactly("begin", "commit");
+            assertThat(coordinator.requests()).containsExactly("begin", "commit");
         }
 
         @Test
-        void refusedConnectionDoesNotCount() {
-            bankB.answersWithBranches(B + ";calls=1");
+        void refusedConnectionDoesNotAbortTheTransaction() {
+            bankB.respondWithBranches(B + ";calls=1");
             StubService gone = new StubService();
             gone.close();
 
@@ -370,12 +370,12 @@ class PropagationTest extends InitiatorFixture {
                 return call(bankB);
             });
 
-            assertThat(coordinator.asked()).containsExactly("begin", "commit");
+            assertThat(coordinator.requests()).containsExactly("begin", "commit");
         }
 
         @Test
-        void businessCallsAreNeverRepeated() {
-            bankA.answers(aResponse().withStatus(503).withHeader("Retry-After", "0"));
+        void callIsNotRetriedAfterA503WithRetryAfter() {
+            bankA.respond(aResponse().withStatus(503).withHeader("Retry-After", "0"));
 
             assertThatThrownBy(() -> template().execute(transaction -> call(bankA)))
                     .isInstanceOf(HttpServerErrorException.class);
@@ -385,12 +385,12 @@ class PropagationTest extends InitiatorFixture {
     }
 
     @Nested
-    class Elsewhere {
+    class ConflictResponses {
 
         @Test
-        void callRefusedBecauseTheBranchIsElsewhereIsRepeatedOnceThere() {
-            bankA.answers(elsewhere(bankB.url() + "/"));
-            bankB.answersWithBranches(A + ";token=\"k3\";calls=2");
+        void misroutedCallIsRetriedAtTheInstanceThatHoldsTheBranch() {
+            bankA.respond(elsewhere(bankB.url() + "/"));
+            bankB.respondWithBranches(A + ";token=\"k3\";calls=2");
 
             template().execute(transaction -> call(bankA));
 
@@ -408,9 +408,9 @@ class PropagationTest extends InitiatorFixture {
         }
 
         @Test
-        void secondRefusalIsTheAnswer() {
-            bankA.answers(elsewhere(bankB.url()));
-            bankB.answers(elsewhere(bankA.url()));
+        void secondBranchElsewhereResponseIsThrownWithoutAnotherRetry() {
+            bankA.respond(elsewhere(bankB.url()));
+            bankB.respond(elsewhere(bankA.url()));
 
             assertThatThrownBy(() -> template().execute(transaction -> call(bankA)))
                     .isInstanceOfSatisfying(
@@ -423,8 +423,8 @@ class PropagationTest extends InitiatorFixture {
         }
 
         @Test
-        void answerThatTheBranchIsLostMakesTheTransactionRollbackOnlyEvenWhenItIsSwallowed_L8() {
-            bankA.answers(ok(A + ";token=\"k3\";calls=1"), problem("branch-lost", ""));
+        void branchLostResponseAbortsEvenIfTheApplicationCatchesTheError_L8() {
+            bankA.respond(ok(A + ";token=\"k3\";calls=1"), problem("branch-lost", ""));
 
             assertThatThrownBy(() -> template().execute(transaction -> {
                         call(bankA);
@@ -438,13 +438,13 @@ class PropagationTest extends InitiatorFixture {
                     .isInstanceOf(TransactionAbortedException.class)
                     .hasMessageContaining("has lost its branch");
 
-            assertThat(coordinator.asked()).containsExactly("begin", "abort");
+            assertThat(coordinator.requests()).containsExactly("begin", "abort");
         }
 
         @Test
-        void instanceThatWasNamedAsTheHolderMayHaveLostTheBranchToo_L8() {
-            bankA.answers(elsewhere(bankB.url()));
-            bankB.answers(problem("branch-lost", ""));
+        void branchLostResponseToAReroutedCallAbortsTheTransaction_L8() {
+            bankA.respond(elsewhere(bankB.url()));
+            bankB.respond(problem("branch-lost", ""));
 
             assertThatThrownBy(() -> template().execute(transaction -> {
                         assertThatThrownBy(() -> call(bankA)).isInstanceOf(HttpClientErrorException.class);
@@ -454,8 +454,8 @@ class PropagationTest extends InitiatorFixture {
         }
 
         @Test
-        void otherConflictsAreTheApplicationsOwn() {
-            bankA.answers(ok(A + ";calls=1"), problem("transaction-over", ""));
+        void caught409OfAnotherProblemTypeDoesNotAbortTheTransaction() {
+            bankA.respond(ok(A + ";calls=1"), problem("transaction-over", ""));
 
             template().execute(transaction -> {
                 call(bankA);
@@ -463,14 +463,14 @@ class PropagationTest extends InitiatorFixture {
                 return "swallowed";
             });
 
-            assertThat(coordinator.asked()).containsExactly("begin", "commit");
+            assertThat(coordinator.requests()).containsExactly("begin", "commit");
         }
 
         @ParameterizedTest
         @ValueSource(
                 strings = {"", "not a url", "ftp://127.0.0.1/", "http://user@127.0.0.1:1/", "http://127.0.0.1:1/?a"})
-        void hintThatIsNoBaseUrlIsNotFollowed(String url) {
-            bankA.answers(elsewhere(url));
+        void callIsNotReroutedToAnInvalidInstanceUrl(String url) {
+            bankA.respond(elsewhere(url));
 
             assertThatThrownBy(() -> template().execute(transaction -> call(bankA)))
                     .isInstanceOfSatisfying(HttpClientErrorException.class, refused -> {

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.EnumSource.Mode;
 import tools.jackson.databind.JsonNode;
 
-/** What the protocol of a transaction changes for its initiator: votes are handed over in TWO_PHASE only. */
+/** Tests how the commit protocol affects an initiator's requests. Only two-phase commit uses handed-over votes. */
 @Tag("Q7")
 class ProtocolChoiceTest extends InitiatorFixture {
 
@@ -38,7 +38,7 @@ class ProtocolChoiceTest extends InitiatorFixture {
 
         @Override
         public void rollBack(TransactionContext context) {
-            // Nothing is here.
+            // The stub has no work to roll back.
         }
     };
 
@@ -48,8 +48,8 @@ class ProtocolChoiceTest extends InitiatorFixture {
 
     @ParameterizedTest
     @EnumSource
-    void itIsNamedAtBeginAndToEveryService(Protocol protocol) {
-        bankA.answersWithBranches(A + ";calls=1");
+    void protocolIsSentInTheBeginRequestAndInServiceCalls(Protocol protocol) {
+        bankA.respondWithBranches(A + ";calls=1");
 
         template().withProtocol(protocol).execute(transaction -> call(bankA));
 
@@ -59,8 +59,8 @@ class ProtocolChoiceTest extends InitiatorFixture {
 
     @ParameterizedTest
     @EnumSource(mode = Mode.EXCLUDE, names = "TWO_PHASE")
-    void noVoteIsAskedForEarly(Protocol protocol) {
-        bankA.answersWithBranches(A + ";calls=1");
+    void prepareHeaderIsRemovedUnlessTheProtocolIsTwoPhase(Protocol protocol) {
+        bankA.respondWithBranches(A + ";calls=1");
 
         template().withProtocol(protocol).execute(transaction -> lastCall());
 
@@ -69,9 +69,9 @@ class ProtocolChoiceTest extends InitiatorFixture {
 
     @ParameterizedTest
     @EnumSource(mode = Mode.EXCLUDE, names = "TWO_PHASE")
-    void votesAreLeftToPrepare_Q7(Protocol protocol) {
-        bankA.answersWithBranches(A + ";token=\"k3\";calls=1;vote=yes");
-        bankB.answersWithBranches(B + ";calls=1;vote=read-only");
+    void commitRequestOmitsVotesUnlessTheProtocolIsTwoPhase_Q7(Protocol protocol) {
+        bankA.respondWithBranches(A + ";token=\"k3\";calls=1;vote=yes");
+        bankB.respondWithBranches(B + ";calls=1;vote=read-only");
 
         template(local).withProtocol(protocol).execute(transaction -> call(bankA) + call(bankB));
 
@@ -85,13 +85,13 @@ class ProtocolChoiceTest extends InitiatorFixture {
 
     @ParameterizedTest
     @EnumSource
-    void aNoAbortsWithoutPrepare(Protocol protocol) {
-        bankA.answersWithBranches(A + ";calls=1;vote=no");
+    void responseThatVotesNoAbortsWithoutACommitRequestInEveryProtocol(Protocol protocol) {
+        bankA.respondWithBranches(A + ";calls=1;vote=no");
 
         assertThatThrownBy(() -> template().withProtocol(protocol).execute(transaction -> call(bankA)))
                 .isInstanceOfSatisfying(
                         TransactionAbortedException.class,
                         aborted -> assertThat(aborted.reason().code()).isEqualTo(AbortReason.Code.VOTE_NO));
-        assertThat(coordinator.asked()).contains("abort").doesNotContain("commit");
+        assertThat(coordinator.requests()).contains("abort").doesNotContain("commit");
     }
 }

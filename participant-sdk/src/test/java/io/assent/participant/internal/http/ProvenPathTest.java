@@ -15,12 +15,15 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.web.client.HttpClientErrorException;
 
-/** What an initiator tells the called services of the way that their answers take. */
+/**
+ * Tests the {@code Assent-Path} request header. A path is proven once a response on it has delivered a complete
+ * {@code Assent-Branch} header in a committed transaction, which shows that no gateway drops that header.
+ */
 class ProvenPathTest extends InitiatorFixture {
 
     private static final String ENDED = A + ";token=\"t\";calls=1, end";
 
-    private List<String> toldPaths() {
+    private List<String> sentPathHeaders() {
         return bankA.calls().stream().map(call -> call.getHeader("Assent-Path")).toList();
     }
 
@@ -29,18 +32,18 @@ class ProvenPathTest extends InitiatorFixture {
     }
 
     @Test
-    void pathIsProvenWhenATransactionHasCommittedWithItsAnswer() {
-        bankA.answersWithBranches(ENDED, A + ";token=\"t\";calls=2, end", ENDED);
+    void pathBecomesProvenAfterItsBranchHeaderArrivesAndTheTransactionCommits() {
+        bankA.respondWithBranches(ENDED, A + ";token=\"t\";calls=2, end", ENDED);
 
         template().execute(transaction -> call(bankA) + call(bankA));
         transfer();
 
-        assertThat(toldPaths()).containsExactly("unproven", "unproven", "proven");
+        assertThat(sentPathHeaders()).containsExactly("unproven", "unproven", "proven");
     }
 
     @Test
-    void abortedTransactionProvesNothing() {
-        bankA.answersWithBranches(ENDED);
+    void pathStaysUnprovenAfterAnAbortedTransaction() {
+        bankA.respondWithBranches(ENDED);
 
         assertThatThrownBy(() -> template().execute(transaction -> {
                     call(bankA);
@@ -49,34 +52,34 @@ class ProvenPathTest extends InitiatorFixture {
                 .hasMessage("changed its mind");
         transfer();
 
-        assertThat(toldPaths()).containsExactly("unproven", "unproven");
+        assertThat(sentPathHeaders()).containsExactly("unproven", "unproven");
     }
 
     @Test
-    void serviceThatDoesNotEndTheListProvesNothing() {
-        bankA.answersWithBranches(A + ";token=\"t\";calls=1");
+    void pathStaysUnprovenIfTheBranchHeaderLacksTheEndMarker() {
+        bankA.respondWithBranches(A + ";token=\"t\";calls=1");
 
         transfer();
         transfer();
 
-        assertThat(toldPaths()).containsExactly("unproven", "unproven");
+        assertThat(sentPathHeaders()).containsExactly("unproven", "unproven");
     }
 
     @Test
-    void answerOfAnOlderServiceOnAProvenPathCountsAndEndsTheProof() {
-        bankA.answersWithBranches(ENDED, A + ";token=\"t\";calls=1", ENDED);
+    void branchHeaderWithoutEndMarkerIsAcceptedButResetsThePathToUnproven() {
+        bankA.respondWithBranches(ENDED, A + ";token=\"t\";calls=1", ENDED);
 
         transfer();
         transfer();
         transfer();
 
-        assertThat(toldPaths()).containsExactly("unproven", "proven", "unproven");
+        assertThat(sentPathHeaders()).containsExactly("unproven", "proven", "unproven");
         assertThat(coordinator.commitBody().path("branches")).hasSize(1);
     }
 
     @Test
-    void successWithoutTheFieldOnAProvenPathAborts() {
-        bankA.answers(StubService.ok(ENDED), aResponse().withStatus(204), StubService.ok(ENDED));
+    void successResponseWithoutBranchHeaderOnAProvenPathAborts() {
+        bankA.respond(StubService.ok(ENDED), aResponse().withStatus(204), StubService.ok(ENDED));
 
         transfer();
         assertThatThrownBy(this::transfer)
@@ -85,12 +88,12 @@ class ProvenPathTest extends InitiatorFixture {
         transfer();
         transfer();
 
-        assertThat(toldPaths()).containsExactly("unproven", "proven", "unproven", "unproven");
+        assertThat(sentPathHeaders()).containsExactly("unproven", "proven", "unproven", "unproven");
     }
 
     @Test
-    void errorWithoutTheFieldLeavesTheTransactionAndTheProofAlone() {
-        bankA.answers(StubService.ok(ENDED), aResponse().withStatus(401), StubService.ok(ENDED));
+    void errorResponseWithoutBranchHeaderNeitherAbortsNorResetsThePath() {
+        bankA.respond(StubService.ok(ENDED), aResponse().withStatus(401), StubService.ok(ENDED));
         transfer();
 
         template().execute(transaction -> {
@@ -98,23 +101,23 @@ class ProvenPathTest extends InitiatorFixture {
             return call(bankA);
         });
 
-        assertThat(toldPaths()).containsExactly("unproven", "proven", "proven");
+        assertThat(sentPathHeaders()).containsExactly("unproven", "proven", "proven");
     }
 
     @Test
-    void listThatNamesNobodyIsAnAnswer() {
-        bankA.answersWithBranches("end");
+    void branchHeaderWithOnlyTheEndMarkerProvesThePath() {
+        bankA.respondWithBranches("end");
 
         transfer();
         transfer();
 
-        assertThat(toldPaths()).containsExactly("unproven", "proven");
+        assertThat(sentPathHeaders()).containsExactly("unproven", "proven");
         assertThat(coordinator.commitBody().path("branches")).isEmpty();
     }
 
     @Test
-    void callThatExecutedTwiceIsExplained() {
-        bankA.answersWithBranches(A + ";token=\"t\";calls=2, end");
+    void abortMessageReportsMoreExecutedCallsThanReceivedResponses() {
+        bankA.respondWithBranches(A + ";token=\"t\";calls=2, end");
         coordinator.onCommit(StubCoordinator.problem(
                 ProblemType.TRANSACTION_ABORTED, new ReasonView("VOTE_NO", "bank-a", "other work"), null));
 
@@ -134,14 +137,14 @@ class ProvenPathTest extends InitiatorFixture {
         "/accounts, http://{host}/accounts, POST http://bank/accounts",
         "'', , POST http://bank"
     })
-    void pathsAreOneWhereOnlyTheirVariablesDiffer(String path, String template, String name) {
+    void idsAndTemplateVariablesInAPathAreNormalizedToWildcards(String path, String template, String name) {
         assertThat(CallPath.of("POST", URI.create("http://bank" + path), template))
                 .isEqualTo(name);
     }
 
     @Test
-    void templateOfTheClientIsUsed() {
-        bankA.answersWithBranches(ENDED);
+    void callsWithTheSameUriTemplateShareAProvenPath() {
+        bankA.respondWithBranches(ENDED);
 
         for (String account : List.of("alice", "bob")) {
             template()
@@ -151,11 +154,11 @@ class ProvenPathTest extends InitiatorFixture {
                             .body(String.class));
         }
 
-        assertThat(toldPaths()).containsExactly("unproven", "proven");
+        assertThat(sentPathHeaders()).containsExactly("unproven", "proven");
     }
 
     @Test
-    void pathsAreForgottenUnusedAndBeyondTheLimit() {
+    void provenPathsExpireAndAreEvictedAtTheSizeLimit() {
         ProvenPaths forgetful = new ProvenPaths(Duration.ZERO);
         forgetful.add("a");
         assertThat(forgetful.contains("a")).isFalse();

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** A coordinator that answers as it is told, over real HTTP. */
+/** An HTTP server that acts as a coordinator. It records requests and sends stubbed responses. */
 final class StubCoordinator implements AutoCloseable {
 
     static final JsonMapper JSON = CoordinatorHttp.mapper();
@@ -59,15 +59,15 @@ final class StubCoordinator implements AutoCloseable {
                 new IncarnationKey(new byte[IncarnationKey.LENGTH]));
     }
 
-    /** One that begins, enlists, commits and aborts without trouble. */
-    static StubCoordinator willing() {
+    /** Starts a coordinator at which begin, enlist, commit and abort succeed. */
+    static StubCoordinator succeeding() {
         StubCoordinator coordinator = new StubCoordinator();
-        coordinator.isWilling();
+        coordinator.resetToSucceed();
         return coordinator;
     }
 
-    /** From now on it begins, enlists, commits and aborts without trouble, and has not been asked anything. */
-    void isWilling() {
+    /** Clears the recorded requests, and makes begin, enlist, commit and abort succeed. */
+    void resetToSucceed() {
         server.resetAll();
         onBegin(json(201, view("ACTIVE", null)));
         onEnlist(json(201, branch("any")));
@@ -144,40 +144,40 @@ final class StubCoordinator implements AutoCloseable {
         return server;
     }
 
-    void onBegin(ResponseDefinitionBuilder answer) {
-        server.stubFor(post(urlEqualTo(BEGIN)).willReturn(answer));
+    void onBegin(ResponseDefinitionBuilder response) {
+        server.stubFor(post(urlEqualTo(BEGIN)).willReturn(response));
     }
 
-    void onEnlist(ResponseDefinitionBuilder answer) {
-        server.stubFor(post(urlPathMatching(ENLIST)).willReturn(answer));
+    void onEnlist(ResponseDefinitionBuilder response) {
+        server.stubFor(post(urlPathMatching(ENLIST)).willReturn(response));
     }
 
-    void onGet(ResponseDefinitionBuilder answer) {
-        server.stubFor(get(urlPathMatching("/v1/transactions/[0-9a-v]{40}")).willReturn(answer));
+    void onGet(ResponseDefinitionBuilder response) {
+        server.stubFor(get(urlPathMatching("/v1/transactions/[0-9a-v]{40}")).willReturn(response));
     }
 
-    void onCommit(ResponseDefinitionBuilder answer) {
-        server.stubFor(post(urlPathMatching(COMMIT)).willReturn(answer));
+    void onCommit(ResponseDefinitionBuilder response) {
+        server.stubFor(post(urlPathMatching(COMMIT)).willReturn(response));
     }
 
-    void onAbort(ResponseDefinitionBuilder answer) {
-        server.stubFor(post(urlPathMatching(ABORT)).willReturn(answer));
+    void onAbort(ResponseDefinitionBuilder response) {
+        server.stubFor(post(urlPathMatching(ABORT)).willReturn(response));
     }
 
-    void onAnything(ResponseDefinitionBuilder answer) {
-        server.stubFor(any(anyUrl()).atPriority(1).willReturn(answer));
+    void onAnything(ResponseDefinitionBuilder response) {
+        server.stubFor(any(anyUrl()).atPriority(1).willReturn(response));
     }
 
     /** Every request so far, as {@code begin}, {@code branches}, {@code commit}, {@code abort} or method and path. */
-    List<String> asked() {
+    List<String> requests() {
         return server.getAllServeEvents().stream()
                 .map(ServeEvent::getRequest)
                 .sorted(Comparator.comparing(LoggedRequest::getLoggedDate))
-                .map(StubCoordinator::word)
+                .map(StubCoordinator::describe)
                 .toList();
     }
 
-    private static String word(LoggedRequest request) {
+    private static String describe(LoggedRequest request) {
         String url = request.getUrl();
         if (!request.getMethod().equals(RequestMethod.POST)) {
             return request.getMethod() + " " + url;

@@ -13,7 +13,7 @@ import com.github.tomakehurst.wiremock.verification.LoggedRequest;
 import java.util.Comparator;
 import java.util.List;
 
-/** A called service that answers as it is told, over real HTTP. */
+/** An HTTP server that acts as a called service. It records requests and sends stubbed responses. */
 final class StubService implements AutoCloseable {
 
     private final WireMockServer server = new WireMockServer(
@@ -29,32 +29,32 @@ final class StubService implements AutoCloseable {
         return "http://127.0.0.1:" + port;
     }
 
-    /** Answers each call from now on with the next of these; the last one stands. */
-    void answers(ResponseDefinitionBuilder... answers) {
+    /** Clears the recorded calls, and sends these responses in order. The last response repeats. */
+    void respond(ResponseDefinitionBuilder... responses) {
         server.resetAll();
-        for (int i = 0; i < answers.length; i++) {
+        for (int i = 0; i < responses.length; i++) {
             String state = i == 0 ? Scenario.STARTED : "after " + i;
-            String next = i == answers.length - 1 ? state : "after " + (i + 1);
+            String next = i == responses.length - 1 ? state : "after " + (i + 1);
             server.stubFor(any(anyUrl())
                     .inScenario("answers")
                     .whenScenarioStateIs(state)
                     .willSetStateTo(next)
-                    .willReturn(answers[i]));
+                    .willReturn(responses[i]));
         }
     }
 
-    /** Answers each call with 200 and the next of these {@code Assent-Branch} fields. */
-    void answersWithBranches(String... fields) {
-        ResponseDefinitionBuilder[] answers = new ResponseDefinitionBuilder[fields.length];
+    /** Responds to each call with 200 and the next of these {@code Assent-Branch} fields. */
+    void respondWithBranches(String... fields) {
+        ResponseDefinitionBuilder[] responses = new ResponseDefinitionBuilder[fields.length];
         for (int i = 0; i < fields.length; i++) {
-            answers[i] = ok(fields[i]);
+            responses[i] = ok(fields[i]);
         }
-        answers(answers);
+        respond(responses);
     }
 
-    /** Answers each call with 200 and no {@code Assent-Branch} field. */
-    void answersNothing() {
-        answers(aResponse().withStatus(200));
+    /** Responds to each call with 200 and no {@code Assent-Branch} field. */
+    void respondWithoutBranches() {
+        respond(aResponse().withStatus(200));
     }
 
     static ResponseDefinitionBuilder ok(String... branchLines) {

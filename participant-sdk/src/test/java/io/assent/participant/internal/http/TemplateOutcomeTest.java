@@ -14,25 +14,25 @@ import io.assent.protocol.api.ProblemType;
 import org.junit.jupiter.api.Test;
 import org.springframework.transaction.HeuristicCompletionException;
 
-/** What a template reports when a commit or abort request has an unexpected result. */
+/** Tests the result of a template when a commit or abort request gets an unexpected response. */
 class TemplateOutcomeTest extends InitiatorFixture {
 
     @Test
-    void refusedCommitIsAbortedSoThatItDoesNotLinger() {
+    void rejectedCommitIsFollowedByAnAbortRequest() {
         coordinator.onCommit(problem(ProblemType.UNSUPPORTED_PROTOCOL));
-        bankA.answersWithBranches(A + ";calls=1");
+        bankA.respondWithBranches(A + ";calls=1");
 
         assertThatThrownBy(() -> template().execute(transaction -> call(bankA)))
                 .isInstanceOf(CoordinatorRefusedException.class);
 
-        assertThat(coordinator.asked()).containsExactly("begin", "commit", "abort");
+        assertThat(coordinator.requests()).containsExactly("begin", "commit", "abort");
     }
 
     @Test
     void outcomeIsUnknownIfCommitAndAbortAreBothRejected() {
         coordinator.onCommit(problem(ProblemType.UNAUTHENTICATED));
         coordinator.onAbort(problem(ProblemType.UNAUTHENTICATED));
-        bankA.answersWithBranches(A + ";calls=1");
+        bankA.respondWithBranches(A + ";calls=1");
 
         assertThatThrownBy(() -> template().execute(transaction -> call(bankA)))
                 .isInstanceOf(OutcomeUnknownException.class)
@@ -40,20 +40,20 @@ class TemplateOutcomeTest extends InitiatorFixture {
     }
 
     @Test
-    void refusedRepetitionOfACommitThatWasObeyedIsACommit() {
+    void rejectedCommitSucceedsIfTheTransactionHasAlreadyCommitted() {
         coordinator.onCommit(problem(ProblemType.UNAUTHENTICATED));
         coordinator.onAbort(problem(ProblemType.ALREADY_COMMITTED));
-        bankA.answersWithBranches(A + ";calls=1");
+        bankA.respondWithBranches(A + ";calls=1");
 
         assertThat(template().<String>execute(transaction -> call(bankA))).isEqualTo("done");
     }
 
-    /** Whoever knows the id can ask for commit, a called service too. */
+    /** Any client that knows the transaction ID can request commit, including a called service. */
     @Test
-    void aCommitBySomebodyElseThatLacksABranchIsNoSuccess() {
+    void throwsHeuristicCompletionIfAnotherClientCommittedWithoutABranch() {
         coordinator.onCommit(problem(ProblemType.BRANCH_MISMATCH, null, StubCoordinator.committedWith("bank-b")));
         coordinator.onAbort(problem(ProblemType.ALREADY_COMMITTED));
-        bankA.answersWithBranches(A + ";calls=1");
+        bankA.respondWithBranches(A + ";calls=1");
 
         assertThatThrownBy(() -> template().execute(transaction -> call(bankA)))
                 .isInstanceOf(HeuristicCompletionException.class)
@@ -62,9 +62,9 @@ class TemplateOutcomeTest extends InitiatorFixture {
     }
 
     @Test
-    void aCommitBySomebodyElseIsNoAbort() {
+    void throwsHeuristicCompletionIfTheWorkFailsAfterAnotherClientCommitted() {
         coordinator.onAbort(problem(ProblemType.ALREADY_COMMITTED));
-        bankA.answersWithBranches(A + ";calls=1");
+        bankA.respondWithBranches(A + ";calls=1");
         RuntimeException failure = new IllegalArgumentException("no such order");
 
         assertThatThrownBy(() -> template().execute(transaction -> {
@@ -76,9 +76,9 @@ class TemplateOutcomeTest extends InitiatorFixture {
     }
 
     @Test
-    void heuristicsAreReported() {
+    void heuristicRollbackOfABranchThrowsAMixedOutcome() {
         coordinator.onCommit(json(200, view("COMMITTING", "COMMITTED", new HeuristicView("bank-a", "ROLLBACK", null))));
-        bankA.answersWithBranches(A + ";calls=1");
+        bankA.respondWithBranches(A + ";calls=1");
 
         assertThatThrownBy(() -> template().execute(transaction -> call(bankA)))
                 .isInstanceOfSatisfying(HeuristicCompletionException.class, heuristic -> {

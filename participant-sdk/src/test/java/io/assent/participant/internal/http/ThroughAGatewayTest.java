@@ -21,7 +21,7 @@ import org.springframework.http.HttpStatus;
 import org.springframework.web.client.HttpServerErrorException;
 import org.springframework.web.client.RestClient;
 
-/** An initiator, a gateway and a service, with what each of them asks the coordinator for. */
+/** Tests calls from an initiator through a gateway to a service, and the coordinator requests that they cause. */
 class ThroughAGatewayTest extends MiddleServiceFixture {
 
     private final RestCoordinatorClient coordinators = InitiatorFixture.client(List.of(COORDINATOR.url()));
@@ -33,7 +33,7 @@ class ThroughAGatewayTest extends MiddleServiceFixture {
     @BeforeEach
     void start() {
         gateway = new Gateway("http://127.0.0.1:" + port());
-        behaviour.work = response -> current().reportOwn(OWN);
+        behaviour.work = response -> current().reportOwn(LOCAL_BRANCH);
     }
 
     @AfterEach
@@ -50,21 +50,21 @@ class ThroughAGatewayTest extends MiddleServiceFixture {
     }
 
     @Test
-    void gatewayThatPassesTheHeaderOnCostsOneRequestAndThenNone() {
+    void onlyTheFirstCallEnlistsIfTheGatewayForwardsTheBranchHeader() {
         transfer();
-        assertThat(asked()).containsExactly("begin", "branches", "commit");
+        assertThat(coordinatorRequests()).containsExactly("begin", "branches", "commit");
         COORDINATOR.server().resetRequests();
 
         transfer();
         transfer();
 
-        assertThat(asked()).containsExactly("begin", "commit", "begin", "commit");
+        assertThat(coordinatorRequests()).containsExactly("begin", "commit", "begin", "commit");
         assertThat(COORDINATOR.commitBody().path("branches")).hasSize(1);
     }
 
     @Test
-    void gatewayThatDropsTheHeaderCannotMakeACommitLeaveTheBranchOut() {
-        gateway.strict = true;
+    void transactionAbortsWithAnExplanationIfTheGatewayDropsTheBranchHeader() {
+        gateway.dropsAssentHeaders = true;
         COORDINATOR.onCommit(
                 problem(ProblemType.TRANSACTION_ABORTED, new ReasonView("BRANCH_MISMATCH", null, null), null));
         COORDINATOR.onGet(json(200, aborted("middle")));
@@ -75,34 +75,34 @@ class ThroughAGatewayTest extends MiddleServiceFixture {
                 .hasMessageContaining("Assent-Branch")
                 .hasMessageContaining("Configure gateways to forward response headers");
 
-        assertThat(asked()).containsExactly("begin", "branches", "commit");
+        assertThat(coordinatorRequests()).containsExactly("begin", "branches", "commit");
         assertThat(COORDINATOR.enlisted().getFirst().path("participant").asString())
                 .isEqualTo("middle");
         assertThat(COORDINATOR.commitBody().path("branches")).isEmpty();
     }
 
     @Test
-    void gatewayThatBeginsToDropTheHeaderIsNoticedAtOnceAndNotTrustedAgain() {
+    void newlyDroppedBranchHeaderAbortsAndMakesLaterCallsEnlist() {
         transfer();
-        gateway.strict = true;
+        gateway.dropsAssentHeaders = true;
         COORDINATOR.server().resetRequests();
 
         assertThatThrownBy(this::transfer)
                 .isInstanceOf(TransactionAbortedException.class)
                 .hasMessageContaining("lacks the header Assent-Branch");
-        assertThat(asked()).containsExactly("begin", "abort");
+        assertThat(coordinatorRequests()).containsExactly("begin", "abort");
 
-        gateway.strict = false;
+        gateway.dropsAssentHeaders = false;
         COORDINATOR.server().resetRequests();
         transfer();
         transfer();
-        assertThat(asked()).containsExactly("begin", "branches", "commit", "begin", "branches", "commit");
+        assertThat(coordinatorRequests()).containsExactly("begin", "branches", "commit", "begin", "branches", "commit");
     }
 
     @Test
-    void errorOfTheGatewayItselfAbortsNothingByItself() {
+    void caught504FromTheGatewayDoesNotPreventTheCommitRequest() {
         transfer();
-        gateway.failure = 504;
+        gateway.errorStatus = 504;
         COORDINATOR.server().resetRequests();
 
         template.execute(transaction -> {
@@ -113,6 +113,6 @@ class ThroughAGatewayTest extends MiddleServiceFixture {
             return "went on";
         });
 
-        assertThat(asked()).containsExactly("begin", "commit");
+        assertThat(coordinatorRequests()).containsExactly("begin", "commit");
     }
 }

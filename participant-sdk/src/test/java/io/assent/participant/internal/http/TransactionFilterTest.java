@@ -27,11 +27,11 @@ import org.springframework.mock.web.MockHttpServletRequest;
 import org.springframework.mock.web.MockHttpServletResponse;
 import org.springframework.web.server.ResponseStatusException;
 
-/** A service in the middle: what it answers about the branches that it and the services behind it touched. */
+/** Tests how a called service reads the propagation headers and reports its own and its downstream branches. */
 class TransactionFilterTest extends MiddleServiceFixture {
 
     @Test
-    void requestWithoutTransactionHasNoContextAndNoField() throws Exception {
+    void requestWithoutATransactionGetsNoContextAndNoBranchHeader() throws Exception {
         behaviour.work = response -> assertThat(TransactionContext.current()).isNull();
 
         HttpResponse<String> answer = post("/work", "");
@@ -41,15 +41,15 @@ class TransactionFilterTest extends MiddleServiceFixture {
     }
 
     @Test
-    void requestThatTouchedNothingHasNoField() throws Exception {
+    void requestThatOpensNoBranchGetsNoBranchHeader() throws Exception {
         behaviour.work = response -> {};
 
         assertThat(inTransaction("/work").headers().firstValue("Assent-Branch")).isEmpty();
-        assertThat(asked()).doesNotContain("abort");
+        assertThat(coordinatorRequests()).doesNotContain("abort");
     }
 
     @Test
-    void headersBecomeTheContext() throws Exception {
+    void requestHeadersPopulateTheTransactionContext() throws Exception {
         behaviour.work = response -> {
             assertThat(current().id()).isEqualTo(TRANSACTION);
             assertThat(current().timeLeft()).isPositive().isLessThanOrEqualTo(Duration.ofMinutes(1));
@@ -75,7 +75,7 @@ class TransactionFilterTest extends MiddleServiceFixture {
     }
 
     @Test
-    void malformedTransactionIsNoId() throws Exception {
+    void malformedTransactionIdIsABadRequest() throws Exception {
         assertRefused(
                 post("/work", "", "Assent-Transaction", "nonsense"), ProblemType.MALFORMED_ID, "Assent-Transaction");
     }
@@ -96,17 +96,17 @@ class TransactionFilterTest extends MiddleServiceFixture {
 
     @ParameterizedTest
     @CsvSource({"client", "template"})
-    void membersOfTheServicesBehindArePassedOnWithTheAnswersSeen_L8(String kind) throws Exception {
-        BEHIND.answersWithBranches(B + ";token=\"b\";calls=3", B + ";token=\"b\";calls=4;vote=yes");
+    void responseReportsDownstreamBranchesWithTheirResponseCounts_L8(String kind) throws Exception {
+        DOWNSTREAM.respondWithBranches(B + ";token=\"b\";calls=3", B + ";token=\"b\";calls=4;vote=yes");
         behaviour.work = response -> {
             current().answered("http://elsewhere", BranchField.read(List.of(B + ";token=\"b\";calls=2;seen=2")));
-            current().reportOwn(OWN);
+            current().reportOwn(LOCAL_BRANCH);
         };
 
         HttpResponse<String> answer =
                 post("/behind", kind, "Assent-Transaction", TRANSACTION.toString(), "Content-Type", "text/plain");
 
-        assertThat(BEHIND.calls().getLast().getHeader("Assent-Transaction")).isEqualTo(TRANSACTION.toString());
+        assertThat(DOWNSTREAM.calls().getLast().getHeader("Assent-Transaction")).isEqualTo(TRANSACTION.toString());
         assertThat(members(answer))
                 .extracting(
                         BranchMember::participant,
@@ -117,9 +117,9 @@ class TransactionFilterTest extends MiddleServiceFixture {
 
     @ParameterizedTest
     @CsvSource({"true", "false"})
-    void errorAnswersNameTheBranchesToo(boolean handled) throws Exception {
+    void errorResponseIncludesTheBranchHeader(boolean handled) throws Exception {
         behaviour.work = response -> {
-            current().reportOwn(OWN);
+            current().reportOwn(LOCAL_BRANCH);
             if (handled) {
                 throw new ResponseStatusException(HttpStatus.UNPROCESSABLE_CONTENT);
             }
@@ -129,66 +129,66 @@ class TransactionFilterTest extends MiddleServiceFixture {
         HttpResponse<String> answer = inTransaction("/work");
 
         assertThat(answer.statusCode()).isEqualTo(handled ? 422 : 500);
-        assertThat(members(answer)).containsExactly(OWN);
+        assertThat(members(answer)).containsExactly(LOCAL_BRANCH);
     }
 
     @Test
-    void whatIsToBeDoneBeforeTheAnswerIsDoneOnce() throws Exception {
+    void callbackRunsOnceBeforeTheBranchHeaderIsWritten() throws Exception {
         int[] times = new int[1];
         behaviour.work = response -> {
             TransactionContext context = current();
-            context.reportOwn(OWN);
+            context.reportOwn(LOCAL_BRANCH);
             context.beforeAnswer(() -> {
                 times[0]++;
-                context.reportOwn(OWN.withVote(Vote.YES));
+                context.reportOwn(LOCAL_BRANCH.withVote(Vote.YES));
             });
         };
 
-        assertThat(members(inTransaction("/work"))).containsExactly(OWN.withVote(Vote.YES));
+        assertThat(members(inTransaction("/work"))).containsExactly(LOCAL_BRANCH.withVote(Vote.YES));
         assertThat(times[0]).isEqualTo(1);
     }
 
     @Test
-    void lostAnswerBehindMakesTheOwnMemberVoteNo() throws Exception {
-        BEHIND.answers(aResponse().withFault(Fault.EMPTY_RESPONSE));
-        behaviour.work = response -> current().reportOwn(OWN);
+    void lostDownstreamResponseMakesTheLocalBranchVoteNo() throws Exception {
+        DOWNSTREAM.respond(aResponse().withFault(Fault.EMPTY_RESPONSE));
+        behaviour.work = response -> current().reportOwn(LOCAL_BRANCH);
 
         HttpResponse<String> answer = inTransaction("/behind");
 
         assertThat(answer.statusCode()).isEqualTo(500);
-        assertThat(members(answer)).containsExactly(OWN.withVote(Vote.NO));
+        assertThat(members(answer)).containsExactly(LOCAL_BRANCH.withVote(Vote.NO));
     }
 
     @Test
-    void lostAnswerBehindAsksForAbortWhereNoMemberCanTell() throws Exception {
-        BEHIND.answers(aResponse().withFault(Fault.EMPTY_RESPONSE));
+    void lostDownstreamResponseRequestsAbortIfThereIsNoBranchToVoteNo() throws Exception {
+        DOWNSTREAM.respond(aResponse().withFault(Fault.EMPTY_RESPONSE));
         behaviour.work = response -> {};
 
         HttpResponse<String> answer = inTransaction("/behind");
 
         assertThat(answer.headers().firstValue("Assent-Branch")).isEmpty();
-        assertThat(asked()).contains("abort");
+        assertThat(coordinatorRequests()).contains("abort");
     }
 
     @Test
-    void listOverSixKilobytesIsA500WithTheOwnMemberVotingNo() throws Exception {
+    void branchHeaderOverSixKilobytesCausesA500AndANoVote() throws Exception {
         StringBuilder many = new StringBuilder(B + ";calls=1");
         for (int i = 0; i < 120; i++) {
             many.append(", \"bank-").append(i).append("\";endpoint=\"http://127.0.0.1:1/assent/v1/branches\";calls=1");
         }
         behaviour.work = response -> {
-            current().reportOwn(OWN);
+            current().reportOwn(LOCAL_BRANCH);
             current().answered("http://many", BranchField.read(List.of(many.toString())));
         };
 
         HttpResponse<String> answer = inTransaction("/work");
 
         assertThat(answer.statusCode()).isEqualTo(500);
-        assertThat(members(answer)).containsExactly(OWN.withVote(Vote.NO));
+        assertThat(members(answer)).containsExactly(LOCAL_BRANCH.withVote(Vote.NO));
     }
 
     @Test
-    void workAfterTheAnswerIsUnderWayAborts() throws Exception {
+    void branchOpenedAfterTheResponseWasFlushedAbortsTheTransaction() throws Exception {
         behaviour.work = response -> {
             try {
                 response.getOutputStream().write(new byte[100_000]);
@@ -196,17 +196,17 @@ class TransactionFilterTest extends MiddleServiceFixture {
             } catch (IOException | UncheckedIOException e) {
                 throw new IllegalStateException(e);
             }
-            current().reportOwn(OWN);
+            current().reportOwn(LOCAL_BRANCH);
         };
 
         HttpResponse<String> answer = inTransaction("/work");
 
         assertThat(answer.headers().firstValue("Assent-Branch")).isEmpty();
-        assertThat(asked()).contains("abort");
+        assertThat(coordinatorRequests()).contains("abort");
     }
 
     @Test
-    void threadIsLeftWithoutATransactionWhateverBecomesOfTheAnswer() {
+    void transactionIsUnboundFromTheThreadEvenIfAResponseCallbackThrows() {
         TransactionFilter filter = new TransactionFilter(
                 InitiatorFixture.client(List.of(COORDINATOR.url())), Duration.ofMinutes(1), () -> LocalBranches.NONE);
         MockHttpServletRequest request = new MockHttpServletRequest("POST", "/work");

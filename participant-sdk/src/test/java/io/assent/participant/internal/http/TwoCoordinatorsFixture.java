@@ -11,7 +11,7 @@ abstract class TwoCoordinatorsFixture extends InitiatorFixture {
 
     static final BeginRequest BEGIN = new BeginRequest("TWO_PHASE", "PT20S", "test", null, null);
 
-    final StubCoordinator second = StubCoordinator.willing();
+    final StubCoordinator second = StubCoordinator.succeeding();
     final RestCoordinatorClient both = client(List.of(coordinator.url(), second.url()));
 
     @AfterEach
@@ -19,11 +19,11 @@ abstract class TwoCoordinatorsFixture extends InitiatorFixture {
         second.close();
     }
 
-    static Deadline soon() {
+    static Deadline shortDeadline() {
         return Deadline.in(Duration.ofMillis(700));
     }
 
-    static Deadline later() {
+    static Deadline longDeadline() {
         return Deadline.in(Duration.ofSeconds(30));
     }
 }

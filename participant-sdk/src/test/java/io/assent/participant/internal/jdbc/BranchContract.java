@@ -34,24 +34,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.transaction.annotation.Isolation;
 
-/** What a branch promises, whatever the engine. */
+/** Tests the guarantees of an XA branch. Each subclass runs the tests on one database engine. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class BranchContract {
 
     private static final IncarnationKey KEY = new IncarnationKey(new byte[IncarnationKey.LENGTH]);
     private static final AtomicInteger SEQUENCE = new AtomicInteger();
-    private static final Duration SOON = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private static final Logger LOG = LoggerFactory.getLogger(BranchContract.class);
 
     private String url;
     private Engine engine;
 
-    /** The server to try. */
+    /** Returns the database server under test. */
     abstract DatabaseServer server();
 
     /** Whether a branch can go on after an error of one of its statements. */
-    boolean outlivesErrors() {
+    boolean survivesSqlErrors() {
         return true;
     }
 
@@ -81,7 +81,7 @@ abstract class BranchContract {
     }
 
     private static Opening opening(boolean open, boolean writing, Isolation isolation) {
-        return new Opening(open, writing, isolation, Deadline.in(SOON));
+        return new Opening(open, writing, isolation, Deadline.in(TIMEOUT));
     }
 
     static Opening writing() {
@@ -100,7 +100,7 @@ abstract class BranchContract {
         return url;
     }
 
-    /** The branch as an instance knows it that has not worked in it. */
+    /** Returns the branch as seen by an instance that did not begin it. */
     final ResourceBranch elsewhere(TransactionId transaction) {
         return engine.database().branch(transaction);
     }
@@ -111,7 +111,7 @@ abstract class BranchContract {
         return branch;
     }
 
-    /** A branch that has inserted an account of its name, and is prepared. */
+    /** Returns a prepared branch that has inserted an account named after the transaction. */
     private ResourceBranch prepared(TransactionId transaction) throws SQLException {
         ResourceBranch branch = begun(transaction);
         insert(branch, transaction);
@@ -147,7 +147,7 @@ abstract class BranchContract {
     }
 
     @Test
-    void aPoolThatReadsUncommittedRowsDoesNotTakeAPreparedBranchForAnEndedOne() throws SQLException {
+    void preparedBranchIsListedEvenIfThePoolUsesReadUncommitted() throws SQLException {
         TransactionId transaction = transaction();
         ResourceBranch branch = prepared(transaction);
         try (Engine dirty = new Engine(url, 2, "TRANSACTION_READ_UNCOMMITTED")) {
@@ -158,7 +158,7 @@ abstract class BranchContract {
     }
 
     @Test
-    void preparedWorkIsSeenWhenItIsCommittedAndNotBefore() throws SQLException {
+    void preparedChangesBecomeVisibleOnlyAfterCommit() throws SQLException {
         TransactionId transaction = transaction();
         ResourceBranch branch = prepared(transaction);
         assertThat(committed(transaction)).isFalse();
@@ -171,7 +171,7 @@ abstract class BranchContract {
     }
 
     @Test
-    void workCommittedInOnePhaseIsProvedByItsRow_F2() throws SQLException {
+    void onePhaseCommitIsRecordedAndPreventsALaterBeginOrAbort_F2() throws SQLException {
         TransactionId transaction = transaction();
         ResourceBranch branch = begun(transaction);
         insert(branch, transaction);
@@ -183,7 +183,7 @@ abstract class BranchContract {
     }
 
     @Test
-    void abortedBranchLeavesNothingAndNeverBeginsAgain_F3() throws SQLException {
+    void abortedBranchDiscardsItsChangesAndCannotBeginAgain_F3() throws SQLException {
         for (TransactionId transaction : new TransactionId[] {transaction(), transaction()}) {
             ResourceBranch branch = begun(transaction);
             insert(branch, transaction);
@@ -196,7 +196,7 @@ abstract class BranchContract {
     }
 
     @Test
-    void preparedBranchThatIsRolledBackLeavesNothing() throws SQLException {
+    void rollbackOfAPreparedBranchDiscardsItsChanges() throws SQLException {
         TransactionId transaction = transaction();
         ResourceBranch branch = prepared(transaction);
         branch.rollBack();
@@ -206,7 +206,7 @@ abstract class BranchContract {
     }
 
     @Test
-    void nobodyElseWorksInABranchOrBuriesItWhileItLives_P2() throws SQLException {
+    void anotherInstanceCannotBeginOrMarkAbortedAnActiveOrPreparedBranch_P2() throws SQLException {
         TransactionId transaction = transaction();
         ResourceBranch branch = begun(transaction);
         assertThat(elsewhere(transaction).begin(writing())).contains(Obstacle.KEY_HELD);
@@ -219,39 +219,39 @@ abstract class BranchContract {
     }
 
     @Test
-    void whoEndsAPreparedBranchIsAsTheDialectSays_P8() throws SQLException {
+    void anotherConnectionCommitsAPreparedBranchOnlyIfTheDialectAllows_P8() throws SQLException {
         if (engine.dialect().prepared() == Prepared.LOST_WITH_CONNECTION) {
-            return; // One instance works on such a database, and asks the connection that prepared the branch.
+            return; // One instance works on such a database, and uses the connection that prepared the branch.
         }
         TransactionId transaction = transaction();
         ResourceBranch branch = prepared(transaction);
-        boolean anybody = engine.dialect().prepared() == Prepared.FREE;
-        assertThat(elsewhere(transaction).commitPrepared()).isEqualTo(anybody);
-        assertThat(facts(transaction)).isEqualTo(anybody ? Facts.COMMITTED : Facts.PREPARED);
-        assertThat(branch.commitPrepared()).isEqualTo(!anybody);
+        boolean anyConnection = engine.dialect().prepared() == Prepared.FREE;
+        assertThat(elsewhere(transaction).commitPrepared()).isEqualTo(anyConnection);
+        assertThat(facts(transaction)).isEqualTo(anyConnection ? Facts.COMMITTED : Facts.PREPARED);
+        assertThat(branch.commitPrepared()).isEqualTo(!anyConnection);
         assertThat(committed(transaction)).isTrue();
     }
 
     @Test
-    void errorThatTheApplicationSwallowedNeverLosesWorkUnderYes_P10() throws SQLException {
+    void afterACaughtSqlErrorPrepareSucceedsOnlyIfEarlierChangesSurvived_P10() throws SQLException {
         TransactionId transaction = transaction();
         ResourceBranch branch = begun(transaction);
         insert(branch, transaction);
         assertThatThrownBy(() -> insert(branch, transaction)).isInstanceOf(SQLException.class);
-        assertThat(branch.isIntact()).isEqualTo(outlivesErrors());
-        assertThat(branch.prepare()).isEqualTo(outlivesErrors() ? PrepareResult.PREPARED : PrepareResult.FAILED);
-        if (outlivesErrors()) {
+        assertThat(branch.isIntact()).isEqualTo(survivesSqlErrors());
+        assertThat(branch.prepare()).isEqualTo(survivesSqlErrors() ? PrepareResult.PREPARED : PrepareResult.FAILED);
+        if (survivesSqlErrors()) {
             assertThat(branch.commitPrepared()).isTrue();
         } else {
             assertThat(branch.objection()).isPresent();
             branch.rollBackLive();
             assertThat(branch.writeTombstone()).isEqualTo(TombstoneResult.STANDS);
         }
-        assertThat(committed(transaction)).isEqualTo(outlivesErrors());
+        assertThat(committed(transaction)).isEqualTo(survivesSqlErrors());
     }
 
     @Test
-    void errorAfterASavepointUndoesWhatCameAfterIt() throws SQLException {
+    void rollbackToASavepointAfterAnErrorUndoesOnlyLaterChanges() throws SQLException {
         TransactionId transaction = transaction();
         ResourceBranch branch = begun(transaction);
         insert(branch, transaction);
@@ -273,7 +273,7 @@ abstract class BranchContract {
     }
 
     @Test
-    void victimOfADeadlockDoesNotLoseWorkUnderYes_P10() throws SQLException {
+    void afterADeadlockABranchCommitsOnlyIfItsChangesSurvived_P10() throws SQLException {
         TransactionId one = transaction();
         TransactionId other = transaction();
         prepared(one).commitPrepared();
@@ -296,7 +296,7 @@ abstract class BranchContract {
         }
     }
 
-    /** Adds to an account, and swallows what goes wrong. */
+    /** Adds to an account, and only logs an SQL error. */
     private static void add(ResourceBranch branch, Object account) {
         try {
             execute(branch.connection(), "UPDATE account SET balance = balance + 1 WHERE id = '" + account + "'");
@@ -306,7 +306,7 @@ abstract class BranchContract {
     }
 
     @Test
-    void branchThatOnlyReadIsGoneAfterItsVoteWhereTheEngineCanTell() throws SQLException {
+    void branchWithoutWritesVotesReadOnlyIfTheDatabaseDetectsChanges() throws SQLException {
         TransactionId transaction = transaction();
         ResourceBranch branch = elsewhere(transaction);
         assertThat(branch.begin(reading())).isEmpty();
@@ -319,7 +319,7 @@ abstract class BranchContract {
     }
 
     @Test
-    void branchThatWroteAlthoughItWasReadOnlyDoesNotLeaveWithItsWorkUncommitted() throws SQLException {
+    void readOnlyBranchThatWroteNeverVotesReadOnly() throws SQLException {
         TransactionId transaction = transaction();
         ResourceBranch branch = elsewhere(transaction);
         assertThat(branch.begin(reading())).isEmpty();
@@ -331,7 +331,7 @@ abstract class BranchContract {
     }
 
     @Test
-    void branchThatReadFirstCommitsWhatItWroteLater() throws SQLException {
+    void branchThatBeganReadOnlyCommitsTheChangesOfALaterWritingCall() throws SQLException {
         TransactionId transaction = transaction();
         ResourceBranch branch = elsewhere(transaction);
         assertThat(branch.begin(reading())).isEmpty();
@@ -356,7 +356,7 @@ abstract class BranchContract {
     @EnumSource(
             value = Isolation.class,
             names = {"DEFAULT", "REPEATABLE_READ", "SERIALIZABLE"})
-    void horizonThatWasStoredElsewhereIsSeenWhateverTheIsolationLevel_P7(Isolation isolation) throws SQLException {
+    void transactionExpiredByAnotherInstanceIsRejectedAtEveryIsolationLevel_P7(Isolation isolation) throws SQLException {
         TransactionId transaction = transaction();
         long sequence = SEQUENCE.get();
         ResourceBranch early = elsewhere(transaction);
@@ -378,7 +378,7 @@ abstract class BranchContract {
     }
 
     @Test
-    void rowsAreForgottenBesideABranchThatIsPrepared_P7() throws SQLException {
+    void expiredBranchRowsAreDeletedWhileAnotherBranchIsPrepared_P7() throws SQLException {
         TransactionId old = transaction();
         long sequence = SEQUENCE.get();
         assertThat(begun(old).commitOnePhase()).isTrue();
@@ -388,36 +388,36 @@ abstract class BranchContract {
     }
 
     @Test
-    void branchWhoseConnectionDiesIsNotPromised_P1() throws SQLException {
+    void prepareFailsAfterTheConnectionIsLost_P1() throws SQLException {
         TransactionId transaction = transaction();
         ResourceBranch branch = begun(transaction);
         insert(branch, transaction);
         server().endSession(branch.connection());
         assertThat(branch.prepare()).isNotEqualTo(PrepareResult.PREPARED);
         assertThat(branch.readFacts().facts()).isEqualTo(Facts.NONE);
-        await().atMost(SOON).until(() -> branch.writeTombstone() == TombstoneResult.STANDS);
+        await().atMost(TIMEOUT).until(() -> branch.writeTombstone() == TombstoneResult.STANDS);
         assertThat(committed(transaction)).isFalse();
     }
 
-    /** As a pool does with a connection that is too old. */
+    /** A pool closes a connection that has reached its maximum lifetime. */
     @Test
-    void preparedBranchOutlivesTheEndOfItsConnection_P8() throws SQLException {
+    void preparedBranchCanCommitAfterItsConnectionCloses_P8() throws SQLException {
         TransactionId transaction = transaction();
         ResourceBranch branch = begun(transaction);
         insert(branch, transaction);
         XaSession session = XaSession.of(branch.connection());
         assertThat(branch.prepare()).isEqualTo(PrepareResult.PREPARED);
         if (engine.dialect().prepared() != Prepared.FREE) {
-            session.connection().close(); // Otherwise it is the pool's again.
+            session.connection().close(); // Otherwise it has already returned to the pool.
         }
         assertThat(facts(transaction)).isEqualTo(Facts.PREPARED);
-        await().atMost(SOON)
+        await().atMost(TIMEOUT)
                 .until(() -> branch.commitPrepared() || branch.readFacts().facts() == Facts.COMMITTED);
         assertThat(committed(transaction)).isTrue();
     }
 
     @Test
-    void preparedBranchOutlivesItsServer() throws SQLException {
+    void preparedBranchSurvivesADatabaseCrash() throws SQLException {
         TransactionId toCommit = transaction();
         TransactionId toAbort = transaction();
         TransactionId known = transaction();
@@ -429,7 +429,7 @@ abstract class BranchContract {
 
         server().crash();
 
-        await().atMost(SOON).until(() -> facts(toCommit) == Facts.PREPARED);
+        await().atMost(TIMEOUT).until(() -> facts(toCommit) == Facts.PREPARED);
         assertThat(engine.database().prepared())
                 .contains(toCommit, toAbort, known)
                 .doesNotContain(live);
@@ -437,21 +437,21 @@ abstract class BranchContract {
                 Statement statement = connection.createStatement()) {
             statement.setQueryTimeout(3);
             assertThatThrownBy(() -> statement.execute("INSERT INTO account VALUES ('" + toCommit + "', 0)"))
-                    .as("its lock is held")
+                    .as("the prepared branch holds its lock")
                     .isInstanceOf(SQLException.class);
         }
         try (Connection reader = DatabaseServer.connect(url)) {
             assertThat(balance(reader, toCommit)).isNegative();
-            await().atMost(SOON).until(() -> elsewhere(toCommit).commitPrepared());
+            await().atMost(TIMEOUT).until(() -> elsewhere(toCommit).commitPrepared());
             assertThat(balance(reader, toCommit)).as("a repeated query").isNotNegative();
         }
         assertThat(facts(toCommit)).isEqualTo(Facts.COMMITTED);
-        await().atMost(SOON)
+        await().atMost(TIMEOUT)
                 .until(() ->
                         remembered.commitPrepared() || remembered.readFacts().facts() == Facts.COMMITTED);
         elsewhere(toAbort).rollBack();
-        await().atMost(SOON).until(() -> elsewhere(toAbort).writeTombstone() == TombstoneResult.STANDS);
-        await().atMost(SOON).until(() -> elsewhere(live).writeTombstone() == TombstoneResult.STANDS);
+        await().atMost(TIMEOUT).until(() -> elsewhere(toAbort).writeTombstone() == TombstoneResult.STANDS);
+        await().atMost(TIMEOUT).until(() -> elsewhere(live).writeTombstone() == TombstoneResult.STANDS);
         assertThat(committed(toCommit)).isTrue();
         assertThat(committed(known)).isTrue();
         assertThat(committed(toAbort)).isFalse();
@@ -459,7 +459,7 @@ abstract class BranchContract {
     }
 
     @Test
-    void instanceThatEndsLeavesItsPreparedBranchesToTheNext() throws SQLException {
+    void anotherInstanceCommitsThePreparedBranchOfAStoppedInstance() throws SQLException {
         if (engine.dialect().prepared() == Prepared.LOST_WITH_CONNECTION) {
             return; // The connections stay open until the process ends: RecoveryTest.
         }

@@ -37,9 +37,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The file of an H2 database, copied while eight connections prepare, commit and roll back, is what a killed process
- * leaves behind. In each copy every branch that was prepared is in doubt or has ended, and each transaction is there as a
- * whole or not at all.
+ * Tests that H2 loses no prepared branch and keeps no partial commit after a crash. A copy of the database file, taken
+ * while eight connections prepare, commit and roll back, represents the file of a killed process.
  *
  * <p>The system properties {@code assent.test.crash-images} and {@code assent.test.tables} take more copies and make the
  * window wider; {@code assent.test.unguarded=true} shows what H2 does without the guard.
@@ -60,7 +59,7 @@ class CrashImageTest {
     @TempDir
     Path folder;
 
-    /** How far a branch is, as far as it has been told. */
+    /** The progress of a branch, as recorded by its worker. */
     private enum Stage {
         PREPARED,
         COMMITTING,
@@ -72,12 +71,12 @@ class CrashImageTest {
     /**
      * A copy of the file.
      *
-     * @param before how far each branch was when it was begun
-     * @param after how far when it was finished
+     * @param before the stage of each branch when copying began
+     * @param after the stage of each branch when copying ended
      */
     private record Image(Path file, Map<Integer, Stage> before, Map<Integer, Stage> after) {}
 
-    private record Name(int number) implements Xid {
+    private record NumberedXid(int number) implements Xid {
 
         @Override
         public int getFormatId() {
@@ -102,7 +101,7 @@ class CrashImageTest {
     }
 
     @Test
-    void everyImageHoldsWhatWasPreparedAndNoHalves() throws Exception {
+    void h2FileCopiedUnderLoadKeepsPreparedBranchesAndHasNoPartialCommits() throws Exception {
         JdbcDataSource database = database(folder.resolve("live"));
         Connection keepsOpen = guard.connection(database.getConnection());
         createTables(keepsOpen);
@@ -139,7 +138,7 @@ class CrashImageTest {
 
     private static void createTables(Connection connection) throws SQLException {
         try (Statement statement = connection.createStatement()) {
-            // What is written over while it is copied would be no image of any moment.
+            // Prevents H2 from overwriting chunks during a copy, which would make the copy inconsistent.
             statement.execute("SET RETENTION_TIME 3600000");
             statement.execute("CREATE TABLE one (id INT PRIMARY KEY, note VARCHAR(60))");
             statement.execute("CREATE TABLE other (id INT PRIMARY KEY)");
@@ -155,7 +154,7 @@ class CrashImageTest {
         XAResource resource = session.getXAResource();
         while (!over.get()) {
             int number = numbers.incrementAndGet();
-            Name name = new Name(number);
+            NumberedXid name = new NumberedXid(number);
             resource.start(name, XAResource.TMNOFLAGS);
             insert(branch, "INSERT INTO one VALUES (?, 'paid in two places at once, or in none')", number);
             insert(branch, "INSERT INTO other VALUES (?)", number);
@@ -205,22 +204,22 @@ class CrashImageTest {
             Set<Integer> other = numbers(statement, "SELECT id FROM other");
             image.before().forEach((number, stage) -> {
                 Stage then = image.after().getOrDefault(number, stage);
-                boolean there = one.contains(number);
-                if (there != other.contains(number) || !isTrue(stage, then, inDoubt.contains(number), there)) {
+                boolean present = one.contains(number);
+                if (present != other.contains(number) || !isConsistent(stage, then, inDoubt.contains(number), present)) {
                     faults.add("Branch " + number + " was " + stage + " before and " + then + " after " + image.file()
-                            + ": in doubt " + inDoubt.contains(number) + ", rows " + there + " and "
+                            + ": in doubt " + inDoubt.contains(number) + ", rows " + present + " and "
                             + other.contains(number));
                 }
             });
         }
     }
 
-    /** Whether a branch may be found so in a copy that was begun in one stage of it and was finished in another. */
-    private static boolean isTrue(Stage before, Stage after, boolean inDoubt, boolean there) {
+    /** Returns whether a branch's state in a copy is consistent with its stages before and after copying. */
+    private static boolean isConsistent(Stage before, Stage after, boolean inDoubt, boolean present) {
         if (inDoubt) {
-            return !there && before != Stage.COMMITTED && before != Stage.ROLLED_BACK;
+            return !present && before != Stage.COMMITTED && before != Stage.ROLLED_BACK;
         }
-        return there
+        return present
                 ? after == Stage.COMMITTING || after == Stage.COMMITTED
                 : after == Stage.ROLLING_BACK || after == Stage.ROLLED_BACK;
     }

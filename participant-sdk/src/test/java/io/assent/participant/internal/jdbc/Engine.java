@@ -10,7 +10,7 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 
-/** One instance of a participant at a database: its pools, its facts, and the branches that it opens. */
+/** The database components of one participant instance: its pools, its branch table and its XA branches. */
 final class Engine implements AutoCloseable {
 
     static final String PARTICIPANT = "bank-a";

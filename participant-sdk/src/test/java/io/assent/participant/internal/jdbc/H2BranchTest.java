@@ -2,6 +2,7 @@ package io.assent.participant.internal.jdbc;
 
 import io.assent.participant.server.DatabaseServer;
 
+/** Tests the {@link BranchContract} on H2. */
 class H2BranchTest extends BranchContract {
 
     @Override

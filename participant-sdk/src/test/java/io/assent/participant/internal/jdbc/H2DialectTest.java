@@ -14,6 +14,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 
+/** Tests that the H2 dialect detects the uncommitted changes of a session. */
 class H2DialectTest {
 
     private static final int CHECKS = 20_000;

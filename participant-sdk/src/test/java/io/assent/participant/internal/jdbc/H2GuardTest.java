@@ -24,10 +24,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
+/** Tests that {@link H2Guard} serializes commits and rollbacks, while statements still run concurrently. */
 class H2GuardTest {
 
     private static final String ADD = "UPDATE account SET balance = balance + 1 WHERE id = ?";
-    private static final Duration SOON = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private final H2Guard guard = new H2Guard();
     private final List<Connection> opened = new ArrayList<>();
@@ -87,7 +88,7 @@ class H2GuardTest {
         FutureTask<T> task = new FutureTask<>(work);
         Thread thread = Thread.ofPlatform().daemon().start(task);
         await().pollInterval(Duration.ofMillis(1))
-                .atMost(SOON)
+                .atMost(TIMEOUT)
                 .until(() -> task.isDone()
                         || thread.getState() == Thread.State.WAITING
                         || thread.getState() == Thread.State.TIMED_WAITING);
@@ -95,11 +96,11 @@ class H2GuardTest {
     }
 
     private static <T> T result(FutureTask<T> task) throws Exception {
-        return task.get(SOON.toSeconds(), TimeUnit.SECONDS);
+        return task.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     }
 
-    /** Runs the work while somebody else has the turn; it must not need it. */
-    private <T> T whileSomebodyEndsATransaction(Callable<T> work) throws Exception {
+    /** Runs the work while another connection's rollback holds the guard's lock. The work must not need that lock. */
+    private <T> T duringAnotherRollback(Callable<T> work) throws Exception {
         CountDownLatch over = new CountDownLatch(1);
         CountDownLatch begun = new CountDownLatch(1);
         XAResource slow = (XAResource) Proxy.newProxyInstance(
@@ -114,7 +115,7 @@ class H2GuardTest {
             guard.xaConnection(connection).getXAResource().rollback(null);
             return true;
         });
-        assertThat(begun.await(SOON.toSeconds(), TimeUnit.SECONDS)).isTrue();
+        assertThat(begun.await(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
         try {
             return work.call();
         } finally {
@@ -124,19 +125,19 @@ class H2GuardTest {
     }
 
     @Test
-    void statementsReadAndChangeWhileSomebodyEndsATransaction() throws Exception {
+    void statementsRunWhileAnotherConnectionRollsBack() throws Exception {
         Connection connection = begin();
-        assertThat(whileSomebodyEndsATransaction(() -> add(connection, 1) + balance(connection, 1)))
+        assertThat(duringAnotherRollback(() -> add(connection, 1) + balance(connection, 1)))
                 .isEqualTo(2);
         connection.commit();
         assertThat(balance(open(), 1)).isEqualTo(1);
     }
 
     @Test
-    void commitWaitsUntilNobodyElseEndsATransaction() throws Exception {
+    void commitWaitsWhileAnotherConnectionRollsBack() throws Exception {
         Connection connection = begin();
         add(connection, 1);
-        FutureTask<Integer> commit = whileSomebodyEndsATransaction(() -> {
+        FutureTask<Integer> commit = duringAnotherRollback(() -> {
             FutureTask<Integer> task = startUntilBlocked(() -> {
                 connection.commit();
                 return 1;
@@ -148,10 +149,10 @@ class H2GuardTest {
     }
 
     @Test
-    void statementInAutoCommitModeCommitsInItsTurn() throws Exception {
+    void autoCommitUpdateWaitsWhileAnotherConnectionRollsBack() throws Exception {
         Connection connection = open();
         Connection reader = open();
-        FutureTask<Integer> update = whileSomebodyEndsATransaction(() -> {
+        FutureTask<Integer> update = duringAnotherRollback(() -> {
             FutureTask<Integer> task = startUntilBlocked(() -> add(connection, 1));
             assertThat(balance(reader, 1)).isZero();
             assertThat(task).isNotDone();
@@ -163,7 +164,7 @@ class H2GuardTest {
     }
 
     @Test
-    void statementInAutoCommitModeThatFailsLeavesNothingAndTheMode() throws Exception {
+    void failedAutoCommitStatementRollsBackAndRestoresAutoCommit() throws Exception {
         Connection connection = open();
         try (Statement statement = connection.createStatement()) {
             assertThatThrownBy(() -> statement.execute("INSERT INTO account VALUES (3, 0), (1, 0)"))
@@ -176,7 +177,7 @@ class H2GuardTest {
     }
 
     @Test
-    void whoWaitsForARowGetsItWhenItsHolderCommits() throws Exception {
+    void updateWaitingForARowLockProceedsWhenTheHolderCommits() throws Exception {
         Connection holder = begin();
         add(holder, 1);
         Connection waiting = open();
@@ -189,7 +190,7 @@ class H2GuardTest {
     }
 
     @Test
-    void whatMayChangeIsToldFromWhatReads() {
+    void onlyQueriesWithoutSideEffectsAreClassifiedAsReads() {
         assertThat(H2Guard.isRead("select a.id from account a where a.id = ?")).isTrue();
         assertThat(H2Guard.isRead("\n (SELECT 1)")).isTrue();
         assertThat(H2Guard.isRead("SELECT id FROM account FOR UPDATE")).isFalse();

@@ -8,7 +8,7 @@ import java.sql.SQLException;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Compares the SDK's list of statements that commit with what H2 does. */
+/** Tests that the SDK's list of statements that commit matches the behavior of H2. */
 class H2StatementsTest {
 
     /** Asserts that H2 and the SDK agree with the expectation. */

@@ -8,6 +8,7 @@ import java.sql.SQLException;
 import java.util.Properties;
 import org.junit.jupiter.api.Test;
 
+/** Tests that driver properties are escaped when they are appended to a JDBC URL. */
 class JdbcUrlTest {
 
     @Test

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
+/** Tests the {@link BranchContract} and engine-specific behavior on MariaDB. */
 @ExtendWith(OutputCaptureExtension.class)
 @SystemTest
 class MariaDbBranchTest extends BranchContract {
@@ -28,7 +29,7 @@ class MariaDbBranchTest extends BranchContract {
     }
 
     @Test
-    void preparedBranchWhoseSessionTheServerEndsIsCommittedByAnother() throws SQLException {
+    void preparedBranchCommitsAfterTheServerKillsItsSession() throws SQLException {
         TransactionId transaction = transaction();
         ResourceBranch branch = begun(transaction);
         insert(branch, transaction);
@@ -46,7 +47,7 @@ class MariaDbBranchTest extends BranchContract {
     }
 
     @Test
-    void settingWithWhichACrashLosesCommitsIsNamedAtStart(CapturedOutput output) throws SQLException {
+    void nonDurableLogFlushSettingIsLoggedAtStartup(CapturedOutput output) throws SQLException {
         server().administer("SET GLOBAL innodb_flush_log_at_trx_commit = 2");
         try {
             new Engine(url()).close();

@@ -8,6 +8,7 @@ import io.assent.protocol.FullTierTest;
 import java.sql.SQLException;
 import org.junit.jupiter.api.Test;
 
+/** Tests the {@link BranchContract} and engine-specific behavior on MySQL. */
 @FullTierTest
 class MySqlBranchTest extends BranchContract {
 

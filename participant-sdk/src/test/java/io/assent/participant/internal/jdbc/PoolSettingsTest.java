@@ -8,6 +8,7 @@ import com.zaxxer.hikari.util.Credentials;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
+/** Tests that the pool for branches inherits the settings of the application's pool. */
 class PoolSettingsTest {
 
     @Test

@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
+/** Tests the {@link BranchContract} and engine-specific behavior on PostgreSQL. */
 @SystemTest
 class PostgresBranchTest extends BranchContract {
 
@@ -29,7 +30,7 @@ class PostgresBranchTest extends BranchContract {
     }
 
     @Override
-    boolean outlivesErrors() {
+    boolean survivesSqlErrors() {
         return false;
     }
 
@@ -50,7 +51,7 @@ class PostgresBranchTest extends BranchContract {
     }
 
     @Test
-    void whatCannotBePreparedIsNamed_P1() throws SQLException {
+    void prepareFailsWithAReasonIfTheBranchUsedATemporaryTable_P1() throws SQLException {
         ResourceBranch branch = begun(transaction());
         execute(branch.connection(), "CREATE TEMPORARY TABLE scratch (id INT)");
         assertThat(branch.prepare()).isNotEqualTo(PrepareResult.PREPARED);
@@ -78,7 +79,7 @@ class PostgresBranchTest extends BranchContract {
     }
 
     @Test
-    void horizonThatIsStoredWhileTheRowIsBeingInsertedIsSeen_P7() throws SQLException {
+    void beginIsRejectedIfTheTransactionExpiresWhileItsRowIsInserted_P7() throws SQLException {
         String url = server().newDatabase();
         try (Engine own = new Engine(url);
                 Connection gate = DatabaseServer.connect(url)) {
@@ -104,7 +105,7 @@ class PostgresBranchTest extends BranchContract {
     }
 
     @Test
-    void fetchSizeCountsInABranch() throws SQLException {
+    void fetchSizeUsesAServerSideCursorInABranch() throws SQLException {
         ResourceBranch branch = begun(transaction());
         try (Statement statement = branch.connection().createStatement()) {
             statement.setFetchSize(10);
@@ -119,7 +120,7 @@ class PostgresBranchTest extends BranchContract {
     }
 
     @Test
-    void branchIsDurableWhereTheServerAcknowledgesEarly_F2() throws SQLException {
+    void branchEnablesSynchronousCommitEvenIfTheDatabaseDisablesIt_F2() throws SQLException {
         String database = url().substring(url().lastIndexOf('/') + 1);
         server().administer("ALTER DATABASE " + database + " SET synchronous_commit TO off");
         try (Engine careful = new Engine(url())) {

@@ -16,16 +16,16 @@ import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
-/** The tables of a participant whose first two instances start at the same moment. */
+/** Tests the creation of the participant tables when two instances start at the same time. */
 @SystemTest
 class SchemaTest {
 
     private final DataSource database = new DriverManagerDataSource(
             DatabaseServer.postgres().newDatabase(), DatabaseServer.USER, DatabaseServer.PASSWORD);
 
-    /** PostgreSQL refuses a table that another session creates just now, IF NOT EXISTS or not. */
+    /** PostgreSQL rejects a table that another session is creating, even with IF NOT EXISTS. */
     @Test
-    void anInstanceCreatesTheTablesThatTheOtherOneHasNotCreatedYet() throws Exception {
+    void schemaCreationSucceedsWhileAnotherSessionCreatesTheSameTable() throws Exception {
         try (Connection other = database.getConnection();
                 Statement create = other.createStatement();
                 ExecutorService threads = Executors.newSingleThreadExecutor()) {
@@ -35,14 +35,14 @@ class SchemaTest {
                 Schema.CREATE.apply(database, new PostgresDialect());
                 return null;
             });
-            await().atMost(Duration.ofMinutes(1)).until(this::isSomebodyWaiting);
+            await().atMost(Duration.ofMinutes(1)).until(this::isASessionWaitingForALock);
             other.commit();
             instance.get();
         }
         assertThat(Schema.existsIn(database)).isTrue();
     }
 
-    private boolean isSomebodyWaiting() throws SQLException {
+    private boolean isASessionWaitingForALock() throws SQLException {
         try (Connection connection = database.getConnection()) {
             return Sql.number(
                             connection,

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Servers on which a prepared branch may be lost are told by their version. */
+/** Tests the version check that detects database servers that can lose a prepared branch. */
 class ServerVersionTest {
 
     @ParameterizedTest
@@ -17,13 +17,13 @@ class ServerVersionTest {
         "5.5.5-11.8.1-MariaDB, true",
         "something else, false"
     })
-    void mariaDbFrom10_5(String version, boolean accepted) {
+    void acceptsMariaDbOnlyFromVersion10_5(String version, boolean accepted) {
         assertThat(AbstractMySqlDialect.isAtLeast(version, 10, 5, 0)).isEqualTo(accepted);
     }
 
     @ParameterizedTest
     @CsvSource({"5.7.44-log, false", "8.0.29, false", "8.0.30, true", "8.4.3-cluster, true", "9.7.0, true"})
-    void mySqlFrom8_0_30(String version, boolean accepted) {
+    void acceptsMySqlOnlyFromVersion8_0_30(String version, boolean accepted) {
         assertThat(AbstractMySqlDialect.isAtLeast(version, 8, 0, 30)).isEqualTo(accepted);
     }
 }

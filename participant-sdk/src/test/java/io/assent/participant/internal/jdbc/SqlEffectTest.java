@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a statement does is told from its text, and where that leaves room it is taken for a change. */
+/** Tests how a statement is classified by its text. An ambiguous statement counts as a change. */
 class SqlEffectTest {
 
     @ParameterizedTest
@@ -30,7 +30,7 @@ class SqlEffectTest {
                 "SELECT SUBSTRING(name FROM 1 FOR 2) FROM account FETCH NEXT 10 ROWS ONLY",
                 "SELECT `into` FROM account",
             })
-    void reading(String sql) {
+    void plainQueriesAreClassifiedAsReads(String sql) {
         assertThat(SqlEffect.of(sql)).isEqualTo(SqlEffect.READS);
     }
 
@@ -44,7 +44,7 @@ class SqlEffectTest {
                 "COMMIT",
                 "select 1; ROLLBACK",
             })
-    void neitherReadingNorChangingRows(String sql) {
+    void sequenceAndSessionStatementsAreClassifiedAsTouchingNoRow(String sql) {
         assertThat(SqlEffect.of(sql)).isEqualTo(SqlEffect.TOUCHES_NO_ROW);
     }
 
@@ -75,7 +75,7 @@ class SqlEffectTest {
                 "/*!50000 DELETE FROM account */",
                 "SELECT 1 /*!50000 INTO OUTFILE 'x' */",
             })
-    void changing(String sql) {
+    void writingLockingAndAmbiguousStatementsAreClassifiedAsChanges(String sql) {
         assertThat(SqlEffect.of(sql)).isEqualTo(SqlEffect.CHANGES);
     }
 

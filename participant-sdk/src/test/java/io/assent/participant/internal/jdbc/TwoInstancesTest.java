@@ -16,7 +16,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Two instances of a participant work on one database, and a coordinator tells a horizon to one of them. */
+/** Tests two instances of a participant that share a database, of which only one receives a new horizon. */
 @Tag("P7")
 @Tag("P9")
 class TwoInstancesTest {
@@ -26,11 +26,11 @@ class TwoInstancesTest {
 
     private final JdbcDataSource database = new JdbcDataSource();
     private final H2Dialect dialect = new H2Dialect();
-    private final DatabaseLedger told = new DatabaseLedger(PARTICIPANT, database, dialect, DatabaseTraits.standard(""));
-    private final FactStore ofTold = new FactStore(PARTICIPANT, database, dialect, DatabaseTraits.standard(""));
-    private final DatabaseLedger untold =
+    private final DatabaseLedger firstLedger = new DatabaseLedger(PARTICIPANT, database, dialect, DatabaseTraits.standard(""));
+    private final FactStore firstStore = new FactStore(PARTICIPANT, database, dialect, DatabaseTraits.standard(""));
+    private final DatabaseLedger secondLedger =
             new DatabaseLedger(PARTICIPANT, database, dialect, DatabaseTraits.standard(""));
-    private final FactStore ofUntold = new FactStore(PARTICIPANT, database, dialect, DatabaseTraits.standard(""));
+    private final FactStore secondStore = new FactStore(PARTICIPANT, database, dialect, DatabaseTraits.standard(""));
 
     private Connection open;
 
@@ -39,8 +39,8 @@ class TwoInstancesTest {
         database.setURL("jdbc:h2:mem:" + UUID.randomUUID());
         open = database.getConnection();
         Schema.CREATE.apply(database, dialect);
-        told.open();
-        untold.open();
+        firstLedger.open();
+        secondLedger.open();
     }
 
     @AfterEach
@@ -58,59 +58,59 @@ class TwoInstancesTest {
 
     private void commitAndForget(TransactionId transaction, String horizon) throws SQLException {
         open.setAutoCommit(false);
-        assertThat(ofTold.insertInBranch(open, transaction)).isEmpty();
+        assertThat(firstStore.insertInBranch(open, transaction)).isEmpty();
         open.commit();
-        assertThat(told.advance(horizon)).isTrue();
-        assertThat(ofTold.forget(horizon)).isEqualTo(1);
+        assertThat(firstLedger.advance(horizon)).isTrue();
+        assertThat(firstStore.forget(horizon)).isEqualTo(1);
     }
 
     @Test
-    void rowsAreWrittenAlsoWhenTheConnectionThatCreatedTheTablesIsClosed() throws SQLException {
+    void branchRowsCanBeWrittenAfterTheConnectionThatCreatedTheTablesCloses() throws SQLException {
         open.setAutoCommit(false);
-        assertThat(ofTold.insertInBranch(open, transaction(1))).isEmpty();
-        assertThat(ofTold.writeTombstone(transaction(2))).isEqualTo(TombstoneResult.STANDS);
+        assertThat(firstStore.insertInBranch(open, transaction(1))).isEmpty();
+        assertThat(firstStore.writeTombstone(transaction(2))).isEqualTo(TombstoneResult.STANDS);
     }
 
     @Test
-    void noTombstoneIsWrittenBelowAHorizonThatAnotherInstanceStored_P7() throws SQLException {
+    void abortIsNotRecordedForATransactionExpiredByAnotherInstance_P7() throws SQLException {
         TransactionId committed = transaction(1);
         commitAndForget(committed, TransactionId.upperBound(birth(1)));
-        assertThat(untold.isForgotten(committed)).as("this one was not told").isFalse();
+        assertThat(secondLedger.isForgotten(committed)).as("expired in the second ledger").isFalse();
 
-        assertThat(ofUntold.writeTombstone(committed)).isEqualTo(TombstoneResult.UNKNOWN);
+        assertThat(secondStore.writeTombstone(committed)).isEqualTo(TombstoneResult.UNKNOWN);
 
-        assertThat(ofUntold.row(committed)).isEmpty();
-        assertThat(ofUntold.isForgotten(committed)).isTrue();
+        assertThat(secondStore.row(committed)).isEmpty();
+        assertThat(secondStore.isForgotten(committed)).isTrue();
     }
 
     @Test
-    void noWorkIsBegunBelowAHorizonThatAnotherInstanceStored_P7() throws SQLException {
+    void branchCannotBeginInATransactionExpiredByAnotherInstance_P7() throws SQLException {
         TransactionId committed = transaction(1);
         commitAndForget(committed, TransactionId.upperBound(birth(1)));
 
-        assertThat(ofUntold.insertInBranch(open, committed)).contains(Obstacle.FORGOTTEN);
+        assertThat(secondStore.insertInBranch(open, committed)).contains(Obstacle.FORGOTTEN);
 
         open.rollback();
-        assertThat(ofUntold.row(committed)).isEmpty();
-        assertThat(ofUntold.insertInBranch(open, transaction(2))).isEmpty();
+        assertThat(secondStore.row(committed)).isEmpty();
+        assertThat(secondStore.insertInBranch(open, transaction(2))).isEmpty();
     }
 
     @Test
-    void aboveTheHorizonTombstonesStand_F3() throws SQLException {
+    void abortIsRecordedForATransactionAboveTheRetentionHorizon_F3() throws SQLException {
         commitAndForget(transaction(1), TransactionId.upperBound(birth(1)));
         TransactionId above = transaction(2);
 
-        assertThat(ofUntold.writeTombstone(above)).isEqualTo(TombstoneResult.STANDS);
+        assertThat(secondStore.writeTombstone(above)).isEqualTo(TombstoneResult.STANDS);
 
-        assertThat(ofUntold.row(above)).contains(FactStore.Row.ABORTED);
-        assertThat(ofUntold.isForgotten(above)).isFalse();
+        assertThat(secondStore.row(above)).contains(FactStore.Row.ABORTED);
+        assertThat(secondStore.isForgotten(above)).isFalse();
     }
 
     @Test
-    void theHorizonOfAnotherIncarnationSaysNothing_D3() throws SQLException {
+    void retentionHorizonDoesNotExpireTransactionsOfAnotherClusterIncarnation_D3() throws SQLException {
         commitAndForget(transaction(9), TransactionId.upperBound(birth(9)));
         TransactionId ofAnother = TransactionId.issue(new TransactionId.Birth(0, 6, 3, 1), Protocol.TWO_PHASE, 5, KEY);
 
-        assertThat(ofUntold.writeTombstone(ofAnother)).isEqualTo(TombstoneResult.STANDS);
+        assertThat(secondStore.writeTombstone(ofAnother)).isEqualTo(TombstoneResult.STANDS);
     }
 }

@@ -13,10 +13,10 @@ import java.time.Duration;
 import javax.sql.XAConnection;
 import org.junit.jupiter.api.Test;
 
-/** A connection for a branch is told the same as one of the application's pool: by URL, by properties, and who connects. */
+/** Tests that an XA connection uses the URL, the driver properties and the credentials of the application's pool. */
 class XaDataSourcesTest {
 
-    private static String told(String url, String property, String value, String query) throws SQLException {
+    private static String queryOverXa(String url, String property, String value, String query) throws SQLException {
         try (HikariDataSource pool = new HikariDataSource()) {
             pool.setJdbcUrl(url);
             pool.setUsername(DatabaseServer.USER);
@@ -37,8 +37,8 @@ class XaDataSourcesTest {
     }
 
     @Test
-    void onH2() throws SQLException {
-        assertThat(told(
+    void xaConnectionInheritsPoolPropertiesOnH2() throws SQLException {
+        assertThat(queryOverXa(
                         DatabaseServer.h2().newDatabase() + ";MODE=PostgreSQL",
                         "DEFAULT_LOCK_TIMEOUT",
                         "1234",
@@ -49,8 +49,8 @@ class XaDataSourcesTest {
 
     @Test
     @SystemTest
-    void onPostgres() throws SQLException {
-        assertThat(told(
+    void xaConnectionInheritsPoolPropertiesOnPostgres() throws SQLException {
+        assertThat(queryOverXa(
                         DatabaseServer.postgres().newDatabase() + "?ApplicationName=the%20bank",
                         "options",
                         "-c statement_timeout=1234",
@@ -60,8 +60,8 @@ class XaDataSourcesTest {
 
     @Test
     @SystemTest
-    void onMariaDb() throws SQLException {
-        assertThat(told(
+    void xaConnectionInheritsPoolPropertiesOnMariaDb() throws SQLException {
+        assertThat(queryOverXa(
                         DatabaseServer.mariaDb().newDatabase()
                                 + "?connectionTimeZone=+05:00&forceConnectionTimeZoneToSession=true",
                         "sessionVariables",
@@ -72,8 +72,8 @@ class XaDataSourcesTest {
 
     @Test
     @SystemTest
-    void onMariaDbByTheDriverOfMySql() throws SQLException {
-        assertThat(told(
+    void xaConnectionInheritsPoolPropertiesOnMariaDbWithTheMySqlDriver() throws SQLException {
+        assertThat(queryOverXa(
                         DatabaseServer.mariaDb().newDatabase().replace("jdbc:mariadb:", "jdbc:mysql:")
                                 + "?connectionTimeZone=%2B05:00&forceConnectionTimeZoneToSession=true",
                         "sessionVariables",
@@ -84,8 +84,8 @@ class XaDataSourcesTest {
 
     @Test
     @SystemTest
-    void onMariaDbByAUrlOfMySql() throws SQLException {
-        assertThat(told(
+    void xaConnectionInheritsPoolPropertiesOnMariaDbWithAMySqlUrl() throws SQLException {
+        assertThat(queryOverXa(
                         DatabaseServer.mariaDb().newDatabase().replace("jdbc:mariadb:", "jdbc:mysql:")
                                 + "?permitMysqlScheme",
                         "sessionVariables",

@@ -10,6 +10,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
+/** Tests how the pool of XA connections works with HikariCP. */
 @ExtendWith(OutputCaptureExtension.class)
 class XaPoolTest {
 

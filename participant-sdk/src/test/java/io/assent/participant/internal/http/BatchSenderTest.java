@@ -36,25 +36,25 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.json.JsonMapper;
 
-/** What many threads ask a coordinator at the same time goes together, and each gets its own answer. */
-class BatchesTest {
+/** Tests that concurrent requests to a coordinator are sent in batches, and that each caller gets its own response. */
+class BatchSenderTest {
 
     private static final JsonMapper JSON = CoordinatorHttp.mapper();
     private static final int CALLERS = 40;
 
     private final Executor threads = Executors.newVirtualThreadPerTaskExecutor();
-    private final AtomicInteger alone = new AtomicInteger();
+    private final AtomicInteger singleRequests = new AtomicInteger();
     private final List<Integer> batches = new CopyOnWriteArrayList<>();
     private final BatchSender client = new BatchSender(
             new CoordinatorHttp(ClientSecurity.of(null), Duration.ofSeconds(60), Duration.ofSeconds(60)));
 
     private HttpServer server;
     private volatile CompletableFuture<Boolean> mayRespond = CompletableFuture.completedFuture(true);
-    private volatile Answering answering = BatchesTest::answerAll;
+    private volatile BatchResponder responder = BatchSenderTest::respondToAll;
 
-    /** How a batch is answered, after the head of the answer. */
-    private interface Answering {
-        void answer(List<BatchRequest.Item> items, OutputStream out) throws Exception;
+    /** Writes the body of a batch response, after its headers have been sent. */
+    private interface BatchResponder {
+        void respond(List<BatchRequest.Item> items, OutputStream out) throws Exception;
     }
 
     @BeforeEach
@@ -63,7 +63,7 @@ class BatchesTest {
         server.setExecutor(threads);
         server.createContext("/v1/batch", this::batch);
         server.createContext("/v1/transactions", exchange -> {
-            alone.incrementAndGet();
+            singleRequests.incrementAndGet();
             mayRespond.join();
             BeginRequest request = JSON.readValue(exchange.getRequestBody(), BeginRequest.class);
             byte[] body = JSON.writeValueAsBytes(view(request.name()));
@@ -89,7 +89,7 @@ class BatchesTest {
         try (exchange;
                 OutputStream out = exchange.getResponseBody()) {
             out.flush();
-            answering.answer(items, out);
+            responder.respond(items, out);
         } catch (IOException e) {
             throw e;
         } catch (Exception e) {
@@ -97,16 +97,16 @@ class BatchesTest {
         }
     }
 
-    private static void answerAll(List<BatchRequest.Item> items, OutputStream out) throws IOException {
+    private static void respondToAll(List<BatchRequest.Item> items, OutputStream out) throws IOException {
         for (int i = items.size() - 1; i >= 0; i--) {
-            line(
+            writeLine(
                     out,
                     new BatchAnswer(
                             i, 201, null, null, view(items.get(i).begin().name()), null));
         }
     }
 
-    private static void line(OutputStream out, BatchAnswer answer) throws IOException {
+    private static void writeLine(OutputStream out, BatchAnswer answer) throws IOException {
         out.write((JSON.writeValueAsString(answer) + "\n").getBytes(UTF_8));
         out.flush();
     }
@@ -159,42 +159,42 @@ class BatchesTest {
         return IntStream.range(0, CALLERS).mapToObj(i -> "name-" + i).toList();
     }
 
-    private int together() {
+    private int batchedRequests() {
         return batches.stream().mapToInt(Integer::intValue).sum();
     }
 
     @Test
-    void whoIsAloneAsksAlone() {
+    void sendsASingleRequestWithoutBatching() {
         assertThat(begin("one")).isEqualTo("one");
         assertThat(batches).isEmpty();
     }
 
     @Test
-    void everybodyGetsTheAnswerToTheOwnRequest() {
+    void concurrentRequestsAreBatchedAndEachCallerGetsItsOwnResponse() {
         for (int round = 0; round < 5; round++) {
             assertThat(beginMany().stream().map(CompletableFuture::join)).isEqualTo(names());
         }
-        assertThat(together() + alone.get()).isEqualTo(5 * CALLERS);
-        assertThat(batches.size()).as("requests for %s begins", together()).isLessThan(together());
+        assertThat(batchedRequests() + singleRequests.get()).isEqualTo(5 * CALLERS);
+        assertThat(batches.size()).as("requests for %s begins", batchedRequests()).isLessThan(batchedRequests());
     }
 
     @Test
-    void whatIsReadyDoesNotWaitForWhatIsNot() {
+    void slowResponseDoesNotDelayOtherResponsesInTheBatch() {
         CountDownLatch others = new CountDownLatch(CALLERS / 2);
-        answering = (items, out) -> {
+        responder = (items, out) -> {
             for (int i = 0; i < items.size(); i++) {
                 if (isSlow(items.get(i))) {
                     continue;
                 }
-                line(
+                writeLine(
                         out,
                         new BatchAnswer(
                                 i, 201, null, null, view(items.get(i).begin().name()), null));
             }
-            others.await(); // Comes down only when the fast ones have their answers.
+            others.await(); // Opens only after the fast requests have received their responses.
             for (int i = 0; i < items.size(); i++) {
                 if (isSlow(items.get(i))) {
-                    line(
+                    writeLine(
                             out,
                             new BatchAnswer(
                                     i,
@@ -219,16 +219,16 @@ class BatchesTest {
     }
 
     @Test
-    void aCoordinatorThatKnowsNoBatchesIsAskedOneByOne() {
+    void fallsBackToSingleRequestsIfTheCoordinatorHasNoBatchEndpoint() {
         server.removeContext("/v1/batch");
         assertThat(beginMany().stream().map(CompletableFuture::join)).isEqualTo(names());
         assertThat(beginMany().stream().map(CompletableFuture::join)).isEqualTo(names());
-        assertThat(alone).hasValue(2 * CALLERS);
+        assertThat(singleRequests).hasValue(2 * CALLERS);
     }
 
     @Test
-    void whoseLineIsMissingHasNoAnswer() {
-        answering = (items, out) -> answerAll(items.subList(0, items.size() - 1), out);
+    void onlyTheRequestMissingFromTheBatchResponseFails() {
+        responder = (items, out) -> respondToAll(items.subList(0, items.size() - 1), out);
         List<CompletableFuture<String>> all = beginMany();
         for (CompletableFuture<String> one : all) {
             try {
@@ -244,13 +244,13 @@ class BatchesTest {
     }
 
     @Test
-    void aProblemMeansWhatItMeansAlone() {
-        answering = (items, out) -> {
+    void problemResponsesInABatchThrowTheSameExceptionsAsForSingleRequests() {
+        responder = (items, out) -> {
             for (int i = 0; i < items.size(); i++) {
                 ProblemType type = i % 2 == 0 ? ProblemType.INVALID_REQUEST : ProblemType.OVERLOADED;
                 ProblemView problem = new ProblemView(
                         type.urn(), type.title(), type.status(), "why", null, null, null, null, null, null);
-                line(out, new BatchAnswer(i, type.status(), "2", null, null, problem));
+                writeLine(out, new BatchAnswer(i, type.status(), "2", null, null, problem));
             }
         };
         List<CompletableFuture<String>> all = beginMany();
@@ -260,12 +260,12 @@ class BatchesTest {
                         .cause()
                         .isInstanceOfAny(CoordinatorRefusedException.class, NoResponseException.class));
         assertThat(all.stream().filter(CompletableFuture::isCompletedExceptionally))
-                .hasSize(together());
+                .hasSize(batchedRequests());
     }
 
     @Test
-    void aPageOfAGatewayIsNoAnswerAndHarmsNoLaterRequest() {
-        answering = (items, out) -> out.write("<html>Please sign in</html>\n".getBytes(UTF_8));
+    void htmlResponseFailsItsBatchButNotLaterRequests() {
+        responder = (items, out) -> out.write("<html>Please sign in</html>\n".getBytes(UTF_8));
         List<Throwable> failures = new ArrayList<>();
         for (int round = 0; round < 5; round++) {
             beginMany().stream()
@@ -273,9 +273,9 @@ class BatchesTest {
                     .filter(Objects::nonNull)
                     .forEach(failure -> failures.add(failure.getCause()));
         }
-        assertThat(failures).hasSize(together()).hasOnlyElementsOfType(NoResponseException.class);
+        assertThat(failures).hasSize(batchedRequests()).hasOnlyElementsOfType(NoResponseException.class);
 
-        answering = BatchesTest::answerAll;
+        responder = BatchSenderTest::respondToAll;
         assertThat(beginMany().stream().map(CompletableFuture::join)).isEqualTo(names());
     }
 }

@@ -36,8 +36,8 @@ import org.springframework.web.client.RestClient;
 import org.springframework.web.reactive.function.client.WebClient;
 import reactor.core.publisher.Mono;
 
-/** OpenFeign and {@code WebClient} propagate a transaction with the same safeguards as {@code RestClient}. */
-class OtherClientsTest extends InitiatorFixture {
+/** Tests that OpenFeign and {@code WebClient} propagate a transaction with the safeguards of {@code RestClient}. */
+class FeignAndWebClientTest extends InitiatorFixture {
 
     @FeignClient(name = "bank", url = "${bank.url}")
     interface Bank {
@@ -99,21 +99,21 @@ class OtherClientsTest extends InitiatorFixture {
     @ValueSource(strings = {"feign", "reactor"})
     void aCallCarriesTheTransactionAndIsSentOnce(String client) {
         with(client, (template, call) -> {
-            bankA.answersWithBranches(A);
+            bankA.respondWithBranches(A);
             template.execute(context -> call.getAsInt());
             assertThat(bankA.calls().getFirst().getHeader(Headers.TRANSACTION))
                     .isEqualTo(StubCoordinator.TRANSACTION.toString());
             assertThat(committedBranches()).containsExactly("bank-a");
 
-            bankA.answers(aResponse().withStatus(303).withHeader("Location", "/done"), aResponse());
+            bankA.respond(aResponse().withStatus(303).withHeader("Location", "/done"), aResponse());
             assertThat(template.<Integer>execute(context -> call.getAsInt())).isEqualTo(303);
-            bankA.answers(aResponse().withStatus(303).withHeader("Location", "/done"), aResponse());
+            bankA.respond(aResponse().withStatus(303).withHeader("Location", "/done"), aResponse());
             assertThat(call.getAsInt()).as("outside a transaction").isEqualTo(200);
 
-            bankA.answers(aResponse().withStatus(503).withHeader("Retry-After", "0"), aResponse());
+            bankA.respond(aResponse().withStatus(503).withHeader("Retry-After", "0"), aResponse());
             assertThat(template.<Integer>execute(context -> call.getAsInt())).isEqualTo(503);
 
-            bankA.answers(aResponse().withFault(Fault.EMPTY_RESPONSE), aResponse());
+            bankA.respond(aResponse().withFault(Fault.EMPTY_RESPONSE), aResponse());
             assertThatThrownBy(() -> template.execute(context -> catchThrowable(call::getAsInt)))
                     .isInstanceOf(TransactionAbortedException.class)
                     .hasMessageContaining("without a response");
@@ -122,14 +122,14 @@ class OtherClientsTest extends InitiatorFixture {
 
     @ParameterizedTest
     @ValueSource(strings = {"feign", "reactor"})
-    void aCallIsRepeatedAtTheInstanceThatHoldsTheBranch(String client) {
+    void misroutedCallIsRetriedAtTheInstanceThatHoldsTheBranch(String client) {
         with(client, (template, call) -> {
-            bankA.answers(aResponse()
+            bankA.respond(aResponse()
                     .withStatus(409)
                     .withHeader("Content-Type", "application/problem+json")
                     .withBody("{\"type\":\"" + ProblemType.BRANCH_ELSEWHERE.urn() + "\",\"instanceUrl\":\""
                             + bankB.url() + "\"}"));
-            bankB.answersWithBranches(A);
+            bankB.respondWithBranches(A);
 
             assertThat(template.<Integer>execute(context -> call.getAsInt())).isEqualTo(200);
             assertThat(committedBranches()).containsExactly("bank-a");
@@ -138,8 +138,8 @@ class OtherClientsTest extends InitiatorFixture {
 
     @Test
     void everyCallOfAReactiveChainCarriesTheTransaction() {
-        bankA.answersWithBranches(A);
-        bankB.answersWithBranches(B);
+        bankA.respondWithBranches(A);
+        bankB.respondWithBranches(B);
         runner().run(context -> {
             WebClient web = context.getBean(WebClient.Builder.class).build();
 
@@ -165,7 +165,7 @@ class OtherClientsTest extends InitiatorFixture {
 
     @Test
     void aCallOnAnotherThreadThatIsNotAwaitedAbortsTheTransaction() {
-        bankA.answersWithBranches(A);
+        bankA.respondWithBranches(A);
         CountDownLatch sent = new CountDownLatch(1);
         CompletableFuture<Boolean> mayReturn = new CompletableFuture<>();
         RestClient slow = http.mutate()
@@ -188,12 +188,12 @@ class OtherClientsTest extends InitiatorFixture {
                 .isInstanceOf(TransactionAbortedException.class)
                 .hasMessageContaining("still in flight");
         mayReturn.complete(true);
-        assertThat(coordinator.asked()).doesNotContain("commit");
+        assertThat(coordinator.requests()).doesNotContain("commit");
     }
 
     @Test
-    void theReasonOfAVoteInAResponseReachesTheInitiator() {
-        bankA.answersWithBranches(A + ";vote=no;reason=\"duplicate key\"");
+    void abortExceptionIncludesTheReasonOfANoVote() {
+        bankA.respondWithBranches(A + ";vote=no;reason=\"duplicate key\"");
 
         assertThatThrownBy(() -> template().execute(context -> call(bankA)))
                 .hasMessageContaining("branch bank-a, duplicate key");

@@ -24,8 +24,11 @@ import org.springframework.http.HttpStatus;
 import org.springframework.web.server.ResponseStatusException;
 import tools.jackson.databind.JsonNode;
 
-/** No commit can miss the branches of an answer that may get lost, or lose its header, on the way to the initiator. */
-class SecuredAnswerTest extends MiddleServiceFixture {
+/**
+ * Tests that a called service enlists its branches before it sends a response that might not deliver the
+ * {@code Assent-Branch} header. A commit therefore cannot miss those branches.
+ */
+class EnlistBeforeResponseTest extends MiddleServiceFixture {
 
     private static final String[] PROVEN = {"Assent-Path", "proven"};
 
@@ -36,17 +39,17 @@ class SecuredAnswerTest extends MiddleServiceFixture {
                 .toList();
     }
 
-    private static String field(HttpResponse<?> answer) {
+    private static String branchHeader(HttpResponse<?> answer) {
         return String.join(", ", answer.headers().allValues("Assent-Branch"));
     }
 
-    private static void answer(HttpServletResponse response, int status) {
+    private static void setStatus(HttpServletResponse response, int status) {
         response.setStatus(status);
     }
 
     @Test
-    void withoutAProvenPathTheOwnBranchAndThoseBehindAreEnlistedBeforeTheAnswer() throws Exception {
-        behaviour.work = response -> current().reportOwn(OWN);
+    void enlistsLocalAndDownstreamBranchesUnlessTheCallerMarksThePathProven() throws Exception {
+        behaviour.work = response -> current().reportOwn(LOCAL_BRANCH);
 
         HttpResponse<String> answer = inTransaction("/behind");
 
@@ -56,39 +59,39 @@ class SecuredAnswerTest extends MiddleServiceFixture {
                 .findFirst()
                 .orElseThrow();
         assertThat(own.path("token").asString()).isEqualTo("m1");
-        assertThat(own.path("calls").asInt(-1)).as("answers that were seen, L8").isZero();
-        assertThat(field(answer))
-                .as("a caller that does not know it")
+        assertThat(own.path("calls").asInt(-1)).as("responses received (L8)").isZero();
+        assertThat(branchHeader(answer))
+                .as("the header for a caller that does not support the end marker")
                 .doesNotContain("end,")
                 .doesNotEndWith("end");
     }
 
     @Test
-    void provenPathCostsNoRequest() throws Exception {
-        behaviour.work = response -> current().reportOwn(OWN);
+    void successResponseOnAProvenPathSendsNoCoordinatorRequest() throws Exception {
+        behaviour.work = response -> current().reportOwn(LOCAL_BRANCH);
 
         HttpResponse<String> answer = inTransaction("/behind", PROVEN);
 
-        assertThat(asked()).isEmpty();
+        assertThat(coordinatorRequests()).isEmpty();
         assertThat(members(answer)).extracting(BranchMember::participant).containsExactlyInAnyOrder("bank-b", "middle");
-        assertThat(field(answer)).endsWith(", end");
+        assertThat(branchHeader(answer)).endsWith(", end");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"proven", "unproven"})
-    void whoTellsOfThePathAlwaysGetsTheField(String path) throws Exception {
+    void requestWithAPathHeaderGetsABranchHeaderEvenWithoutBranches(String path) throws Exception {
         behaviour.work = response -> {};
 
-        assertThat(field(inTransaction("/work", "Assent-Path", path))).isEqualTo("end");
-        assertThat(asked()).isEmpty();
+        assertThat(branchHeader(inTransaction("/work", "Assent-Path", path))).isEqualTo("end");
+        assertThat(coordinatorRequests()).isEmpty();
     }
 
     @ParameterizedTest
     @ValueSource(ints = {303, 422, 503})
-    void answerThatIsNoSuccessIsSecuredOnAProvenPathToo(int status) throws Exception {
+    void non2xxResponseEnlistsTheBranchEvenOnAProvenPath(int status) throws Exception {
         behaviour.work = response -> {
-            current().reportOwn(OWN);
-            answer(response, status);
+            current().reportOwn(LOCAL_BRANCH);
+            setStatus(response, status);
         };
 
         HttpResponse<String> answer = inTransaction("/work", PROVEN);
@@ -98,9 +101,9 @@ class SecuredAnswerTest extends MiddleServiceFixture {
     }
 
     @Test
-    void redirectOfTheContainerIsSecuredToo() throws Exception {
+    void sendRedirectEnlistsAndReportsTheBranch() throws Exception {
         behaviour.work = response -> {
-            current().reportOwn(OWN);
+            current().reportOwn(LOCAL_BRANCH);
             try {
                 response.sendRedirect("/elsewhere");
             } catch (IOException e) {
@@ -111,26 +114,26 @@ class SecuredAnswerTest extends MiddleServiceFixture {
         HttpResponse<String> answer = inTransaction("/work", PROVEN);
 
         assertThat(answer.statusCode()).isEqualTo(302);
-        assertThat(members(answer)).containsExactly(OWN);
-        assertThat(asked()).containsExactly("branches");
+        assertThat(members(answer)).containsExactly(LOCAL_BRANCH);
+        assertThat(coordinatorRequests()).containsExactly("branches");
     }
 
     @Test
-    void branchThatTheCallerCountsIsNotEnlistedAgain_L8() throws Exception {
-        behaviour.work = response -> current().reportOwn(OWN);
+    void branchIsNotEnlistedIfTheCallerAlreadyHasItsToken_L8() throws Exception {
+        behaviour.work = response -> current().reportOwn(LOCAL_BRANCH);
 
         inTransaction("/work", "Assent-Branches", "\"middle\";token=\"m1\"");
-        assertThat(asked()).isEmpty();
+        assertThat(coordinatorRequests()).isEmpty();
 
         inTransaction("/work", "Assent-Branches", "\"middle\";token=\"another\"");
         assertThat(enlisted()).containsExactly("middle");
     }
 
     @Test
-    void branchThatRolledBackAbortsTheTransactionInTheNameOfAllThatAreKnown() throws Exception {
+    void rolledBackBranchSendsAnAbortThatListsAllKnownBranches() throws Exception {
         behaviour.work = response -> {
             current().answered("http://behind", BranchField.read(List.of(B + ";calls=1")));
-            current().reportOwn(OWN.withVote(Vote.NO));
+            current().reportOwn(LOCAL_BRANCH.withVote(Vote.NO));
             current().setRollbackOnly(new AbortReason(AbortReason.Code.VOTE_NO, "middle", "no money"));
             throw new ResponseStatusException(HttpStatus.UNPROCESSABLE_CONTENT);
         };
@@ -138,7 +141,7 @@ class SecuredAnswerTest extends MiddleServiceFixture {
         HttpResponse<String> answer = inTransaction("/work", PROVEN);
 
         assertThat(answer.statusCode()).isEqualTo(422);
-        assertThat(asked()).containsExactly("abort");
+        assertThat(coordinatorRequests()).containsExactly("abort");
         assertThat(COORDINATOR.abortBody().path("message").asString()).isEqualTo("middle: no money");
         assertThat(COORDINATOR.abortBody().path("branches")).hasSize(2);
     }
@@ -147,39 +150,39 @@ class SecuredAnswerTest extends MiddleServiceFixture {
     @EnumSource(
             value = ProblemType.class,
             names = {"NOT_ACTIVE", "NOT_FOUND", "EXPIRED"})
-    void workForATransactionThatHasEndedIsRolledBackAndNoSuccess(ProblemType refusal) throws Exception {
-        assertNoSuccess(refusal, ProblemType.TRANSACTION_OVER);
+    void rollsBackAndRespondsWith409IfTheTransactionHasEnded(ProblemType refusal) throws Exception {
+        assertRolledBackWithProblem(refusal, ProblemType.TRANSACTION_OVER);
     }
 
     @Test
-    void branchThatDoesNotSpeakTheProtocolIsRolledBackAndNoSuccess() throws Exception {
-        assertNoSuccess(ProblemType.UNSUPPORTED_PROTOCOL, ProblemType.UNSUPPORTED_PROTOCOL);
+    void rollsBackAndRespondsWith409IfTheProtocolIsUnsupported() throws Exception {
+        assertRolledBackWithProblem(ProblemType.UNSUPPORTED_PROTOCOL, ProblemType.UNSUPPORTED_PROTOCOL);
     }
 
-    private void assertNoSuccess(ProblemType refusal, ProblemType told) throws Exception {
+    private void assertRolledBackWithProblem(ProblemType refusal, ProblemType expected) throws Exception {
         COORDINATOR.onEnlist(problem(refusal));
         behaviour.work = response -> {
-            current().reportOwn(OWN);
+            current().reportOwn(LOCAL_BRANCH);
             response.setHeader("Location", "/elsewhere");
         };
 
         HttpResponse<String> answer = inTransaction("/work");
 
-        assertThat(answer.statusCode()).isEqualTo(told.status());
+        assertThat(answer.statusCode()).isEqualTo(expected.status());
         assertThat(answer.headers().firstValue("Content-Type")).hasValue("application/problem+json");
         assertThat(answer.headers().firstValue("Location")).isEmpty();
         assertThat(answer.body())
                 .startsWith("{")
                 .endsWith("}")
-                .contains(told.urn(), "do this next", "were rolled back", TRANSACTION.toString());
-        assertThat(members(answer)).containsExactly(OWN.withVote(Vote.NO));
+                .contains(expected.urn(), "do this next", "were rolled back", TRANSACTION.toString());
+        assertThat(members(answer)).containsExactly(LOCAL_BRANCH.withVote(Vote.NO));
         assertThat(rolledBack.contexts).hasSize(1);
     }
 
     @Test
-    void nobodyThereToEnlistItIsAnErrorToo() throws Exception {
+    void rollsBackAndRespondsWith503IfNoCoordinatorResponds() throws Exception {
         COORDINATOR.onEnlist(WireMock.aResponse().withFault(Fault.EMPTY_RESPONSE));
-        behaviour.work = response -> current().reportOwn(OWN);
+        behaviour.work = response -> current().reportOwn(LOCAL_BRANCH);
 
         HttpResponse<String> answer =
                 post("/work", "", "Assent-Transaction", TRANSACTION.toString(), "Assent-Timeout", "PT0.3S");
@@ -191,18 +194,18 @@ class SecuredAnswerTest extends MiddleServiceFixture {
     }
 
     @Test
-    void errorOfTheServiceStaysAsItIsWhenNothingCanBeEnlisted() throws Exception {
+    void failedEnlistmentRollsBackButKeepsTheApplicationsErrorResponse() throws Exception {
         COORDINATOR.onEnlist(problem(ProblemType.NOT_ACTIVE));
         behaviour.work = response -> {
-            current().reportOwn(OWN);
-            answer(response, 418);
+            current().reportOwn(LOCAL_BRANCH);
+            setStatus(response, 418);
         };
 
         HttpResponse<String> answer = inTransaction("/work");
 
         assertThat(answer.statusCode()).isEqualTo(418);
         assertThat(answer.body()).isEqualTo("worked");
-        assertThat(members(answer)).containsExactly(OWN.withVote(Vote.NO));
+        assertThat(members(answer)).containsExactly(LOCAL_BRANCH.withVote(Vote.NO));
         assertThat(rolledBack.contexts).hasSize(1);
     }
 }

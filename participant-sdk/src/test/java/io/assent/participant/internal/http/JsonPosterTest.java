@@ -17,13 +17,13 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** An answer is bounded in time and size, also when its head has come. */
+/** Tests that {@link JsonPoster} limits the duration and the size of a response body. */
 @Timeout(120)
-class WirePostTest {
+class JsonPosterTest {
     private final CountDownLatch over = new CountDownLatch(1);
     private final HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
 
-    WirePostTest() throws IOException {}
+    JsonPosterTest() throws IOException {}
 
     @AfterEach
     void stop() {
@@ -31,8 +31,8 @@ class WirePostTest {
         server.stop(0);
     }
 
-    /** Asks a server that begins its answer with so many bytes, and never ends it. */
-    private void ask(int bytes, Duration patience) throws IOException {
+    /** Posts to a server that sends this many bytes of a response body and then stalls. */
+    private void postToStallingServer(int bytes, Duration timeout) throws IOException {
         server.createContext("/", exchange -> {
             exchange.sendResponseHeaders(200, 0);
             exchange.getResponseBody().write(new byte[bytes]);
@@ -44,7 +44,7 @@ class WirePostTest {
             }
         });
         server.start();
-        try (JsonPoster post = new JsonPoster(Tls.jvmDefault("unused"), patience, patience)) {
+        try (JsonPoster post = new JsonPoster(Tls.jvmDefault("unused"), timeout, timeout)) {
             post.send(
                     URI.create("http://127.0.0.1:" + server.getAddress().getPort()),
                     Map.of(),
@@ -54,14 +54,14 @@ class WirePostTest {
     }
 
     @Test
-    void anAnswerThatStallsIsGivenUp() {
-        assertThatIOException().isThrownBy(() -> ask(1, Duration.ofSeconds(2)));
+    void stalledResponseBodyTimesOut() {
+        assertThatIOException().isThrownBy(() -> postToStallingServer(1, Duration.ofSeconds(2)));
     }
 
     @Test
-    void anAnswerThatIsTooLongIsNotReadToItsEnd() {
+    void oversizedResponseIsRejectedWithoutBeingReadToTheEnd() {
         assertThatIOException()
-                .isThrownBy(() -> ask(200_000, Duration.ofHours(1)))
+                .isThrownBy(() -> postToStallingServer(200_000, Duration.ofHours(1)))
                 .withMessageContaining("the response exceeds");
     }
 }

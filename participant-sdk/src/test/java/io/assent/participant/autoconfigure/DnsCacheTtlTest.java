@@ -13,8 +13,8 @@ import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.annotation.Configuration;
 
-/** The setting counts once for a process, so that each case has one of its own. */
-class InitiatorHostNamesTest {
+/** Tests that the SDK shortens the JVM's DNS cache lifetime. A JVM reads it once, so each case starts a process. */
+class DnsCacheTtlTest {
 
     /** Starts an application and prints for how many seconds the JDK keeps the addresses of hosts from then on. */
     @Configuration(proxyBeanMethods = false)
@@ -37,7 +37,7 @@ class InitiatorHostNamesTest {
         "--assent.coordinators=http://127.0.0.1:1, -Dsun.net.inetaddr.ttl=7, 7",
         "--other=1, -Dx=y, 30"
     })
-    void addressesAreAskedForAgainAfterSecondsUnlessThatIsSetOtherwise(String argument, String option, int seconds)
+    void activeSdkSetsTheDnsCacheTtlToFiveSecondsUnlessAlreadyConfigured(String argument, String option, int seconds)
             throws IOException {
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
