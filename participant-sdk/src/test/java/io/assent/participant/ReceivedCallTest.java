@@ -2,7 +2,7 @@ package io.assent.participant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.assent.protocol.Births;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.Protocol;
 import java.time.Duration;
 import java.util.Map;
@@ -16,7 +16,7 @@ class ReceivedCallTest {
         Map<String, String> tokens = Map.of("bank-a", "first", "bank-b", "second");
 
         ReceivedCall call =
-                new ReceivedCall(Births.born(1, 1), Protocol.TWO_PHASE, Duration.ofSeconds(5), true, tokens);
+                new ReceivedCall(TestIds.born(1, 1), Protocol.TWO_PHASE, Duration.ofSeconds(5), true, tokens);
 
         assertThat(call.tokens()).isEqualTo(tokens);
         assertThat(call.live("bank-b")).contains(new LiveMember("bank-b", "second", null));

@@ -29,12 +29,12 @@ class TransactionIdTest {
     private static final Birth BIRTH = new Birth(0xabcd, 0x8123_4567_89ab_cdefL, 0xfedc_ba98L, 0x8765_4321L);
 
     private static TransactionId issue(Birth birth, int random) {
-        return TransactionId.issue(birth, Protocol.TWO_PHASE, random, Births.KEY);
+        return TransactionId.issue(birth, Protocol.TWO_PHASE, random, TestIds.KEY);
     }
 
     @Test
     void encodesGroupIncarnationTermSequenceAndTagInBigEndianOrder() {
-        byte[] bytes = TransactionId.issue(BIRTH, Protocol.PAXOS_COMMIT, 0x12_3456, Births.KEY)
+        byte[] bytes = TransactionId.issue(BIRTH, Protocol.PAXOS_COMMIT, 0x12_3456, TestIds.KEY)
                 .toByteArray();
         ByteBuffer expected = ByteBuffer.allocate(21);
         expected.putShort((short) 0xabcd).putLong(0x8123_4567_89ab_cdefL);
@@ -55,7 +55,7 @@ class TransactionIdTest {
     @ParameterizedTest
     @EnumSource(Protocol.class)
     void protocolIsPartOfTheId(Protocol protocol) {
-        TransactionId id = TransactionId.issue(BIRTH, protocol, 7, Births.KEY);
+        TransactionId id = TransactionId.issue(BIRTH, protocol, 7, TestIds.KEY);
         assertThat(TransactionId.parse(id.toString()).protocol()).isEqualTo(protocol);
     }
 
@@ -116,7 +116,7 @@ class TransactionIdTest {
     @Test
     void lastFourBytesAreTheTruncatedHmacOfThePrecedingBytes() throws Exception {
         Mac mac = Mac.getInstance("HmacSHA256");
-        mac.init(new SecretKeySpec(Births.KEY.toByteArray(), "HmacSHA256"));
+        mac.init(new SecretKeySpec(TestIds.KEY.toByteArray(), "HmacSHA256"));
         byte[] bytes = issue(BIRTH, 99).toByteArray();
         byte[] code = mac.doFinal(Arrays.copyOf(bytes, 21));
         assertThat(Arrays.copyOfRange(bytes, 21, 25)).isEqualTo(Arrays.copyOf(code, 4));
@@ -124,13 +124,13 @@ class TransactionIdTest {
 
     @Test
     void verificationFailsIfAnyBitIsFlipped() {
-        TransactionId genuine = Births.born(7, 8);
-        assertThat(genuine.isGenuine(Births.KEY)).isTrue();
+        TransactionId genuine = TestIds.born(7, 8);
+        assertThat(genuine.isGenuine(TestIds.KEY)).isTrue();
         for (int bit = 0; bit < 200; bit++) {
             byte[] forged = genuine.toByteArray();
             forged[bit / 8] ^= (byte) (0x80 >>> bit % 8);
             if ((forged[18] & 0xc0) != 0xc0) {
-                assertThat(TransactionId.ofBytes(forged).isGenuine(Births.KEY))
+                assertThat(TransactionId.ofBytes(forged).isGenuine(TestIds.KEY))
                         .as("bit %d", bit)
                         .isFalse();
             }
@@ -139,7 +139,7 @@ class TransactionIdTest {
 
     @Test
     void verificationFailsWithADifferentKey() {
-        assertThat(Births.born(7, 8).isGenuine(new IncarnationKey(new byte[32])))
+        assertThat(TestIds.born(7, 8).isGenuine(new IncarnationKey(new byte[32])))
                 .isFalse();
     }
 
@@ -158,17 +158,17 @@ class TransactionIdTest {
     }
 
     private static String text(Protocol protocol, int random, long term, long sequence) {
-        return TransactionId.issue(new Birth(3, -5, term, sequence), protocol, random, Births.KEY)
+        return TransactionId.issue(new Birth(3, -5, term, sequence), protocol, random, TestIds.KEY)
                 .toString();
     }
 
     @Test
     void upperBoundSharesTheFirstSixteenCharactersWithTheIdsOfItsIncarnation() {
-        TransactionId id = Births.born(1, 2);
-        Birth birth = new Birth(Births.GROUP, Births.INCARNATION, 77, 5);
+        TransactionId id = TestIds.born(1, 2);
+        Birth birth = new Birth(TestIds.GROUP, TestIds.INCARNATION, 77, 5);
         assertThat(TransactionId.upperBound(birth)).hasSize(40).startsWith(id.incarnationText());
         assertThat(id.incarnationText()).hasSize(16);
-        assertThat(Births.bornElsewhere(1, 2).incarnationText()).isNotEqualTo(id.incarnationText());
+        assertThat(TestIds.ofOtherIncarnation(1, 2).incarnationText()).isNotEqualTo(id.incarnationText());
     }
 
     @ParameterizedTest
@@ -191,7 +191,7 @@ class TransactionIdTest {
 
     @Test
     void rejectsAnUnknownProtocolCode() {
-        byte[] bytes = Births.born(1, 1).toByteArray();
+        byte[] bytes = TestIds.born(1, 1).toByteArray();
         bytes[18] |= (byte) 0xc0;
         assertThatExceptionOfType(MalformedTransactionIdException.class).isThrownBy(() -> TransactionId.ofBytes(bytes));
     }
@@ -214,8 +214,8 @@ class TransactionIdTest {
 
     @Test
     void signingKeyDoesNotRevealItsSecretInToString() {
-        String secret = new String(Births.KEY.toByteArray(), StandardCharsets.US_ASCII);
-        assertThat(Births.KEY.toString()).doesNotContain(secret).doesNotContain(secret.substring(0, 8));
+        String secret = new String(TestIds.KEY.toByteArray(), StandardCharsets.US_ASCII);
+        assertThat(TestIds.KEY.toString()).doesNotContain(secret).doesNotContain(secret.substring(0, 8));
     }
 
     @Test

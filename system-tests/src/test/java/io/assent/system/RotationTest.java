@@ -8,6 +8,7 @@ import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
+/** Tests the choice of the long system tests that a CI run includes. */
 class RotationTest {
 
     @Test
@@ -23,7 +24,7 @@ class RotationTest {
     }
 
     @Test
-    void theWholeSampleRunsAll() {
+    void wholeSampleRunsEveryRotatingClass() {
         assertThat(Rotation.chosenBy(new Sample("whole"))).isEqualTo(Rotation.CLASSES);
     }
 }

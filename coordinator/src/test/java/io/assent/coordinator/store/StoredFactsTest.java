@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
-import io.assent.protocol.Births;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.Member;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.Protocol;
@@ -111,7 +111,7 @@ class StoredFactsTest {
     }
 
     private static KeyedBegin begin(long sequence) {
-        return new KeyedBegin(Births.born(1, sequence), "digest");
+        return new KeyedBegin(TestIds.born(1, sequence), "digest");
     }
 
     @Test
@@ -154,17 +154,17 @@ class StoredFactsTest {
     @Test
     @Tag("E8")
     void anImportedKeySurvivesARestartAndExpiresOnlyWithItsOriginalGroup() throws IOException {
-        int home = Births.GROUP + 1;
+        int home = TestIds.GROUP + 1;
         TransactionId foreign =
-                TransactionId.issue(new TransactionId.Birth(home, 7, 1, 5), Protocol.TWO_PHASE, 0, Births.KEY);
-        GroupState state = new GroupState(Births.GROUP, facts);
-        state.apply(new LogRecord.Founded(Births.INCARNATION, Births.KEY, 0, List.of()), 1);
+                TransactionId.issue(new TransactionId.Birth(home, 7, 1, 5), Protocol.TWO_PHASE, 0, TestIds.KEY);
+        GroupState state = new GroupState(TestIds.GROUP, facts);
+        state.apply(new LogRecord.Founded(TestIds.INCARNATION, TestIds.KEY, 0, List.of()), 1);
         state.apply(new LogRecord.Version(ClusterVersion.MEMBERSHIP), 1);
         state.apply(
                 new LogRecord.Imported(
                         new SlotPart(1, SLOTS.getFirst()), null, List.of(new SlotKey("moved", foreign)), true),
                 1);
-        state.apply(new LogRecord.Aborted(Births.born(1, 9)), 1);
+        state.apply(new LogRecord.Aborted(TestIds.born(1, 9)), 1);
         flush();
         Horizon beyond = new Horizon(1, 9);
         state.apply(new LogRecord.Forgotten(beyond, new BirthMark(1, beyond)), 1);
@@ -181,15 +181,15 @@ class StoredFactsTest {
     }
 
     private void compareWithTheHeap(Random random, String seed) throws IOException {
-        GroupState expected = new GroupState(Births.GROUP);
-        GroupState actual = new GroupState(Births.GROUP, facts);
+        GroupState expected = new GroupState(TestIds.GROUP);
+        GroupState actual = new GroupState(TestIds.GROUP, facts);
         boolean frozen = false;
         for (int step = 0; step < 3_000; step++) {
             long term = 1L + step / 1_000;
             LogRecord record = randomRecord(random, step % 1_000, term);
             assertThat(actual.apply(record, term)).as(seed).isEqualTo(expected.apply(record, term));
             TransactionId id =
-                    Births.born(1 + random.nextInt((int) term), Math.max(0, step % 1_000 / 4 - random.nextInt(40)));
+                    TestIds.born(1 + random.nextInt((int) term), Math.max(0, step % 1_000 / 4 - random.nextInt(40)));
             String key = "key-" + random.nextInt(30);
             assertThat(actual.read(id)).as(seed).isEqualTo(expected.read(id));
             assertThat(actual.findByKey(key)).as(seed).isEqualTo(expected.findByKey(key));
@@ -213,10 +213,10 @@ class StoredFactsTest {
     private static LogRecord randomRecord(Random random, int step, long term) {
         if (step == 0) {
             // The second term starts with a record that clears the group.
-            return new LogRecord.Founded(Births.INCARNATION, Births.KEY, term == 2 ? Births.INCARNATION : 0, SLOTS);
+            return new LogRecord.Founded(TestIds.INCARNATION, TestIds.KEY, term == 2 ? TestIds.INCARNATION : 0, SLOTS);
         }
         long sequence = Math.max(0, step / 4 - random.nextInt(5));
-        TransactionId id = Births.born(term, sequence);
+        TransactionId id = TestIds.born(term, sequence);
         Horizon horizon = new Horizon(term, Math.max(0, sequence - 20));
         // A transaction has one key, which later transactions use again.
         String key = "key-" + Long.remainderUnsigned(sequence * sequence, 30);
@@ -226,8 +226,8 @@ class StoredFactsTest {
             case 3, 4 -> new LogRecord.Decided(id, List.of(MEMBER), 3);
             case 5, 6, 7 ->
                 new LogRecord.Acknowledged(
-                        Births.born(term, Math.max(0, sequence - random.nextInt(3) * 3L)), List.of("a"));
-            default -> new LogRecord.Aborted(Births.born(term, Math.max(0, sequence - 4)));
+                        TestIds.born(term, Math.max(0, sequence - random.nextInt(3) * 3L)), List.of("a"));
+            default -> new LogRecord.Aborted(TestIds.born(term, Math.max(0, sequence - 4)));
         };
     }
 

@@ -2,7 +2,7 @@ package io.assent.protocol.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.assent.protocol.Births;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.state.ApplyResult;
 import io.assent.protocol.state.BirthMark;
 import io.assent.protocol.state.Catalog;
@@ -25,11 +25,11 @@ import org.junit.jupiter.api.Test;
 class SlotExportTest {
 
     private static final SlotRange ALL = new SlotRange(0, SlotRange.SLOTS - 1);
-    private static final Catalog.SlotMove MOVE = new Catalog.SlotMove(5, ALL, Births.GROUP, 9);
+    private static final Catalog.SlotMove MOVE = new Catalog.SlotMove(5, ALL, TestIds.GROUP, 9);
     private static final SlotPart WHOLE = new SlotPart(5, ALL);
     private static final List<String> KEYS = List.of("a", "b", "c", "d", "e");
 
-    private final GroupState source = founded(Births.GROUP, List.of(ALL));
+    private final GroupState source = founded(TestIds.GROUP, List.of(ALL));
     private final GroupState target = founded(9, List.of());
     private final SlotExport export = new SlotExport(MOVE, source, 2);
 
@@ -39,13 +39,13 @@ class SlotExportTest {
 
     private static GroupState founded(int group, List<SlotRange> slots) {
         GroupState state = new GroupState(group);
-        state.apply(new LogRecord.Founded(Births.INCARNATION, Births.KEY, 0, slots), 1);
+        state.apply(new LogRecord.Founded(TestIds.INCARNATION, TestIds.KEY, 0, slots), 1);
         state.apply(new LogRecord.Version(ClusterVersion.MEMBERSHIP), 1);
         return state;
     }
 
     private ApplyResult begin(String key, long sequence) {
-        return source.apply(new LogRecord.Enrolled(Births.born(1, sequence), null, 0, 0, key, "digest"), 1);
+        return source.apply(new LogRecord.Enrolled(TestIds.born(1, sequence), null, 0, 0, key, "digest"), 1);
     }
 
     private List<LogRecord.Imported> pages(SlotPart part) {
@@ -80,7 +80,7 @@ class SlotExportTest {
         source.apply(new LogRecord.Released(WHOLE), 1);
 
         assertThat(begin("new", 10)).isEqualTo(ApplyResult.Known.SLOT_ELSEWHERE);
-        assertThat(begin("a", 11)).isEqualTo(new ApplyResult.KeyOf(Births.born(1, 0), true));
+        assertThat(begin("a", 11)).isEqualTo(new ApplyResult.KeyOf(TestIds.born(1, 0), true));
     }
 
     @Test
@@ -155,6 +155,6 @@ class SlotExportTest {
 
     private static LogRecord homeAt(long sequence) {
         return new LogRecord.HomesAdvanced(
-                new HomeHorizons(new TreeMap<>(Map.of(Births.GROUP, new Horizon(1, sequence)))));
+                new HomeHorizons(new TreeMap<>(Map.of(TestIds.GROUP, new Horizon(1, sequence)))));
     }
 }

@@ -3,7 +3,7 @@ package io.assent.protocol.paxoscommit;
 import static io.assent.protocol.paxoscommit.PaxosFixtures.T;
 
 import io.assent.protocol.AcceptorId;
-import io.assent.protocol.Births;
+import io.assent.protocol.TestIds;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -25,7 +25,7 @@ final class AcceptorProcess {
         this.id = id;
         this.rules = rules;
         this.checker = checker;
-        this.acceptor = new Acceptor(id, Births.GROUP);
+        this.acceptor = new Acceptor(id, TestIds.GROUP);
     }
 
     AcceptorId id() {
@@ -127,7 +127,7 @@ final class AcceptorProcess {
         if (!rules.keepsDisk()) {
             disk.clear();
         }
-        acceptor = new Acceptor(id, Births.GROUP);
+        acceptor = new Acceptor(id, TestIds.GROUP);
         disk.forEach(batch -> AcceptorRecordCodec.decode(batch).forEach(acceptor::apply));
         boolean deleted = acceptor.state(T).learned() || acceptor.isForgotten(T) && acceptor.kept(T) == null;
         if (!deleted && highestPromiseSent.isAbove(acceptor.state(T).promised())) {

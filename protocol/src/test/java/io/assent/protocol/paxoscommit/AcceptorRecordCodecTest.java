@@ -15,7 +15,7 @@ import static io.assent.protocol.paxoscommit.PaxosFixtures.votes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.assent.protocol.Births;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.state.Horizon;
 import java.io.UncheckedIOException;
 import java.util.Arrays;
@@ -40,7 +40,7 @@ class AcceptorRecordCodecTest {
                     .kept(T),
             acceptor(A, phase1a(9)).kept(T),
             new AcceptorRecord.SealSet(seal(3)),
-            new AcceptorRecord.HorizonPassed(Births.INCARNATION, new Horizon(5, 10)),
+            new AcceptorRecord.HorizonPassed(TestIds.INCARNATION, new Horizon(5, 10)),
             new AcceptorRecord.RoundsUsed(99));
 
     @Test
@@ -53,7 +53,7 @@ class AcceptorRecordCodecTest {
 
     @Test
     void decodesALegacySealRecordWithoutALeaderTerm() {
-        String incarnation = HexFormat.of().toHexDigits(Births.INCARNATION);
+        String incarnation = HexFormat.of().toHexDigits(TestIds.INCARNATION);
         byte[] kindSix = HexFormat.of()
                 .parseHex("01" + "00000001" + "06" + incarnation + "0000000000000001" + "0000000000000005"
                         + "000000000000000a" + "0000000000000003");

@@ -16,7 +16,7 @@ import static io.assent.protocol.paxoscommit.PaxosFixtures.votes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.assent.protocol.Births;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.paxoscommit.AcceptorReply.Reason;
 import java.util.List;
 import java.util.TreeMap;
@@ -148,7 +148,7 @@ class AcceptorStateTest {
         assertThatThrownBy(() -> new AcceptorRequest.VoteBundle(T, PARTICIPANTS, List.of()))
                 .hasMessageContaining("only votes of registered participants");
         assertThatThrownBy(() -> votes("bank-x")).hasMessageContaining("only votes of registered participants");
-        assertThatThrownBy(() -> new AcceptorRequest.VoteBundle(Births.born(1, 1), PARTICIPANTS, List.of("bank-a")))
+        assertThatThrownBy(() -> new AcceptorRequest.VoteBundle(TestIds.born(1, 1), PARTICIPANTS, List.of("bank-a")))
                 .hasMessageContaining("it uses TWO_PHASE");
         assertThatThrownBy(() -> registered("bank-a", "bank-a")).hasMessageContaining("registered twice");
         assertThatThrownBy(() -> new Proposal(PARTICIPANTS, new TreeMap<>()))

@@ -18,7 +18,7 @@ import static io.assent.protocol.paxoscommit.PaxosFixtures.votes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.protocol.AcceptorId;
-import io.assent.protocol.Births;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.TransactionId;
@@ -53,7 +53,7 @@ class AcceptorTest {
         assertThat(acceptor.on(new AcceptorId(A.replica(), A.incarnation() + 1), votes("bank-a")))
                 .isEqualTo(new Acceptor.Step(null, misaddressed));
         TransactionId elsewhere = TransactionId.issue(
-                new TransactionId.Birth(Births.GROUP + 1, 1, 1, 1), Protocol.PAXOS_COMMIT, 0, Births.KEY);
+                new TransactionId.Birth(TestIds.GROUP + 1, 1, 1, 1), Protocol.PAXOS_COMMIT, 0, TestIds.KEY);
         assertThat(reply(acceptor, new AcceptorRequest.Phase1a(elsewhere, ballot(3))))
                 .isEqualTo(misaddressed);
     }
@@ -131,7 +131,7 @@ class AcceptorTest {
     void acceptsASealWithALowerBallotForADisjointRangeOfTerms() {
         Acceptor acceptor = acceptor(A, seal(30));
         AcceptorRequest.Seal later =
-                new AcceptorRequest.Seal(Births.INCARNATION, 6, new Horizon(8, 1), PaxosFixtures.LEADER_TERM, ballot(4));
+                new AcceptorRequest.Seal(TestIds.INCARNATION, 6, new Horizon(8, 1), PaxosFixtures.LEADER_TERM, ballot(4));
         assertThat(reply(acceptor, later)).isInstanceOf(AcceptorReply.Sealed.class);
     }
 
@@ -160,7 +160,7 @@ class AcceptorTest {
         Acceptor acceptor = acceptor(A, votes("bank-a"), LEARNED);
         assertThat(acceptor.size()).isZero();
         assertThat(acceptor.kept(T)).isEqualTo(new AcceptorRecord.MarkedLearned(T));
-        Acceptor above = acceptor(A, new AcceptorRequest.Forget(Births.INCARNATION, new Horizon(5, 2)));
+        Acceptor above = acceptor(A, new AcceptorRequest.Forget(TestIds.INCARNATION, new Horizon(5, 2)));
         reply(above, votes("bank-a"));
         reply(above, LEARNED);
         assertThat(above.kept(T)).isEqualTo(new AcceptorRecord.MarkedLearned(T));
@@ -244,11 +244,11 @@ class AcceptorTest {
     @Test
     void retentionHorizonNeverMovesBackwards() {
         Acceptor acceptor = acceptor(A, forget());
-        AcceptorRequest lower = new AcceptorRequest.Forget(Births.INCARNATION, new Horizon(4, 0));
+        AcceptorRequest lower = new AcceptorRequest.Forget(TestIds.INCARNATION, new Horizon(4, 0));
         assertThat(acceptor.on(A, lower))
                 .isEqualTo(
-                        new Acceptor.Step(null, new AcceptorReply.Forgotten(Births.INCARNATION, new Horizon(5, 10))));
-        acceptor.apply(new AcceptorRecord.HorizonPassed(Births.INCARNATION, new Horizon(4, 0)));
+                        new Acceptor.Step(null, new AcceptorReply.Forgotten(TestIds.INCARNATION, new Horizon(5, 10))));
+        acceptor.apply(new AcceptorRecord.HorizonPassed(TestIds.INCARNATION, new Horizon(4, 0)));
         assertThat(acceptor.isForgotten(T)).isTrue();
     }
 
@@ -287,7 +287,7 @@ class AcceptorTest {
                 LEARNED,
                 new AcceptorRequest.Phase1a(other, ballot(4)),
                 forget(),
-                new AcceptorRequest.Seal(Births.INCARNATION, 6, new Horizon(6, 0), PaxosFixtures.LEADER_TERM, ballot(5)),
+                new AcceptorRequest.Seal(TestIds.INCARNATION, 6, new Horizon(6, 0), PaxosFixtures.LEADER_TERM, ballot(5)),
                 new AcceptorRequest.TakeRounds(1, 9));
         Acceptor copy = acceptor(A);
         acceptor.groupRecords().forEach(copy::apply);

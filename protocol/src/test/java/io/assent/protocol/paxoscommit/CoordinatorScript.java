@@ -11,7 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.assent.protocol.AbortReason;
 import io.assent.protocol.AcceptorId;
 import io.assent.protocol.AcceptorList;
-import io.assent.protocol.Births;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.CommitMember;
 import io.assent.protocol.HeuristicKind;
 import io.assent.protocol.Member;
@@ -71,7 +71,7 @@ final class CoordinatorScript {
     private CoordinatorScript(GroupState log, long term, Step first) {
         this.log = log;
         this.term = term;
-        ACCEPTORS.acceptors().forEach(entry -> acceptors.put(entry.id(), new Acceptor(entry.id(), Births.GROUP)));
+        ACCEPTORS.acceptors().forEach(entry -> acceptors.put(entry.id(), new Acceptor(entry.id(), TestIds.GROUP)));
         step = first;
         trackActions(first);
     }
@@ -169,10 +169,10 @@ final class CoordinatorScript {
     }
 
     private static GroupState newLog() {
-        GroupState state = new GroupState(Births.GROUP);
+        GroupState state = new GroupState(TestIds.GROUP);
         state.apply(
                 new LogRecord.Founded(
-                        Births.INCARNATION, Births.KEY, 0, List.of(new SlotRange(0, SlotRange.SLOTS - 1))),
+                        TestIds.INCARNATION, TestIds.KEY, 0, List.of(new SlotRange(0, SlotRange.SLOTS - 1))),
                 TERM);
         state.apply(new LogRecord.Acceptors(ACCEPTORS), TERM);
         return state;

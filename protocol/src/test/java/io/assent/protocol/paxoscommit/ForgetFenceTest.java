@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.protocol.AcceptorId;
 import io.assent.protocol.AcceptorList;
-import io.assent.protocol.Births;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.coordinator.LeaderTable;
 import io.assent.protocol.state.GroupState;
@@ -25,14 +25,14 @@ class ForgetFenceTest {
     private static final Horizon TARGET = Horizon.endOf(1);
     private static final AcceptorList.Entry ACCEPTOR = new AcceptorList.Entry(new AcceptorId("n1", 1), "http://n1");
 
-    private final GroupState state = new GroupState(Births.GROUP);
+    private final GroupState state = new GroupState(TestIds.GROUP);
     private final List<AcceptorRequest.Seal> seals = new ArrayList<>();
     private final List<Consumer<@Nullable AcceptorReply>> replies = new ArrayList<>();
     private final ForgetFence fence =
             new ForgetFence(new EmptyTable(), () -> state, new OneAcceptor(), id -> false, (id, ballot) -> {}, TIMEOUT);
 
     ForgetFenceTest() {
-        state.apply(new LogRecord.Founded(Births.INCARNATION, Births.KEY, 0, List.of()), 1);
+        state.apply(new LogRecord.Founded(TestIds.INCARNATION, TestIds.KEY, 0, List.of()), 1);
         state.apply(new LogRecord.Acceptors(new AcceptorList(List.of(ACCEPTOR))), 1);
         fence.sealUpTo(TARGET, 0);
     }

@@ -3,7 +3,7 @@ package io.assent.protocol.paxoscommit;
 import static io.assent.protocol.paxoscommit.PaxosFixtures.born;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.assent.protocol.Births;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.state.Horizon;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -36,14 +36,14 @@ class LearnedTransactionsTest {
         SEQUENCES.forEach(sequence -> learned.add(born(5, sequence)));
         learned.add(born(6, 0));
 
-        learned.forget(Births.INCARNATION, new Horizon(5, 65_534));
+        learned.forget(TestIds.INCARNATION, new Horizon(5, 65_534));
         assertThat(learned.contains(born(5, 65_535))).isTrue();
-        learned.forget(Births.INCARNATION, new Horizon(5, 131_070));
+        learned.forget(TestIds.INCARNATION, new Horizon(5, 131_070));
         assertThat(learned.contains(born(5, 65_535))).isFalse();
         assertThat(learned.contains(born(5, 131_071))).isTrue();
-        learned.forget(Births.INCARNATION + 1, new Horizon(7, 0));
+        learned.forget(TestIds.INCARNATION + 1, new Horizon(7, 0));
         assertThat(learned.contains(born(6, 0))).isTrue();
-        learned.forget(Births.INCARNATION, new Horizon(6, 0));
+        learned.forget(TestIds.INCARNATION, new Horizon(6, 0));
         assertThat(learned.contains(born(5, 131_071))).isFalse();
         assertThat(learned.contains(born(6, 0))).isTrue();
     }
@@ -55,7 +55,7 @@ class LearnedTransactionsTest {
                         LongStream.range(0, 3).forEach(sequence -> learned.add(born(term, sequence * 65_536))));
         assertThat(learned.chunks()).isEqualTo(99 * 3);
 
-        learned.forget(Births.INCARNATION, new Horizon(100, 0));
+        learned.forget(TestIds.INCARNATION, new Horizon(100, 0));
 
         assertThat(learned.chunks()).isZero();
     }

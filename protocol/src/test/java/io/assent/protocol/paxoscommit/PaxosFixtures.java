@@ -2,7 +2,7 @@ package io.assent.protocol.paxoscommit;
 
 import io.assent.protocol.AcceptorId;
 import io.assent.protocol.AcceptorList;
-import io.assent.protocol.Births;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.paxoscommit.RegistrarValue.Address;
@@ -31,7 +31,7 @@ final class PaxosFixtures {
     private PaxosFixtures() {}
 
     static TransactionId born(long term, long sequence) {
-        return Births.born(term, sequence, Protocol.PAXOS_COMMIT);
+        return TestIds.born(term, sequence, Protocol.PAXOS_COMMIT);
     }
 
     static Registered registered(String... participants) {
@@ -67,11 +67,11 @@ final class PaxosFixtures {
     }
 
     static AcceptorRequest.Seal seal(long leaderTerm, long ballot) {
-        return new AcceptorRequest.Seal(Births.INCARNATION, 1, new Horizon(5, 10), leaderTerm, ballot(ballot));
+        return new AcceptorRequest.Seal(TestIds.INCARNATION, 1, new Horizon(5, 10), leaderTerm, ballot(ballot));
     }
 
     static AcceptorRequest.Forget forget() {
-        return new AcceptorRequest.Forget(Births.INCARNATION, new Horizon(5, 10));
+        return new AcceptorRequest.Forget(TestIds.INCARNATION, new Horizon(5, 10));
     }
 
     static Proposal proposal(BranchValue ofA, BranchValue ofB) {
@@ -80,7 +80,7 @@ final class PaxosFixtures {
 
     /** Returns a new acceptor that has accepted or rejected each of the requests. */
     static Acceptor acceptor(AcceptorId self, AcceptorRequest... requests) {
-        Acceptor acceptor = new Acceptor(self, Births.GROUP);
+        Acceptor acceptor = new Acceptor(self, TestIds.GROUP);
         for (AcceptorRequest request : requests) {
             reply(acceptor, request);
         }

@@ -4,7 +4,7 @@ import static io.assent.protocol.paxoscommit.PaxosFixtures.T;
 
 import io.assent.protocol.AcceptorId;
 import io.assent.protocol.AcceptorList;
-import io.assent.protocol.Births;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.state.Horizon;
 import java.util.Map;
@@ -132,7 +132,7 @@ final class Proposer {
         Ballot mine = Ballot.of(acceptors, round, id(index));
         ballot = mine;
         AcceptorRequest request = sealing
-                ? new AcceptorRequest.Seal(Births.INCARNATION, 1, HORIZON, term, mine)
+                ? new AcceptorRequest.Seal(TestIds.INCARNATION, 1, HORIZON, term, mine)
                 : new AcceptorRequest.Phase1a(T, mine);
         acceptors.acceptors().forEach(entry -> send.accept(entry.id(), request));
     }

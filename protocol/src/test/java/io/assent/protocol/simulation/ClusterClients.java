@@ -1,6 +1,6 @@
 package io.assent.protocol.simulation;
 
-import io.assent.protocol.Births;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.state.Catalog;
@@ -92,8 +92,8 @@ final class ClusterClients {
     private void start(ChangingReplica leader, @Nullable String key) {
         ChangingGroup group = cluster.groups.get(leader.state.group());
         var birth =
-                new TransactionId.Birth(group.number, Births.INCARNATION, leader.term, leader.leadership.sequence++);
-        TransactionId id = TransactionId.issue(birth, Protocol.TWO_PHASE, 0, Births.KEY);
+                new TransactionId.Birth(group.number, TestIds.INCARNATION, leader.term, leader.leadership.sequence++);
+        TransactionId id = TransactionId.issue(birth, Protocol.TWO_PHASE, 0, TestIds.KEY);
         if (key != null) {
             group.submit(leader, new LogRecord.Enrolled(id, null, 0, 0, key, "digest"));
         }

@@ -2,7 +2,7 @@ package io.assent.protocol.simulation;
 
 import io.assent.protocol.AcceptorId;
 import io.assent.protocol.AcceptorList;
-import io.assent.protocol.Births;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.state.BirthMark;
 import io.assent.protocol.state.ClusterVersion;
@@ -54,7 +54,7 @@ final class GroupDuties {
             leader.leadership.nextDutyAt = now + INTERVAL;
             if (!ClusterHost.isInitialized(leader.state)) {
                 List<SlotRange> slots = leader.host.catalog.slots().slotsOf(group.number);
-                group.append(leader, new LogRecord.Founded(Births.INCARNATION, Births.KEY, 0, slots), leader.term);
+                group.append(leader, new LogRecord.Founded(TestIds.INCARNATION, TestIds.KEY, 0, slots), leader.term);
                 group.append(leader, new LogRecord.Version(ClusterVersion.MEMBERSHIP), leader.term);
             } else if (now < paxosCommitFrom || (recordAcceptors(leader) && settle(leader))) {
                 forget(leader);

@@ -176,7 +176,7 @@ class SimulationTest {
 
     /**
      * A seed's run changes with the simulator, so these bugs also have their own tests:
-     * {@code IdempotencyKeyStateTest}, {@code EndedElsewhereTest}, the mutants M32, M69 and M70, and the coordinator's
+     * {@code IdempotencyKeyStateTest}, {@code FinishedByAnotherLeaderTest}, the mutants M32, M69 and M70, and the coordinator's
      * {@code LeaderPaxosCommitTest}.
      */
     @ParameterizedTest

@@ -3,7 +3,7 @@ package io.assent.protocol.state;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
-import io.assent.protocol.Births;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.cluster.ClusterRequests;
 import io.assent.protocol.state.ClusterNode.State;
 import io.assent.protocol.state.GroupPlacement.Change;
@@ -53,10 +53,10 @@ class ClusterCodecTest {
     private static final LogRecord.Placed PLACED = new LogRecord.Placed(4, List.of("a", "b"));
     private static final String PLACED_BYTES = int64(4) + int32(2) + text("a") + text("b");
 
-    private static final HomeHorizons HOMES = new HomeHorizons(new TreeMap<>(Map.of(Births.GROUP, new Horizon(1, 2))));
+    private static final HomeHorizons HOMES = new HomeHorizons(new TreeMap<>(Map.of(TestIds.GROUP, new Horizon(1, 2))));
     private static final String HOMES_BYTES = int32(1) + "0003" + int64(1) + int64(2);
 
-    private static final SlotKey KEY = new SlotKey("k", Births.born(2, 1));
+    private static final SlotKey KEY = new SlotKey("k", TestIds.born(2, 1));
     private static final String KEY_BYTES =
             text("k") + HexFormat.of().formatHex(KEY.transaction().toByteArray());
 

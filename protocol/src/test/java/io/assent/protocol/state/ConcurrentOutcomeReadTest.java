@@ -10,7 +10,7 @@ import static io.assent.protocol.state.GroupFixtures.heuristic;
 import static io.assent.protocol.state.GroupFixtures.resolved;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.assent.protocol.Births;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.state.OutcomeReader.Status;
@@ -69,10 +69,10 @@ class ConcurrentOutcomeReadTest {
 
     @Test
     void neverReadsACommitAsAbortedWhileTheGroupIsReinitialized() throws Exception {
-        long[] incarnation = {Births.INCARNATION};
+        long[] incarnation = {TestIds.INCARNATION};
         runWithConcurrentReaders(15_000, (id, term) -> {
             TransactionId own = TransactionId.issue(
-                    new TransactionId.Birth(Births.GROUP, incarnation[0], term, 0), Protocol.TWO_PHASE, 0, Births.KEY);
+                    new TransactionId.Birth(TestIds.GROUP, incarnation[0], term, 0), Protocol.TWO_PHASE, 0, TestIds.KEY);
             current.set(own);
             state.apply(decide(own), term);
             state.advance(term + 1);
@@ -87,7 +87,7 @@ class ConcurrentOutcomeReadTest {
 
     /** Runs each transaction in its own term while the readers poll its outcome. */
     private void runWithConcurrentReaders(int transactions, Lifecycle lifecycle) throws InterruptedException, ExecutionException {
-        current.set(Births.born(2, 0));
+        current.set(TestIds.born(2, 0));
         ExecutorService executor = Executors.newFixedThreadPool(READERS);
         try {
             List<Future<Long>> readers = new ArrayList<>();
@@ -97,7 +97,7 @@ class ConcurrentOutcomeReadTest {
             assertThat(readersStarted.await(60, TimeUnit.SECONDS)).isTrue();
             for (int i = 0; i < transactions && !stopped; i++) {
                 long term = 2 + 2L * i;
-                TransactionId id = Births.born(term, i % 3);
+                TransactionId id = TestIds.born(term, i % 3);
                 current.set(id);
                 lifecycle.apply(id, term);
             }

@@ -7,7 +7,7 @@ import static io.assent.protocol.state.GroupFixtures.decide;
 import static io.assent.protocol.state.GroupFixtures.founded;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.assent.protocol.Births;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.Vote;
@@ -42,21 +42,21 @@ class FinishedTransactionsTest {
         }
         for (long term : numbers) {
             for (long sequence : numbers) {
-                assertThat(finished.get(Horizon.of(Births.born(term, sequence))))
+                assertThat(finished.get(Horizon.of(TestIds.born(term, sequence))))
                         .isEqualTo(new TransactionStatus.Finished(
                                 Outcome.COMMITTED, List.of(new MemberVote(term + "." + sequence, Vote.YES))));
             }
         }
         assertThat(finished.size()).isEqualTo(64);
-        assertThat(finished.get(Horizon.of(Births.born(2, 0)))).isNull();
-        assertThat(finished.get(Horizon.of(Births.born(0, 2)))).isNull();
+        assertThat(finished.get(Horizon.of(TestIds.born(2, 0)))).isNull();
+        assertThat(finished.get(Horizon.of(TestIds.born(0, 2)))).isNull();
     }
 
     @Test
     void secondPutDoesNotOverwriteAStoredOutcome() {
         finished.put(new Horizon(1, 1), Outcome.COMMITTED, MEMBERS);
         finished.put(new Horizon(1, 1), Outcome.ABORTED, List.of());
-        assertThat(finished.get(Horizon.of(Births.born(1, 1))))
+        assertThat(finished.get(Horizon.of(TestIds.born(1, 1))))
                 .isEqualTo(new TransactionStatus.Finished(Outcome.COMMITTED, MEMBERS));
         assertThat(finished.size()).isEqualTo(1);
     }
@@ -114,7 +114,7 @@ class FinishedTransactionsTest {
             }
         }
         for (int i = 2; i < 2_000; i++) {
-            assertThat(late.get(Horizon.of(Births.born(1, i))))
+            assertThat(late.get(Horizon.of(TestIds.born(1, i))))
                     .isEqualTo(new TransactionStatus.Finished(
                             Outcome.COMMITTED, List.of(new MemberVote("p" + i, Vote.YES))));
         }
@@ -144,14 +144,14 @@ class FinishedTransactionsTest {
         GroupState read = GroupStateCodec.read(new DataInputStream(new ByteArrayInputStream(bytes.toByteArray())));
 
         for (int i = 0; i <= 10_000; i++) {
-            assertThat(read.read(Births.born(1, i))).isEqualTo(state.read(Births.born(1, i)));
+            assertThat(read.read(TestIds.born(1, i))).isEqualTo(state.read(TestIds.born(1, i)));
         }
     }
 
     private static TransactionId finishMany(GroupState state, int first, int count) {
-        TransactionId id = Births.born(1, first);
+        TransactionId id = TestIds.born(1, first);
         for (int i = 0; i < count; i++) {
-            id = Births.born(1, first + i);
+            id = TestIds.born(1, first + i);
             state.apply(decide(id, A, B), 1);
             state.apply(acknowledged(id, "a", "b"), 1);
         }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.protocol.AcceptorId;
 import io.assent.protocol.AcceptorList;
-import io.assent.protocol.Births;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.HeuristicKind;
 import io.assent.protocol.IncarnationKey;
 import io.assent.protocol.Member;
@@ -40,17 +40,17 @@ final class GroupFixtures {
 
     /** Returns the state of an initialized group without transactions. */
     static GroupState founded() {
-        GroupState state = new GroupState(Births.GROUP);
-        assertThat(state.apply(founding(Births.INCARNATION, 0), 1)).isEqualTo(ApplyResult.Known.APPLIED);
+        GroupState state = new GroupState(TestIds.GROUP);
+        assertThat(state.apply(founding(TestIds.INCARNATION, 0), 1)).isEqualTo(ApplyResult.Known.APPLIED);
         return state;
     }
 
     static LogRecord.Founded founding(long incarnation, long replaces) {
-        return new LogRecord.Founded(incarnation, Births.KEY, replaces, ALL_SLOTS);
+        return new LogRecord.Founded(incarnation, TestIds.KEY, replaces, ALL_SLOTS);
     }
 
     static LogRecord.Founded founding(List<SlotRange> slots) {
-        return new LogRecord.Founded(Births.INCARNATION, new IncarnationKey(new byte[32]), 0, slots);
+        return new LogRecord.Founded(TestIds.INCARNATION, new IncarnationKey(new byte[32]), 0, slots);
     }
 
     static LogRecord.Enrolled enroll(TransactionId id, Member... members) {

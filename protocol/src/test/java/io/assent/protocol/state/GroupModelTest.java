@@ -18,7 +18,7 @@ import static io.assent.protocol.state.GroupFixtures.onePhaseResult;
 import static io.assent.protocol.state.GroupFixtures.resolved;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.assent.protocol.Births;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.TransactionId;
 import java.util.ArrayList;
@@ -43,7 +43,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class GroupModelTest {
 
     private static final long BIRTH = 5;
-    private static final TransactionId T = Births.born(BIRTH, 3);
+    private static final TransactionId T = TestIds.born(BIRTH, 3);
 
     private record Entry(LogRecord record, long term) {}
 
@@ -55,13 +55,13 @@ class GroupModelTest {
     private static Map<String, List<Entry>> startStates() {
         Map<String, List<Entry>> all = new LinkedHashMap<>();
         all.put("absent", List.of());
-        all.put("absent, its term is over", List.of(at(BIRTH + 1, abort(Births.born(BIRTH + 1, 0)))));
+        all.put("absent, its term is over", List.of(at(BIRTH + 1, abort(TestIds.born(BIRTH + 1, 0)))));
         all.put("enrolled without members", List.of(at(BIRTH, enrollWithoutMembers(T))));
         all.put("enrolled under a key", List.of(at(BIRTH, enrollWithKey("k", "d", T))));
         all.put(
                 "rejected for a used key",
-                List.of(at(BIRTH, enrollWithKey("k", "d", Births.born(BIRTH, 4))), at(BIRTH, enrollWithKey("k", "d", T))));
-        all.put("key taken", List.of(at(BIRTH, enrollWithKey("k", "d", Births.born(BIRTH, 4)))));
+                List.of(at(BIRTH, enrollWithKey("k", "d", TestIds.born(BIRTH, 4))), at(BIRTH, enrollWithKey("k", "d", T))));
+        all.put("key taken", List.of(at(BIRTH, enrollWithKey("k", "d", TestIds.born(BIRTH, 4)))));
         all.put("enrolled", List.of(at(BIRTH, enroll(T, A))));
         all.put("adopted", List.of(at(BIRTH, enroll(T, A)), at(BIRTH + 1, adopt(T))));
         all.put("adopted without members", List.of(at(BIRTH, enrollWithoutMembers(T)), at(BIRTH + 2, adopt(T))));
@@ -117,7 +117,7 @@ class GroupModelTest {
                                 forget(BIRTH, 2),
                                 forget(BIRTH, 3),
                                 forget(BIRTH + 1, 0),
-                                abort(Births.bornElsewhere(5, 3))))
+                                abort(TestIds.ofOtherIncarnation(5, 3))))
                 .toList();
         for (LogRecord record : records) {
             for (long term : LongStream.rangeClosed(BIRTH - 1, BIRTH + 3).toArray()) {
@@ -137,8 +137,8 @@ class GroupModelTest {
             Random random = new Random(seed);
             List<TransactionId> ids = new ArrayList<>();
             for (int sequence = 0; sequence < 3; sequence++) {
-                ids.add(Births.born(1, sequence));
-                ids.add(Births.born(2, sequence));
+                ids.add(TestIds.born(1, sequence));
+                ids.add(TestIds.born(2, sequence));
             }
             StateAndModel pair = new StateAndModel(ids);
             long term = 1;
@@ -200,7 +200,7 @@ class GroupModelTest {
         long term = 1;
         for (int i = 0; i < 200; i++) {
             term += random.nextInt(40) == 0 ? 1 : 0;
-            TransactionId id = Births.born(Math.max(1, term - random.nextInt(2)), random.nextInt(40));
+            TransactionId id = TestIds.born(Math.max(1, term - random.nextInt(2)), random.nextInt(40));
             List<LogRecord> possible = records(id);
             boolean forgets = random.nextInt(20) == 0;
             log.add(at(
@@ -218,12 +218,12 @@ class GroupModelTest {
     /** Applies records to both the state and the model, and asserts that they agree. */
     private static final class StateAndModel {
         private final GroupState state = founded();
-        private final GroupModel model = new GroupModel(Births.INCARNATION);
+        private final GroupModel model = new GroupModel(TestIds.INCARNATION);
         private final List<TransactionId> observed;
 
         StateAndModel(List<TransactionId> observed) {
             this.observed = observed;
-            model.apply(abort(Births.bornElsewhere(1, 1)), 1);
+            model.apply(abort(TestIds.ofOtherIncarnation(1, 1)), 1);
         }
 
         void apply(LogRecord record, long term, String when) {

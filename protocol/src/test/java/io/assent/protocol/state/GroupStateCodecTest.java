@@ -21,7 +21,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatException;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
-import io.assent.protocol.Births;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.state.ApplyResult.Known;
@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Test;
 class GroupStateCodecTest {
 
     private static TransactionId t(long sequence) {
-        return Births.born(5, sequence);
+        return TestIds.born(5, sequence);
     }
 
     /** Returns a state with transactions in every phase, an idempotency key, acceptor lists and a horizon. */
@@ -87,10 +87,10 @@ class GroupStateCodecTest {
         assertThat(copy.holders()).isEqualTo(state.holders()).containsExactly("n1", "n2", "n3");
         assertThat(copy.marks()).isEqualTo(state.marks()).isNotEmpty();
         assertThat(copy.founded()).isEqualTo(state.founded());
-        assertThat(copy.incarnationKey()).isEqualTo(Births.KEY);
+        assertThat(copy.incarnationKey()).isEqualTo(TestIds.KEY);
         assertThat(copy.finishedCount()).isEqualTo(state.finishedCount()).isEqualTo(4);
         assertThat(copy.findByKey("k")).isEqualTo(new GroupState.KeyedBegin(t(3), "digest"));
-        assertThat(copy.group()).isEqualTo(Births.GROUP);
+        assertThat(copy.group()).isEqualTo(TestIds.GROUP);
     }
 
     @Test
@@ -137,11 +137,11 @@ class GroupStateCodecTest {
                 abort(t(3)),
                 GroupFixtures.onePhaseResult(t(4), Outcome.ABORTED),
                 forget(5, 9),
-                enrollWithKey("k", "other", Births.born(7, 0))));
+                enrollWithKey("k", "other", TestIds.born(7, 0))));
         for (LogRecord record : more) {
             assertThat(copy.apply(record, 7)).as("%s", record).isEqualTo(state.apply(record, 7));
         }
-        assertThat(copy.apply(enrollWithKey("k", "other", Births.born(7, 0)), 7)).isEqualTo(Known.APPLIED);
+        assertThat(copy.apply(enrollWithKey("k", "other", TestIds.born(7, 0)), 7)).isEqualTo(Known.APPLIED);
         assertThat(snapshot(copy)).isEqualTo(snapshot(state));
     }
 
@@ -151,7 +151,7 @@ class GroupStateCodecTest {
         assertThat(copy.group()).isEqualTo(65_535);
         assertThat(copy.founded()).isNull();
         assertThat(copy.lastTerm()).isZero();
-        copy.apply(GroupFixtures.founding(Births.INCARNATION, 0), 1);
+        copy.apply(GroupFixtures.founding(TestIds.INCARNATION, 0), 1);
         assertThat(copy.founded()).isNotNull();
     }
 

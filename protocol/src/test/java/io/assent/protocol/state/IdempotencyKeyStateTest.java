@@ -12,7 +12,7 @@ import static io.assent.protocol.state.GroupFixtures.open;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
-import io.assent.protocol.Births;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.state.ApplyResult.Known;
@@ -29,8 +29,8 @@ import org.junit.jupiter.api.Test;
 @Tag("D2")
 class IdempotencyKeyStateTest {
 
-    private static final TransactionId T = Births.born(5, 0);
-    private static final TransactionId LATER = Births.born(5, 1);
+    private static final TransactionId T = TestIds.born(5, 0);
+    private static final TransactionId LATER = TestIds.born(5, 1);
 
     private final GroupState state = founded();
 
@@ -101,7 +101,7 @@ class IdempotencyKeyStateTest {
         state.apply(enrollWithKey("k", "digest", LATER), 5);
         assertThat(state.apply(enrollWithKey("k", "digest", LATER), 6)).isEqualTo(new ApplyResult.KeyOf(T, true));
         // A begin that first reaches the log in a later term is rejected without a key lookup.
-        assertThat(state.apply(enrollWithKey("k", "digest", Births.born(5, 2)), 6))
+        assertThat(state.apply(enrollWithKey("k", "digest", TestIds.born(5, 2)), 6))
                 .isEqualTo(Known.DEAD);
     }
 
@@ -142,7 +142,7 @@ class IdempotencyKeyStateTest {
 
     @Test
     void D2_rejectsAKeyInAHashSlotThatTheGroupDoesNotOwn() {
-        GroupState half = new GroupState(Births.GROUP);
+        GroupState half = new GroupState(TestIds.GROUP);
         half.apply(GroupFixtures.founding(List.of(new SlotRange(0, 100), new SlotRange(0x31C3 + 1, 16_383))), 1);
         assertThat(half.apply(enrollWithKey("123456789", "", T), 5)).isEqualTo(Known.SLOT_ELSEWHERE);
         assertThat(half.findByKey("123456789")).isNull();
@@ -152,7 +152,7 @@ class IdempotencyKeyStateTest {
 
     @Test
     void D2_acceptsAKeyInAnySlotRangeThatTheGroupOwns() {
-        GroupState half = new GroupState(Births.GROUP);
+        GroupState half = new GroupState(TestIds.GROUP);
         half.apply(GroupFixtures.founding(List.of(new SlotRange(0, 100), new SlotRange(0x31C3, 0x31C3))), 1);
         assertThat(half.apply(enrollWithKey("123456789", "", T), 5)).isEqualTo(Known.APPLIED);
     }
@@ -171,7 +171,7 @@ class IdempotencyKeyStateTest {
         state.apply(forget(5, 0), 5);
         assertThat(state.findByKey("k")).isNull();
         assertThat(state.findByKey("l")).isEqualTo(new KeyedBegin(LATER, "digest"));
-        TransactionId again = Births.born(5, 2);
+        TransactionId again = TestIds.born(5, 2);
         assertThat(state.apply(enrollWithKey("k", "digest", again), 5)).isEqualTo(Known.APPLIED);
         assertThat(state.findByKey("k")).isEqualTo(new KeyedBegin(again, "digest"));
     }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
-import io.assent.protocol.Births;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.HeuristicKind;
 import io.assent.protocol.Member;
 import io.assent.protocol.Outcome;
@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Tests the encoding and decoding of log entries, each of which is a batch of records. */
 class LogRecordCodecTest {
 
-    private static final TransactionId T = Births.born(0xffff_ffffL, 0xffff_ffffL, Protocol.PAXOS_COMMIT);
+    private static final TransactionId T = TestIds.born(0xffff_ffffL, 0xffff_ffffL, Protocol.PAXOS_COMMIT);
     private static final Member BARE = new Member("p", "http://p", null, List.of(), false, null, null, null);
     private static final Member FULL = new Member(
             "bank-a.files_1",
@@ -42,7 +42,7 @@ class LogRecordCodecTest {
 
     private static Stream<LogRecord> recordsBeforeVersion2() {
         return Stream.of(
-                GroupFixtures.founding(Births.INCARNATION, 7),
+                GroupFixtures.founding(TestIds.INCARNATION, 7),
                 GroupFixtures.founding(List.of()),
                 GroupFixtures.founding(List.of(new SlotRange(0, 0), new SlotRange(5, 16_383))),
                 new LogRecord.Enrolled(T, null, 1, 2, null, null),
@@ -99,11 +99,11 @@ class LogRecordCodecTest {
         // Existing logs contain these bytes, so changing them requires a new format.
         List<LogRecord> batch = List.of(
                 new LogRecord.Decided(
-                        Births.born(1, 2),
+                        TestIds.born(1, 2),
                         List.of(new Member("a", "http://a", null, List.of(Protocol.TWO_PHASE), true, "t", 2, Vote.YES)),
                         3),
-                new LogRecord.Aborted(Births.born(1, 2)));
-        String id = HexFormat.of().formatHex(Births.born(1, 2).toByteArray());
+                new LogRecord.Aborted(TestIds.born(1, 2)));
+        String id = HexFormat.of().formatHex(TestIds.born(1, 2).toByteArray());
         String member = "0001" + "61" + "0008" + hex("http://a") + "00" + "01" + "01" + "01" + "0001" + "74"
                 + "00000002" + "00";
         assertThat(HexFormat.of().formatHex(LogRecordCodec.encode(batch)))

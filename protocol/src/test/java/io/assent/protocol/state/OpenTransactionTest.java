@@ -2,7 +2,7 @@ package io.assent.protocol.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.assent.protocol.Births;
+import io.assent.protocol.TestIds;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -14,7 +14,7 @@ class OpenTransactionTest {
     private static final long TIMEOUT = 30_000;
 
     private static OpenTransaction begun(long createdAt, long deadline) {
-        return OpenTransaction.begin(Births.born(5, 0), 5, createdAt, deadline);
+        return OpenTransaction.begin(TestIds.born(5, 0), 5, createdAt, deadline);
     }
 
     @Test

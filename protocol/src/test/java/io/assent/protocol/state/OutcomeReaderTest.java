@@ -16,7 +16,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.protocol.AbortReason;
 import io.assent.protocol.AbortReason.Code;
-import io.assent.protocol.Births;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.TransactionId;
@@ -43,8 +43,8 @@ import org.junit.jupiter.api.Test;
 @Tag("D3")
 class OutcomeReaderTest {
 
-    private static final TransactionId T = Births.born(5, 10);
-    private static final TransactionId PAXOS = Births.born(5, 10, Protocol.PAXOS_COMMIT);
+    private static final TransactionId T = TestIds.born(5, 10);
+    private static final TransactionId PAXOS = TestIds.born(5, 10, Protocol.PAXOS_COMMIT);
 
     private final GroupState state = founded();
 
@@ -88,8 +88,8 @@ class OutcomeReaderTest {
     @Test
     void U1_transactionOfAnotherGroupIncarnationIsExpiredInsteadOfAborted() {
         state.advance(6);
-        assertThat(status(null, Births.bornElsewhere(5, 10))).isEqualTo(Status.EXPIRED);
-        assertThat(status(table(5, 20), Births.bornElsewhere(5, 10))).isEqualTo(Status.EXPIRED);
+        assertThat(status(null, TestIds.ofOtherIncarnation(5, 10))).isEqualTo(Status.EXPIRED);
+        assertThat(status(table(5, 20), TestIds.ofOtherIncarnation(5, 10))).isEqualTo(Status.EXPIRED);
     }
 
     @Test
@@ -97,7 +97,7 @@ class OutcomeReaderTest {
         state.apply(forget(5, 10), 6);
         assertThat(status(null, T)).isEqualTo(Status.EXPIRED);
         assertThat(status(table(5, 20), T)).isEqualTo(Status.EXPIRED);
-        assertThat(status(null, Births.born(5, 11))).isEqualTo(Status.ABORTED);
+        assertThat(status(null, TestIds.born(5, 11))).isEqualTo(Status.ABORTED);
     }
 
     @Test
@@ -152,7 +152,7 @@ class OutcomeReaderTest {
     void U2_idAboveTheLeadersLastSequenceNumberIsReportedAsNeverIssued() {
         state.advance(5);
         assertThat(status(table(5, 9), T)).isEqualTo(Status.NEVER_ISSUED);
-        assertThat(status(table(5, -1), Births.born(5, 0))).isEqualTo(Status.NEVER_ISSUED);
+        assertThat(status(table(5, -1), TestIds.born(5, 0))).isEqualTo(Status.NEVER_ISSUED);
     }
 
     @Test
@@ -214,9 +214,9 @@ class OutcomeReaderTest {
 
     @Test
     void U3_everyReplicaReportsALoggedOutcome() {
-        TransactionId unacknowledged = Births.born(5, 11);
-        TransactionId aborted = Births.born(5, 12);
-        TransactionId hazard = Births.born(5, 13);
+        TransactionId unacknowledged = TestIds.born(5, 11);
+        TransactionId aborted = TestIds.born(5, 12);
+        TransactionId hazard = TestIds.born(5, 13);
         state.apply(decide(T, A), 5);
         state.apply(acknowledged(T, "a"), 5);
         state.apply(decide(unacknowledged, A), 5);
@@ -245,7 +245,7 @@ class OutcomeReaderTest {
     @Test
     void L2_lookupReturnsCommittedToEveryYesVoterOfACommittedTransaction() {
         for (boolean finished : new boolean[] {false, true}) {
-            TransactionId id = Births.born(5, finished ? 1 : 2);
+            TransactionId id = TestIds.born(5, finished ? 1 : 2);
             state.apply(decide(id, A, B, READER), 5);
             if (finished) {
                 state.apply(acknowledged(id, "a", "b"), 5);
@@ -285,10 +285,10 @@ class OutcomeReaderTest {
     void L2_branchLookupReturnsTheStatusOfAnAbortedPendingOrExpiredTransaction() {
         state.apply(abort(T), 5);
         assertThat(OutcomeReader.read(state, null, T).forBranch("a")).isEqualTo(Status.ABORTED);
-        TransactionId pending = Births.born(5, 11);
+        TransactionId pending = TestIds.born(5, 11);
         assertThat(OutcomeReader.read(state, null, pending).forBranch("a")).isEqualTo(Status.PENDING);
         state.apply(forget(5, 9), 5);
-        assertThat(OutcomeReader.read(state, null, Births.born(5, 9)).forBranch("a"))
+        assertThat(OutcomeReader.read(state, null, TestIds.born(5, 9)).forBranch("a"))
                 .isEqualTo(Status.EXPIRED);
     }
 

@@ -10,7 +10,7 @@ import static io.assent.protocol.state.GroupFixtures.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
-import io.assent.protocol.Births;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.TransactionId;
@@ -28,9 +28,9 @@ import org.junit.jupiter.api.Test;
 class PaxosCommitFloorTest {
 
     private static final long TERM = 5;
-    private static final TransactionId COMMITTED = Births.born(TERM, 1, Protocol.PAXOS_COMMIT);
-    private static final TransactionId ABSENT = Births.born(TERM, 3, Protocol.PAXOS_COMMIT);
-    private static final TransactionId ABOVE = Births.born(TERM, 4, Protocol.PAXOS_COMMIT);
+    private static final TransactionId COMMITTED = TestIds.born(TERM, 1, Protocol.PAXOS_COMMIT);
+    private static final TransactionId ABSENT = TestIds.born(TERM, 3, Protocol.PAXOS_COMMIT);
+    private static final TransactionId ABOVE = TestIds.born(TERM, 4, Protocol.PAXOS_COMMIT);
 
     private final GroupState state = GroupFixtures.founded();
 
@@ -61,7 +61,7 @@ class PaxosCommitFloorTest {
 
     @Test
     void unknownTwoPhaseTransactionBelowTheFloorStaysPending() {
-        assertThat(OutcomeReader.read(state, null, Births.born(TERM, 2)).status())
+        assertThat(OutcomeReader.read(state, null, TestIds.born(TERM, 2)).status())
                 .isEqualTo(Status.PENDING);
     }
 
@@ -96,14 +96,14 @@ class PaxosCommitFloorTest {
 
     @Test
     void restoringABackupResetsTheFloorAndReportsUnknownTransactionsAsExpired() {
-        state.restoreAs(founding(Births.INCARNATION + 1, Births.INCARNATION));
+        state.restoreAs(founding(TestIds.INCARNATION + 1, TestIds.INCARNATION));
         assertThat(state.floor()).isEqualTo(Horizon.NONE);
         assertThat(outcomes(state)).containsExactly(Status.COMMITTED, Status.EXPIRED, Status.EXPIRED);
     }
 
     @Test
     void aGroupThatIsInitializedAgainStartsWithoutAFloor() {
-        state.apply(founding(Births.INCARNATION + 1, Births.INCARNATION), TERM);
+        state.apply(founding(TestIds.INCARNATION + 1, TestIds.INCARNATION), TERM);
         assertThat(state.floor()).isEqualTo(Horizon.NONE);
     }
 }

@@ -10,7 +10,7 @@ import static io.assent.protocol.state.GroupFixtures.founded;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.assent.protocol.Births;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.Member;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.Protocol;
@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 @Tag("Q7")
 class PaxosCommitRecordsTest {
 
-    private static final TransactionId T = Births.born(5, 10, Protocol.PAXOS_COMMIT);
+    private static final TransactionId T = TestIds.born(5, 10, Protocol.PAXOS_COMMIT);
     private static final List<Member> MEMBERS = List.of(A, B);
 
     private final GroupState state = founded();
@@ -80,7 +80,7 @@ class PaxosCommitRecordsTest {
 
     @Test
     void Q7_ignoresAPaxosOutcomeForATwoPhaseTransaction() {
-        TransactionId other = Births.born(5, 11);
+        TransactionId other = TestIds.born(5, 11);
         state.apply(new LogRecord.Learned(other, MEMBERS, Outcome.COMMITTED, 7), 5);
         assertThat(state.read(other)).isInstanceOf(TransactionStatus.Absent.class);
     }

@@ -19,7 +19,7 @@ import static io.assent.protocol.state.GroupFixtures.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
-import io.assent.protocol.Births;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.IncarnationKey;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.Protocol;
@@ -39,24 +39,24 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("D4")
 class RestoredGroupStateTest {
 
-    private static final long NEXT = Births.INCARNATION + 100;
+    private static final long NEXT = TestIds.INCARNATION + 100;
     private static final IncarnationKey KEY = new IncarnationKey(new byte[IncarnationKey.LENGTH]);
 
     /** The backed-up state. Its last entry has term 5 at the time of the restore. */
     private final GroupState state = founded();
 
     private static TransactionId old(long term, long sequence) {
-        return Births.born(term, sequence);
+        return TestIds.born(term, sequence);
     }
 
     private static TransactionId fresh(long term, long sequence) {
         return TransactionId.issue(
-                new TransactionId.Birth(Births.GROUP, NEXT, term, sequence), Protocol.TWO_PHASE, 1, KEY);
+                new TransactionId.Birth(TestIds.GROUP, NEXT, term, sequence), Protocol.TWO_PHASE, 1, KEY);
     }
 
     private GroupState restoreAs() {
         state.advance(5);
-        state.restoreAs(new LogRecord.Founded(NEXT, KEY, Births.INCARNATION, GroupFixtures.ALL_SLOTS));
+        state.restoreAs(new LogRecord.Founded(NEXT, KEY, TestIds.INCARNATION, GroupFixtures.ALL_SLOTS));
         return state;
     }
 
@@ -112,7 +112,7 @@ class RestoredGroupStateTest {
         state.advance(9);
 
         for (long term = 1; term < 12; term++) {
-            TransactionId id = Births.born(term, 7, protocol);
+            TransactionId id = TestIds.born(term, 7, protocol);
             assertThat(statusOf(id)).as("term %d", term).isEqualTo(Status.EXPIRED);
             assertThat(state.apply(abort(id), 9)).isEqualTo(Known.EXPIRED);
             assertThat(state.apply(decide(id, A), term)).isEqualTo(Known.EXPIRED);
@@ -185,17 +185,17 @@ class RestoredGroupStateTest {
         assertThat(snapshot(copy)).isEqualTo(snapshot(state));
         assertThat(copy.read(old(5, 1))).isEqualTo(state.read(old(5, 1))).isInstanceOf(TransactionStatus.Open.class);
         assertThat(copy.read(fresh(6, 0))).isInstanceOf(TransactionStatus.Open.class);
-        assertThat(copy.keyOf(old(9, 9))).isEqualTo(Births.KEY);
+        assertThat(copy.keyOf(old(9, 9))).isEqualTo(TestIds.KEY);
         assertThat(copy.keyOf(fresh(9, 9))).isEqualTo(KEY);
-        assertThat(copy.keyOf(Births.bornElsewhere(5, 1))).isNull();
+        assertThat(copy.keyOf(TestIds.ofOtherIncarnation(5, 1))).isNull();
     }
 
     @Test
     void rejectsARestoreUnlessAHigherIncarnationReplacesTheCurrentIncarnation() {
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> state.restoreAs(founding(Births.INCARNATION - 1, Births.INCARNATION)));
+                .isThrownBy(() -> state.restoreAs(founding(TestIds.INCARNATION - 1, TestIds.INCARNATION)));
         assertThatIllegalArgumentException().isThrownBy(() -> state.restoreAs(founding(NEXT, 0)));
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> new GroupState(Births.GROUP).restoreAs(founding(NEXT, 0)));
+                .isThrownBy(() -> new GroupState(TestIds.GROUP).restoreAs(founding(NEXT, 0)));
     }
 }

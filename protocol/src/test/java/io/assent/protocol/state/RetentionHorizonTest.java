@@ -15,7 +15,7 @@ import static io.assent.protocol.state.GroupFixtures.onePhase;
 import static io.assent.protocol.state.GroupFixtures.resolved;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.assent.protocol.Births;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.Vote;
@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Test;
 @Tag("D3")
 class RetentionHorizonTest {
 
-    private static final TransactionId T = Births.born(5, 10);
+    private static final TransactionId T = TestIds.born(5, 10);
     private static final TransactionStatus EXPIRED = new TransactionStatus.Expired();
 
     private final GroupState state = founded();
@@ -45,21 +45,21 @@ class RetentionHorizonTest {
         state.apply(decide(T), 5);
         assertThat(state.apply(forget(5, 10), 6)).isEqualTo(Known.APPLIED);
         assertThat(state.read(T)).isEqualTo(EXPIRED);
-        assertThat(state.read(Births.born(5, 9))).isEqualTo(EXPIRED);
-        assertThat(state.read(Births.born(4, 4_000_000_000L))).isEqualTo(EXPIRED);
-        assertThat(state.read(Births.born(5, 11))).isInstanceOf(TransactionStatus.Absent.class);
-        assertThat(state.read(Births.born(6, 0))).isInstanceOf(TransactionStatus.Absent.class);
+        assertThat(state.read(TestIds.born(5, 9))).isEqualTo(EXPIRED);
+        assertThat(state.read(TestIds.born(4, 4_000_000_000L))).isEqualTo(EXPIRED);
+        assertThat(state.read(TestIds.born(5, 11))).isInstanceOf(TransactionStatus.Absent.class);
+        assertThat(state.read(TestIds.born(6, 0))).isInstanceOf(TransactionStatus.Absent.class);
     }
 
     @Test
     void dropsOutcomesUpToTheHorizonAndKeepsLaterOutcomes() {
         for (int sequence = 0; sequence < 3_000; sequence++) {
-            state.apply(decide(Births.born(5, sequence)), 5);
+            state.apply(decide(TestIds.born(5, sequence)), 5);
         }
         state.apply(forget(5, 1_500), 5);
         assertThat(state.finishedCount()).isEqualTo(1_499);
-        assertFinished(state, Births.born(5, 1_501), Outcome.COMMITTED);
-        assertThat(state.read(Births.born(5, 1_500))).isEqualTo(EXPIRED);
+        assertFinished(state, TestIds.born(5, 1_501), Outcome.COMMITTED);
+        assertThat(state.read(TestIds.born(5, 1_500))).isEqualTo(EXPIRED);
         state.apply(forget(6, 0), 6);
         assertThat(state.finishedCount()).isZero();
     }
@@ -87,7 +87,7 @@ class RetentionHorizonTest {
     @Test
     void horizonDoesNotAdvancePastAnUnfinishedTransaction_I13() {
         TransactionId[] unfinished = {
-            Births.born(5, 1), Births.born(5, 2), Births.born(5, 3), Births.born(5, 4), Births.born(5, 5)
+            TestIds.born(5, 1), TestIds.born(5, 2), TestIds.born(5, 3), TestIds.born(5, 4), TestIds.born(5, 5)
         };
         state.apply(enroll(unfinished[0], A), 5);
         state.apply(onePhase(unfinished[1]), 5);
@@ -141,9 +141,9 @@ class RetentionHorizonTest {
     @Test
     void D3_reinitializingAGroupExpiresAllItsTransactionsAndIdempotencyKeys() {
         state.apply(decide(T, A), 5);
-        state.apply(GroupFixtures.enrollWithKey("k", "d", Births.born(5, 11)), 5);
+        state.apply(GroupFixtures.enrollWithKey("k", "d", TestIds.born(5, 11)), 5);
         state.apply(forget(5, 9), 5);
-        assertThat(state.apply(founding(Births.INCARNATION + 1, Births.INCARNATION), 6))
+        assertThat(state.apply(founding(TestIds.INCARNATION + 1, TestIds.INCARNATION), 6))
                 .isEqualTo(Known.APPLIED);
         assertThat(state.read(T)).isEqualTo(EXPIRED);
         assertThat(state.apply(decide(T, A), 6)).isEqualTo(Known.EXPIRED);
@@ -151,7 +151,7 @@ class RetentionHorizonTest {
         assertThat(state.findByKey("k")).isNull();
         assertThat(state.horizon()).isEqualTo(Horizon.NONE);
         assertThat(state.marks()).isEmpty();
-        TransactionId young = Births.bornElsewhere(6, 0);
+        TransactionId young = TestIds.ofOtherIncarnation(6, 0);
         assertThat(state.apply(decide(young, A), 6)).isEqualTo(Known.COMMITTED);
     }
 
@@ -159,23 +159,23 @@ class RetentionHorizonTest {
     void D3_rejectsAReinitializationThatDoesNotNameTheCurrentIncarnation() {
         state.apply(decide(T), 5);
         assertThat(state.apply(founding(77, 0), 6)).isEqualTo(Known.EXPIRED);
-        assertThat(state.apply(founding(77, Births.INCARNATION + 5), 6)).isEqualTo(Known.EXPIRED);
-        assertThat(state.apply(founding(Births.INCARNATION, 0), 6)).isEqualTo(Known.EXPIRED);
+        assertThat(state.apply(founding(77, TestIds.INCARNATION + 5), 6)).isEqualTo(Known.EXPIRED);
+        assertThat(state.apply(founding(TestIds.INCARNATION, 0), 6)).isEqualTo(Known.EXPIRED);
         assertFinished(state, T, Outcome.COMMITTED);
-        assertThat(state.founded()).isEqualTo(founding(Births.INCARNATION, 0));
+        assertThat(state.founded()).isEqualTo(founding(TestIds.INCARNATION, 0));
     }
 
     @Test
     void D3_transactionOfAnotherGroupReadsAsExpired() {
-        GroupState other = new GroupState(Births.GROUP + 1);
-        other.apply(founding(Births.INCARNATION, 0), 1);
+        GroupState other = new GroupState(TestIds.GROUP + 1);
+        other.apply(founding(TestIds.INCARNATION, 0), 1);
         assertThat(other.apply(decide(T, A), 5)).isEqualTo(Known.EXPIRED);
         assertThat(other.read(T)).isEqualTo(EXPIRED);
     }
 
     @Test
     void U5_uninitializedReplicaReportsPendingInsteadOfExpired() {
-        GroupState empty = new GroupState(Births.GROUP);
+        GroupState empty = new GroupState(TestIds.GROUP);
         assertThat(empty.read(T)).isEqualTo(new TransactionStatus.Absent(0, false));
         empty.advance(9);
         // Before FOUNDED is applied, a later term proves nothing, because the ID may be of any incarnation.
@@ -185,7 +185,7 @@ class RetentionHorizonTest {
 
     @Test
     void finishedTransactionKeepsItsOwnMembersWhenAnotherExpires() {
-        TransactionId other = Births.born(5, 11);
+        TransactionId other = TestIds.born(5, 11);
         state.apply(decide(T, GroupFixtures.READER), 5);
         state.apply(decide(other, GroupFixtures.member("x", Vote.READ_ONLY)), 5);
         assertFinished(state, T, Outcome.COMMITTED, new MemberVote("reader", Vote.READ_ONLY));

@@ -16,7 +16,7 @@ import static io.assent.protocol.state.GroupFixtures.onePhaseResult;
 import static io.assent.protocol.state.GroupFixtures.open;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.assent.protocol.Births;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.Vote;
@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Test;
 class TermFenceTest {
 
     private static final long BIRTH = 5;
-    private static final TransactionId T = Births.born(BIRTH, 0);
+    private static final TransactionId T = TestIds.born(BIRTH, 0);
 
     private final GroupState state = founded();
 
@@ -178,7 +178,7 @@ class TermFenceTest {
     void G1_rejectsAOnePhaseResultWithoutAPendingOnePhaseCommit() {
         apply(enroll(T, A), BIRTH);
         assertThat(apply(onePhaseResult(T, Outcome.COMMITTED), BIRTH + 1)).isEqualTo(new ApplyResult.OwnedBy(BIRTH));
-        assertThat(apply(onePhaseResult(Births.born(BIRTH, 1), Outcome.COMMITTED), BIRTH + 1))
+        assertThat(apply(onePhaseResult(TestIds.born(BIRTH, 1), Outcome.COMMITTED), BIRTH + 1))
                 .isEqualTo(Known.DEAD);
         assertThat(open(state, T).phase()).isEqualTo(Phase.ENROLLED);
     }
@@ -202,7 +202,7 @@ class TermFenceTest {
     @Test
     void G1_owningOrLaterTermCanAbortAnUndecidedTransaction() {
         for (long later : new long[] {0, 1, 9}) {
-            TransactionId id = Births.born(BIRTH, 10 + later);
+            TransactionId id = TestIds.born(BIRTH, 10 + later);
             apply(enroll(id, A), BIRTH);
             assertThat(apply(abort(id), BIRTH + later)).isEqualTo(Known.ABORTED);
             assertFinished(state, id, Outcome.ABORTED);
@@ -275,7 +275,7 @@ class TermFenceTest {
 
     @Test
     void G5_rejectsRecordsOfAnotherGroupIncarnationAsExpired() {
-        TransactionId other = Births.bornElsewhere(BIRTH, 0);
+        TransactionId other = TestIds.ofOtherIncarnation(BIRTH, 0);
         for (LogRecord record : new LogRecord[] {
             decide(other, A),
             enroll(other, A),

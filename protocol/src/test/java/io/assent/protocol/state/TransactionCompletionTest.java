@@ -15,7 +15,7 @@ import static io.assent.protocol.state.GroupFixtures.open;
 import static io.assent.protocol.state.GroupFixtures.resolved;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.assent.protocol.Births;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.HeuristicKind;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.TransactionId;
@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
 @Tag("1.9")
 class TransactionCompletionTest {
 
-    private static final TransactionId T = Births.born(5, 0);
+    private static final TransactionId T = TestIds.born(5, 0);
     private static final MemberVote A_COMMITTED = new MemberVote("a", Vote.YES);
     private static final MemberVote B_COMMITTED = new MemberVote("b", Vote.YES);
     private static final MemberVote READER_LEFT = new MemberVote("reader", Vote.READ_ONLY);
@@ -110,7 +110,7 @@ class TransactionCompletionTest {
 
     @Test
     void G1_heuristicReportReopensAFinishedTransactionWithoutChangingItsOutcome() {
-        TransactionId aborted = Births.born(5, 1);
+        TransactionId aborted = TestIds.born(5, 1);
         state.apply(decide(T, A, READER), 5);
         state.apply(acknowledged(T, "a"), 5);
         state.apply(abort(aborted), 5);

@@ -3,7 +3,7 @@ package io.assent.protocol.states;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.protocol.AcceptorId;
-import io.assent.protocol.Births;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.paxoscommit.Acceptor;
@@ -27,7 +27,7 @@ import java.util.stream.Stream;
  */
 final class AcceptorExploration extends Exploration<AcceptorWorld> {
 
-    private static final TransactionId ID = Births.born(5, 3, Protocol.PAXOS_COMMIT);
+    private static final TransactionId ID = TestIds.born(5, 3, Protocol.PAXOS_COMMIT);
     private static final AcceptorId SELF = new AcceptorId("n1", 1);
     private static final AcceptorId EARLIER_STORAGE = new AcceptorId("n1", 2);
     private static final Horizon BELOW = new Horizon(5, 2);
@@ -46,12 +46,12 @@ final class AcceptorExploration extends Exploration<AcceptorWorld> {
 
     @Override
     protected void start() {
-        reach(AcceptorWorld.of(new Acceptor(SELF, Births.GROUP), ID));
+        reach(AcceptorWorld.of(new Acceptor(SELF, TestIds.GROUP), ID));
     }
 
     @Override
     protected void expand(AcceptorWorld world) {
-        Acceptor live = world.live(new Acceptor(SELF, Births.GROUP), ID);
+        Acceptor live = world.live(new Acceptor(SELF, TestIds.GROUP), ID);
         AcceptorRequest votes = new AcceptorRequest.VoteBundle(ID, J, List.of("a"));
         addTransition(AcceptorLabels.transition(live, ID, votes, live.on(EARLIER_STORAGE, votes)));
         ask(world, live, votes);
@@ -61,10 +61,10 @@ final class AcceptorExploration extends Exploration<AcceptorWorld> {
         BALLOTS.stream().flatMap(AcceptorExploration::ofBallot).forEach(request -> ask(world, live, request));
         ask(world, live, new AcceptorRequest.Learned(ID));
         ask(world, live, new AcceptorRequest.ListUnlearned(null, 1));
-        ask(world, live, new AcceptorRequest.Forget(Births.INCARNATION, Horizon.of(ID)));
-        ask(world, live, new AcceptorRequest.Forget(Births.INCARNATION, ABOVE));
+        ask(world, live, new AcceptorRequest.Forget(TestIds.INCARNATION, Horizon.of(ID)));
+        ask(world, live, new AcceptorRequest.Forget(TestIds.INCARNATION, ABOVE));
         // The floor of a later leader, which also removes the bit that marks the transaction as LEARNED.
-        ask(world, live, new AcceptorRequest.Forget(Births.INCARNATION, Horizon.endOf(ID.birthTerm())));
+        ask(world, live, new AcceptorRequest.Forget(TestIds.INCARNATION, Horizon.endOf(ID.birthTerm())));
         // Seal only the earlier transactions, with the highest ballot.
         ask(world, live, seal(BELOW, BALLOTS.get(BALLOTS.size() - 1)));
     }
@@ -79,7 +79,7 @@ final class AcceptorExploration extends Exploration<AcceptorWorld> {
     }
 
     private static AcceptorRequest seal(Horizon horizon, Ballot ballot) {
-        return new AcceptorRequest.Seal(Births.INCARNATION, 1, horizon, 1, ballot);
+        return new AcceptorRequest.Seal(TestIds.INCARNATION, 1, horizon, 1, ballot);
     }
 
     private void ask(AcceptorWorld world, Acceptor live, AcceptorRequest request) {

@@ -1,6 +1,6 @@
 package io.assent.protocol.states;
 
-import io.assent.protocol.Births;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.Member;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.Protocol;
@@ -38,7 +38,7 @@ final class BranchExploration extends Exploration<BranchWorld> {
 
     BranchExploration(Protocol protocol) {
         this.protocol = protocol;
-        id = Births.born(TERM, 1, protocol);
+        id = TestIds.born(TERM, 1, protocol);
     }
 
     @Override

@@ -1,7 +1,7 @@
 package io.assent.protocol.states;
 
 import io.assent.protocol.AbortReason;
-import io.assent.protocol.Births;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.CommitMember;
 import io.assent.protocol.HeuristicKind;
 import io.assent.protocol.Member;
@@ -67,7 +67,7 @@ final class CoordinatorExploration extends Exploration<CoordinatorWorld> {
 
     CoordinatorExploration(Protocol protocol) {
         this.protocol = protocol;
-        id = Births.born(BIRTH_TERM, 1, protocol);
+        id = TestIds.born(BIRTH_TERM, 1, protocol);
         a = new Member("a", "http://a", null, List.of(protocol), true, null, null, null);
         b = new Member("b", "http://b", null, List.of(protocol), false, null, null, null);
         reader = b.withVote(Vote.READ_ONLY);
@@ -83,7 +83,7 @@ final class CoordinatorExploration extends Exploration<CoordinatorWorld> {
         begin(founded(SlotRange.SLOTS - 1), IntentLog.OFF, KEY);
         begin(founded(SlotRange.slotOf(KEY) - 1), IntentLog.OFF, KEY);
         GroupState taken = founded(SlotRange.SLOTS - 1);
-        taken.apply(new LogRecord.Enrolled(Births.born(BIRTH_TERM, 0), null, 0, 0, KEY, "digest"), BIRTH_TERM);
+        taken.apply(new LogRecord.Enrolled(TestIds.born(BIRTH_TERM, 0), null, 0, 0, KEY, "digest"), BIRTH_TERM);
         begin(taken, IntentLog.OFF, KEY);
         begin(refusedAndFree(), IntentLog.OFF, KEY);
         for (String key : new String[] {null, KEY}) {
@@ -120,9 +120,9 @@ final class CoordinatorExploration extends Exploration<CoordinatorWorld> {
     }
 
     private static GroupState founded(int lastSlot) {
-        GroupState state = new GroupState(Births.GROUP);
+        GroupState state = new GroupState(TestIds.GROUP);
         state.apply(
-                new LogRecord.Founded(Births.INCARNATION, Births.KEY, 0, List.of(new SlotRange(0, lastSlot))),
+                new LogRecord.Founded(TestIds.INCARNATION, TestIds.KEY, 0, List.of(new SlotRange(0, lastSlot))),
                 BIRTH_TERM);
         state.apply(new LogRecord.Acceptors(AcceptorGroup.LIST), BIRTH_TERM);
         return state;
@@ -131,7 +131,7 @@ final class CoordinatorExploration extends Exploration<CoordinatorWorld> {
     /** Returns a state in which the begin was rejected for a used key, and that key has since expired. */
     private GroupState refusedAndFree() {
         GroupState log = founded(SlotRange.SLOTS - 1);
-        TransactionId first = Births.born(BIRTH_TERM, 0);
+        TransactionId first = TestIds.born(BIRTH_TERM, 0);
         log.apply(new LogRecord.Enrolled(first, null, 0, 0, KEY, "digest"), BIRTH_TERM);
         log.apply(origin(BIRTH_TERM, IntentLog.OFF, KEY).enrolled(null), BIRTH_TERM);
         log.apply(new LogRecord.Aborted(first), BIRTH_TERM);

@@ -11,7 +11,7 @@ import static io.assent.protocol.twophase.CoordinatorScript.deciding;
 import static io.assent.protocol.twophase.CoordinatorScript.preparing;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.assent.protocol.Births;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.RequestRefusal;
 import io.assent.protocol.Vote;
@@ -223,6 +223,6 @@ class CommitTransitionsTest {
         assertThat(deciding().record())
                 .extracting(r -> ((LogRecord.OfTransaction) r).transaction())
                 .isEqualTo(T);
-        assertThat(Births.born(5, 0)).isEqualTo(T);
+        assertThat(TestIds.born(5, 0)).isEqualTo(T);
     }
 }

@@ -3,7 +3,7 @@ package io.assent.protocol.twophase;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.protocol.AbortReason;
-import io.assent.protocol.Births;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.CommitMember;
 import io.assent.protocol.HeuristicKind;
 import io.assent.protocol.Member;
@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class CoordinatorScript {
 
-    static final TransactionId T = Births.born(5, 0);
+    static final TransactionId T = TestIds.born(5, 0);
     static final long BIRTH_TERM = 5;
     static final long DEADLINE = 30_000;
     static final long NOW = 20_000;
@@ -124,10 +124,10 @@ final class CoordinatorScript {
     }
 
     private static GroupState newLog() {
-        GroupState state = new GroupState(Births.GROUP);
+        GroupState state = new GroupState(TestIds.GROUP);
         state.apply(
                 new LogRecord.Founded(
-                        Births.INCARNATION, Births.KEY, 0, List.of(new SlotRange(0, SlotRange.SLOTS - 1))),
+                        TestIds.INCARNATION, TestIds.KEY, 0, List.of(new SlotRange(0, SlotRange.SLOTS - 1))),
                 1);
         return state;
     }

@@ -9,7 +9,7 @@ import static io.assent.protocol.twophase.CoordinatorScript.begun;
 import static io.assent.protocol.twophase.CoordinatorScript.begunWithKey;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.assent.protocol.Births;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.Member;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.RequestRefusal;
@@ -172,7 +172,7 @@ class IntentModeTest {
     @Test
     void dropsTheTransactionWhenItsIdempotencyKeyIsTaken() {
         begunWithKey("key")
-                .receiveLogResult(new ApplyResult.KeyOf(Births.born(4, 9), true))
+                .receiveLogResult(new ApplyResult.KeyOf(TestIds.born(4, 9), true))
                 .expectNoActions()
                 .expectPhase(Phase.DROPPED)
                 .expectNoOutcome()
@@ -211,7 +211,7 @@ class IntentModeTest {
     @Test
     void rejectsEnlistmentAfterTheIdempotencyKeyIsFoundTaken() {
         begunWithKey("key")
-                .receiveLogResult(new ApplyResult.KeyOf(Births.born(4, 9), true))
+                .receiveLogResult(new ApplyResult.KeyOf(TestIds.born(4, 9), true))
                 .enlist(A)
                 .expectRejected(RequestRefusal.NOT_ACTIVE);
     }

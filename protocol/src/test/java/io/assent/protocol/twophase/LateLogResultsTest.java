@@ -11,7 +11,7 @@ import static io.assent.protocol.twophase.CoordinatorScript.byName;
 import static io.assent.protocol.twophase.CoordinatorScript.preparing;
 
 import io.assent.protocol.AbortReason.Code;
-import io.assent.protocol.Births;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.HeuristicKind;
 import io.assent.protocol.Member;
 import io.assent.protocol.Outcome;
@@ -66,7 +66,7 @@ class LateLogResultsTest {
     }
 
     private static CoordinatorScript withKeyTaken(CoordinatorScript script) {
-        return script.applyExternalRecord(new LogRecord.Enrolled(Births.born(5, 1), null, 1, 2, KEY, "digest"), BIRTH_TERM);
+        return script.applyExternalRecord(new LogRecord.Enrolled(TestIds.born(5, 1), null, 1, 2, KEY, "digest"), BIRTH_TERM);
     }
 
     private static void assertDropped(CoordinatorScript script) {

@@ -11,7 +11,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.springframework.util.ClassUtils;
 
-/** Programs that were compiled against a release still compile and link against this build. */
+/** Tests that programs that were compiled against a release still compile and link against this build. */
 class PublicApiTest {
 
     private static final String RELEASES = "io.assent.system.compatibility.Release#all";

@@ -9,7 +9,7 @@ import io.assent.coordinator.routing.NodeProperties;
 import io.assent.coordinator.security.Credentials;
 import io.assent.protocol.AcceptorId;
 import io.assent.protocol.AcceptorList;
-import io.assent.protocol.Births;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.TransactionId;
@@ -63,7 +63,7 @@ class AcceptorMaintenanceTest {
                 List.of(),
                 null,
                 null,
-                Births.GROUP + 1,
+                TestIds.GROUP + 1,
                 3,
                 Duration.ofSeconds(3),
                 1024,
@@ -95,11 +95,11 @@ class AcceptorMaintenanceTest {
     }
 
     private static TransactionId transactionId(long sequence) {
-        return Births.born(ScriptedLog.TERM, sequence, Protocol.PAXOS_COMMIT);
+        return TestIds.born(ScriptedLog.TERM, sequence, Protocol.PAXOS_COMMIT);
     }
 
     private OwnAcceptor own() {
-        OwnAcceptor own = acceptors.of(Births.GROUP);
+        OwnAcceptor own = acceptors.of(TestIds.GROUP);
         assertThat(own).isNotNull();
         return own;
     }

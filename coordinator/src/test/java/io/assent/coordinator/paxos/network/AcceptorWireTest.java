@@ -8,7 +8,7 @@ import io.assent.coordinator.routing.ClusterProperties;
 import io.assent.coordinator.security.Credentials;
 import io.assent.protocol.AcceptorId;
 import io.assent.protocol.AcceptorList;
-import io.assent.protocol.Births;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.paxoscommit.Acceptance;
@@ -42,8 +42,8 @@ import tools.jackson.databind.JsonNode;
  */
 class AcceptorWireTest {
 
-    private static final TransactionId ID = Births.born(5, 1, Protocol.PAXOS_COMMIT);
-    private static final TransactionId OTHER = Births.born(5, 2, Protocol.PAXOS_COMMIT);
+    private static final TransactionId ID = TestIds.born(5, 1, Protocol.PAXOS_COMMIT);
+    private static final TransactionId OTHER = TestIds.born(5, 2, Protocol.PAXOS_COMMIT);
     private static final Registered MEMBERS =
             new Registered(List.of(new Address("a", "http://a"), new Address("b", "http://b")));
     private static final String PARTICIPANTS =
@@ -176,7 +176,7 @@ class AcceptorWireTest {
     @Test
     void encodesASealRequestAndDecodesItsSuccessOrRefusal() throws Exception {
         AcceptorRequest.Seal seal =
-                new AcceptorRequest.Seal(Births.INCARNATION, 4, new Horizon(5, 17), 6, new Ballot(7));
+                new AcceptorRequest.Seal(TestIds.INCARNATION, 4, new Horizon(5, 17), 6, new Ballot(7));
 
         assertThat(send(seal, "{'type':'SEALED','held':['" + ID + "']}"))
                 .isEqualTo(new AcceptorReply.Sealed(seal, List.of(ID)));

@@ -7,7 +7,7 @@ import io.assent.coordinator.node.StartupRefusedException;
 import io.assent.coordinator.paxos.storage.AcceptorStoreSettings;
 import io.assent.protocol.AcceptorId;
 import io.assent.protocol.AcceptorList;
-import io.assent.protocol.Births;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.paxoscommit.AcceptorRequest;
 import io.assent.protocol.paxoscommit.Ballot;
@@ -43,7 +43,7 @@ class OwnAcceptorTest {
     private OwnAcceptor newAcceptor() {
         return new OwnAcceptor(
                 log,
-                AcceptorStoreSettings.of(directory(), "n1", Births.GROUP),
+                AcceptorStoreSettings.of(directory(), "n1", TestIds.GROUP),
                 (reason, cause) -> fatalErrors.add(reason),
                 new AcceptorMetrics(meters));
     }
@@ -171,7 +171,7 @@ class OwnAcceptorTest {
 
     @Test
     void rejectsRequestsBeforeOpeningAndAfterClosing() {
-        AcceptorRequest request = new AcceptorRequest.Phase1a(Births.born(5, 1, Protocol.PAXOS_COMMIT), new Ballot(3));
+        AcceptorRequest request = new AcceptorRequest.Phase1a(TestIds.born(5, 1, Protocol.PAXOS_COMMIT), new Ballot(3));
 
         assertRefused(request);
         createStorage();

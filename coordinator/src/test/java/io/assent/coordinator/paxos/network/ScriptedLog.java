@@ -1,7 +1,7 @@
 package io.assent.coordinator.paxos.network;
 
 import io.assent.coordinator.leader.Log;
-import io.assent.protocol.Births;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.LogRecord;
 import io.assent.protocol.state.SlotRange;
@@ -15,13 +15,13 @@ final class ScriptedLog implements Log {
 
     static final long TERM = 5;
 
-    private final GroupState state = new GroupState(Births.GROUP);
+    private final GroupState state = new GroupState(TestIds.GROUP);
     private volatile boolean caughtUp;
 
     ScriptedLog() {
         state.apply(
                 new LogRecord.Founded(
-                        Births.INCARNATION, Births.KEY, 0, List.of(new SlotRange(0, SlotRange.SLOTS - 1))),
+                        TestIds.INCARNATION, TestIds.KEY, 0, List.of(new SlotRange(0, SlotRange.SLOTS - 1))),
                 1);
     }
 

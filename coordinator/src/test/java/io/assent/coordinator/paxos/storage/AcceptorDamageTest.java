@@ -12,7 +12,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import io.assent.coordinator.node.FileDamage;
 import io.assent.coordinator.node.StartupRefusedException;
-import io.assent.protocol.Births;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.paxoscommit.Acceptor;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -55,7 +55,7 @@ class AcceptorDamageTest {
     void fill() throws IOException {
         acknowledged = directory.resolve("acknowledged");
         AcceptorStoreSettings big =
-                new AcceptorStoreSettings(acknowledged, Stores.REPLICA, Births.GROUP, 1 << 20, 10_000, 1024);
+                new AcceptorStoreSettings(acknowledged, Stores.REPLICA, TestIds.GROUP, 1 << 20, 10_000, 1024);
         try (AcceptorStore store = AcceptorStore.open(big, null, (reason, cause) -> {})) {
             for (int i = 0; i < SINGLE; i++) {
                 send(store, vote(i));
@@ -73,7 +73,7 @@ class AcceptorDamageTest {
     /** Appends ten votes directly to the segment log, which guarantees that they share one frame. */
     private void appendOneFrame() throws IOException {
         AcceptorStoreSettings big =
-                new AcceptorStoreSettings(acknowledged, Stores.REPLICA, Births.GROUP, 1 << 20, 10_000, 1024);
+                new AcceptorStoreSettings(acknowledged, Stores.REPLICA, TestIds.GROUP, 1 << 20, 10_000, 1024);
         try (StorageDirectory held = StorageDirectory.open(big, new StorageFiles(), null, () -> 1);
                 SegmentLog log = SegmentLog.open(held, new StorageFiles(), (segment, record) -> {})) {
             log.append(IntStream.range(SINGLE, SINGLE + IN_LAST)

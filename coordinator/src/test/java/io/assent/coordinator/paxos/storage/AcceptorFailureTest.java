@@ -14,7 +14,7 @@ import static org.assertj.core.api.Assumptions.assumeThat;
 import static org.awaitility.Awaitility.await;
 
 import io.assent.coordinator.node.StartupRefusedException;
-import io.assent.protocol.Births;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.SystemTest;
 import io.assent.protocol.paxoscommit.AcceptorReply;
 import java.io.IOException;
@@ -129,7 +129,7 @@ class AcceptorFailureTest {
                 .isZero();
         try {
             AcceptorStoreSettings settings =
-                    new AcceptorStoreSettings(small, Stores.REPLICA, Births.GROUP, 64 * 1024, 100_000, 0);
+                    new AcceptorStoreSettings(small, Stores.REPLICA, TestIds.GROUP, 64 * 1024, 100_000, 0);
             List<Long> acknowledged = new ArrayList<>();
             try (AcceptorStore store = AcceptorStore.open(settings, null, (reason, cause) -> failures.add(reason))) {
                 List<CompletableFuture<AcceptorReply>> replies = IntStream.range(0, 20_000)

@@ -16,7 +16,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.assent.coordinator.node.StartupRefusedException;
 import io.assent.protocol.AcceptorId;
-import io.assent.protocol.Births;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.paxoscommit.AcceptorReply;
 import io.assent.protocol.paxoscommit.AcceptorRequest;
 import io.assent.protocol.paxoscommit.Ballot;
@@ -140,7 +140,7 @@ class AcceptorStoreTest {
 
     @Test
     void rejectsRequestsWhenTheQueueIsFullOrTheStoreIsClosed() {
-        AcceptorStoreSettings one = new AcceptorStoreSettings(directory, REPLICA, Births.GROUP, 4096, 1, 1024);
+        AcceptorStoreSettings one = new AcceptorStoreSettings(directory, REPLICA, TestIds.GROUP, 4096, 1, 1024);
         AcceptorStore store = AcceptorStore.open(one, null, (reason, cause) -> {});
         List<CompletableFuture<AcceptorReply>> replies =
                 IntStream.range(0, 500).mapToObj(i -> store.submit(vote(i))).toList();
@@ -184,7 +184,7 @@ class AcceptorStoreTest {
                 .withMessageContaining("The group has recorded this replica as acceptor " + self);
         assertThatExceptionOfType(StartupRefusedException.class)
                 .isThrownBy(() -> AcceptorStore.open(
-                        AcceptorStoreSettings.of(first, "n2", Births.GROUP), null, (reason, cause) -> {}))
+                        AcceptorStoreSettings.of(first, "n2", TestIds.GROUP), null, (reason, cause) -> {}))
                 .withMessageContaining("belongs to replica \"n1\"");
         Files.delete(first.resolve("acceptor"));
         assertThatExceptionOfType(StartupRefusedException.class)

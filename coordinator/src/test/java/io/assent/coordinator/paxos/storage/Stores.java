@@ -1,7 +1,7 @@
 package io.assent.coordinator.paxos.storage;
 
 import io.assent.protocol.AcceptorId;
-import io.assent.protocol.Births;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.paxoscommit.AcceptorReply;
@@ -37,7 +37,7 @@ final class Stores {
     private Stores() {}
 
     static AcceptorStoreSettings settings(Path directory) {
-        return new AcceptorStoreSettings(directory, REPLICA, Births.GROUP, 4096, 50_000, 1024);
+        return new AcceptorStoreSettings(directory, REPLICA, TestIds.GROUP, 4096, 50_000, 1024);
     }
 
     static AcceptorStore open(Path directory) {
@@ -51,7 +51,7 @@ final class Stores {
     }
 
     static TransactionId transactionId(long sequence) {
-        return Births.born(5, sequence, Protocol.PAXOS_COMMIT);
+        return TestIds.born(5, sequence, Protocol.PAXOS_COMMIT);
     }
 
     static AcceptorRequest vote(long sequence) {
@@ -67,7 +67,7 @@ final class Stores {
     }
 
     static AcceptorRequest forget(long sequence) {
-        return new AcceptorRequest.Forget(Births.INCARNATION, new Horizon(5, sequence));
+        return new AcceptorRequest.Forget(TestIds.INCARNATION, new Horizon(5, sequence));
     }
 
     static AcceptorReply send(AcceptorStore store, AcceptorRequest request) {

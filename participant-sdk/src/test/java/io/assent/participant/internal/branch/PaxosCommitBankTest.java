@@ -160,9 +160,9 @@ class PaxosCommitBankTest {
     void sendsTheVoteToAcceptorsOnlyAfterTheBranchIsDurablyPrepared_Q5() {
         try (Bank bank = bank()) {
             List<Long> prepared = new CopyOnWriteArrayList<>();
-            acceptors.forEach(acceptor -> acceptor.answers(form -> {
+            acceptors.forEach(acceptor -> acceptor.respondWith(form -> {
                 prepared.add(bank.inDoubt());
-                return FakeAcceptor.says(form, true);
+                return FakeAcceptor.responseTo(form, true);
             }));
             assertVotesYes(bank, prepare(work(bank)), true);
 

@@ -80,13 +80,13 @@ class AcceptorClientTest {
         return prepare(sequence, one.entry(), two.entry(), three.entry());
     }
 
-    private FakeAcceptor.Answer whenReleased(VotesForm form) {
+    private FakeAcceptor.Response whenReleased(VotesForm form) {
         try {
             released.await();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        return FakeAcceptor.says(form, true);
+        return FakeAcceptor.responseTo(form, true);
     }
 
     @Test
@@ -128,19 +128,19 @@ class AcceptorClientTest {
         assertThat(one.requests().getFirst().authorization()).isEqualTo("Bearer " + SECRET);
     }
 
-    static Stream<Function<VotesForm, FakeAcceptor.Answer>> refusals() {
+    static Stream<Function<VotesForm, FakeAcceptor.Response>> refusals() {
         return Stream.of(
-                form -> FakeAcceptor.says(form, false),
-                form -> FakeAcceptor.Answer.of(503),
-                form -> new FakeAcceptor.Answer(200, "", "[]"),
-                form -> new FakeAcceptor.Answer(200, "", "{}"),
-                form -> new FakeAcceptor.Answer(200, "", " ".repeat(1 << 20)));
+                form -> FakeAcceptor.responseTo(form, false),
+                form -> FakeAcceptor.Response.of(503),
+                form -> new FakeAcceptor.Response(200, "", "[]"),
+                form -> new FakeAcceptor.Response(200, "", "{}"),
+                form -> new FakeAcceptor.Response(200, "", " ".repeat(1 << 20)));
     }
 
     @ParameterizedTest
     @MethodSource("refusals")
-    void failsOverWhenAnAcceptorRejectsTheVoteOrRespondsInvalidly(Function<VotesForm, FakeAcceptor.Answer> refusal) {
-        two.answers(refusal);
+    void failsOverWhenAnAcceptorRejectsTheVoteOrRespondsInvalidly(Function<VotesForm, FakeAcceptor.Response> refusal) {
+        two.respondWith(refusal);
         client.cast(prepare(1));
 
         await().atMost(AWAIT_TIMEOUT).until(() -> three.votes().size() == 1);
@@ -167,7 +167,7 @@ class AcceptorClientTest {
             JsonPoster poster = spy(new JsonPoster(security.tls(), LONG, LONG));
             doAnswer(call -> shortTimeout.send(silent, Map.of(), call.getArgument(2), Object.class)).when(poster).send(eq(silent), any(), any(), any());
             replaceClient(new AcceptorClient(security, access, poster));
-            two.answers(this::whenReleased);
+            two.respondWith(this::whenReleased);
             client.cast(prepare(1));
 
             await().atMost(AWAIT_TIMEOUT).until(() -> three.votes().size() == 1);
@@ -178,7 +178,7 @@ class AcceptorClientTest {
     @Timeout(60)
     void configuredTimeoutEndsTheRequestToASilentAcceptor() {
         replaceClient(client(null, SHORT));
-        two.answers(this::whenReleased);
+        two.respondWith(this::whenReleased);
         assertThat(client.cast(prepare(1))).isTrue();
 
         client.close(); // Returns only after every request has ended.
@@ -186,8 +186,8 @@ class AcceptorClientTest {
 
     @Test
     void failsOverOnlyOnceWhenTwoAcceptorsRejectTheVote() {
-        one.answers(form -> FakeAcceptor.says(form, false));
-        two.answers(form -> FakeAcceptor.says(form, false));
+        one.respondWith(form -> FakeAcceptor.responseTo(form, false));
+        two.respondWith(form -> FakeAcceptor.responseTo(form, false));
         client.cast(prepare(1));
 
         await().atMost(AWAIT_TIMEOUT).until(() -> three.votes().size() == 1);
@@ -198,7 +198,7 @@ class AcceptorClientTest {
 
     @Test
     void failsOverWhenTheResponseAcceptsADifferentVote() {
-        two.answers(form -> FakeAcceptor.says(
+        two.respondWith(form -> FakeAcceptor.responseTo(
                 new VotesForm(
                         form.acceptor(),
                         form.incarnation(),
@@ -211,7 +211,7 @@ class AcceptorClientTest {
 
     @Test
     void redirectsAreNotFollowed() {
-        two.answers(form -> new FakeAcceptor.Answer(307, one.entry().url() + "/v1/acceptor/votes", ""));
+        two.respondWith(form -> new FakeAcceptor.Response(307, one.entry().url() + "/v1/acceptor/votes", ""));
         client.cast(prepare(1));
 
         await().atMost(AWAIT_TIMEOUT).until(() -> three.votes().size() == 1);
@@ -221,7 +221,7 @@ class AcceptorClientTest {
 
     @Test
     void votesThatWaitForTheSameAcceptorShareARequest() {
-        one.answers(this::whenReleased);
+        one.respondWith(this::whenReleased);
         int votes = 0;
         for (int requests = 1; requests <= 4; requests++) {
             client.cast(prepare(votes++));
@@ -240,7 +240,7 @@ class AcceptorClientTest {
 
     @Test
     void rejectsNewVotesWhileThePendingVoteLimitIsReached() {
-        one.answers(this::whenReleased);
+        one.respondWith(this::whenReleased);
         for (int i = 0; i < AcceptorClient.MAX_PENDING_VOTES; i++) {
             assertThat(client.cast(prepare(i))).isTrue();
         }

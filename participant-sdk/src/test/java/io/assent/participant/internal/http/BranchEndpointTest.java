@@ -5,7 +5,7 @@ import static org.mockito.Mockito.mock;
 
 import io.assent.participant.CoordinatorClient;
 import io.assent.participant.internal.branch.ParticipantMessages;
-import io.assent.protocol.Births;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.message.ReplyBatch;
@@ -129,7 +129,7 @@ class BranchEndpointTest {
 
     private static String peerMessage(String type) {
         return "{\"type\":\"%s\",\"transaction\":\"%s\",\"branch\":\"bank-a\",\"from\":\"bank-b\"}"
-                .formatted(type, Births.born(1, 1, Protocol.THREE_PHASE));
+                .formatted(type, TestIds.born(1, 1, Protocol.THREE_PHASE));
     }
 
     /** Posts with the secret, but without the signature that is required of coordinators. */

@@ -31,10 +31,10 @@ public final class FakeAcceptor implements AutoCloseable {
     }
 
     /** An HTTP response. */
-    public record Answer(int status, String location, String body) {
+    public record Response(int status, String location, String body) {
 
-        static Answer of(int status) {
-            return new Answer(status, "", "");
+        static Response of(int status) {
+            return new Response(status, "", "");
         }
     }
 
@@ -42,7 +42,7 @@ public final class FakeAcceptor implements AutoCloseable {
     private final HttpServer server;
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
     private final List<Received> requests = new CopyOnWriteArrayList<>();
-    private volatile Function<VotesForm, Answer> responder = form -> says(form, true);
+    private volatile Function<VotesForm, Response> responder = form -> responseTo(form, true);
 
     /** Starts an acceptor that accepts every vote. */
     public FakeAcceptor(String name) {
@@ -58,17 +58,17 @@ public final class FakeAcceptor implements AutoCloseable {
     }
 
     /** Sets the function that creates the responses to later requests. */
-    public void answers(Function<VotesForm, Answer> newResponder) {
+    public void respondWith(Function<VotesForm, Response> newResponder) {
         responder = newResponder;
     }
 
     /** Returns a response that accepts or rejects all of these votes. */
-    public static Answer says(VotesForm form, boolean accepted) {
+    public static Response responseTo(VotesForm form, boolean accepted) {
         List<VotesAnswerForm.Item> items = Objects.requireNonNull(form.votes()).stream()
                 .map(vote ->
                         new VotesAnswerForm.Item(vote.transaction(), vote.branch(), accepted, accepted ? null : 7L))
                 .toList();
-        return new Answer(200, "", WireJson.MAPPER.writeValueAsString(new VotesAnswerForm(items)));
+        return new Response(200, "", WireJson.MAPPER.writeValueAsString(new VotesAnswerForm(items)));
     }
 
     /** Returns the entry for this acceptor in a PREPARE. */
@@ -92,12 +92,12 @@ public final class FakeAcceptor implements AutoCloseable {
         try (exchange) {
             VotesForm form = WireJson.MAPPER.readValue(exchange.getRequestBody().readAllBytes(), VotesForm.class);
             requests.add(new Received(exchange.getRequestHeaders().getFirst("Authorization"), form));
-            Answer answer = responder.apply(form);
-            if (!answer.location().isEmpty()) {
-                exchange.getResponseHeaders().set("Location", answer.location());
+            Response response = responder.apply(form);
+            if (!response.location().isEmpty()) {
+                exchange.getResponseHeaders().set("Location", response.location());
             }
-            byte[] body = answer.body().getBytes(StandardCharsets.UTF_8);
-            exchange.sendResponseHeaders(answer.status(), body.length == 0 ? -1 : body.length);
+            byte[] body = response.body().getBytes(StandardCharsets.UTF_8);
+            exchange.sendResponseHeaders(response.status(), body.length == 0 ? -1 : body.length);
             exchange.getResponseBody().write(body);
         }
     }

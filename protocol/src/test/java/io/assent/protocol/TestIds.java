@@ -1,7 +1,7 @@
 package io.assent.protocol;
 
 /** Creates transaction IDs of one test group from a birth term and a sequence number. */
-public final class Births {
+public final class TestIds {
 
     /** The group's number. */
     public static final int GROUP = 3;
@@ -13,7 +13,7 @@ public final class Births {
     public static final IncarnationKey KEY =
             new IncarnationKey("0123456789abcdef0123456789abcdef".getBytes(java.nio.charset.StandardCharsets.US_ASCII));
 
-    private Births() {}
+    private TestIds() {}
 
     /** Returns the ID of a two-phase transaction. */
     public static TransactionId born(long term, long sequence) {
@@ -27,7 +27,7 @@ public final class Births {
     }
 
     /** Returns an ID with the same group number but a different incarnation. */
-    public static TransactionId bornElsewhere(long term, long sequence) {
+    public static TransactionId ofOtherIncarnation(long term, long sequence) {
         return TransactionId.issue(
                 new TransactionId.Birth(GROUP, INCARNATION + 1, term, sequence), Protocol.TWO_PHASE, 1, KEY);
     }
