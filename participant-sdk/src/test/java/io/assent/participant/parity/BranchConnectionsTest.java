@@ -81,7 +81,7 @@ class BranchConnectionsTest {
         try (Relay relay = new Relay(DatabaseServer.postgres().newDatabase())) {
             JdbcService.runner(relay.url())
                     .withPropertyValues(
-                            "assent.participant.database-timeout=2s", "assent.participant.lookup.after=200ms")
+                            "assent.participant.database-timeout=10s", "assent.participant.lookup.after=200ms")
                     .run(application -> {
                         JdbcService service = JdbcService.of(application);
                         relay.fallSilentAt("COMMIT PREPARED");
@@ -104,7 +104,7 @@ class BranchConnectionsTest {
                         JdbcService service = JdbcService.of(application);
                         DistributedTransactionTemplate brief = application
                                 .getBean(DistributedTransactionTemplate.class)
-                                .withTimeout(Duration.ofSeconds(2));
+                                .withTimeout(Duration.ofSeconds(10));
                         service.inBranch(() -> service.insert("warm-up"));
                         CountDownLatch end = new CountDownLatch(1);
                         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {

@@ -162,6 +162,7 @@ class EachLibraryMissingTest {
         String url =
                 library.equals("h2") ? DatabaseServer.postgres().newDatabase() : "jdbc:h2:mem:" + UUID.randomUUID();
 
+        MissingLibrariesTest.registerJdbcDriversOfTheTestClassLoader();
         ClassLoader loader = new WithoutJars(jars);
         ClassLoader before = Thread.currentThread().getContextClassLoader();
         Thread.currentThread().setContextClassLoader(loader);
