@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 class CommandLineTest {
 
     @Test
-    void runsTheStagesThatHaveTargetsByDefault() {
+    void anEmptyCommandLineSelectsTheStagesThatHavePerformanceTargets() {
         CommandLine line = CommandLine.parse();
 
         assertThat(line.stages().keySet())

@@ -8,11 +8,14 @@ import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Tests the choice of the long system tests that a CI run includes. */
+/**
+ * Tests how a CI run selects its long system tests. These test classes take turns, and the Git commit ID seeds the
+ * selection.
+ */
 class RotationTest {
 
     @Test
-    void eachCommitRunsTwoClassesAndThirtyCommitsRunAll() {
+    void eachGitCommitSelectsTwoTestClassesAndThirtyCommitsCoverAllOfThem() {
         Random commits = new Random(1);
         List<List<String>> runs = Stream.generate(() -> "%040x".formatted(new BigInteger(160, commits)))
                 .limit(30)
@@ -24,7 +27,7 @@ class RotationTest {
     }
 
     @Test
-    void wholeSampleRunsEveryRotatingClass() {
+    void theSeedNamedWholeSelectsEveryRotatingTestClass() {
         assertThat(Rotation.chosenBy(new Sample("whole"))).isEqualTo(Rotation.CLASSES);
     }
 }

@@ -14,7 +14,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.transaction.HeuristicCompletionException;
 
-/** Tests that {@link AssentTestKit} injects faults into the calls of an action handler, and waits for those calls. */
+/**
+ * Tests that {@link AssentTestKit} injects faults into the calls of an action handler, and waits for those calls. An
+ * action handler reserves something outside the database, here a payment. It confirms the reservation if the
+ * transaction commits, and cancels it otherwise.
+ */
 @SystemTest
 class ActionFaultsIT extends StoreFixture {
 
@@ -43,7 +47,7 @@ class ActionFaultsIT extends StoreFixture {
 
     @ParameterizedTest
     @CsvSource({"BEFORE_RESERVE, cancel", "AFTER_RESERVE, reserve cancel"})
-    void aFailedReservationIsCancelled(Point point, String calls) {
+    void aFailureInjectedAtReserveAbortsTheTransactionAndCallsCancel(Point point, String calls) {
         assent.failOnce("payment", point);
 
         assertThatThrownBy(() -> pay("visa")).hasMessage("The test injected a failure of \"payment\" at " + point);
@@ -75,7 +79,7 @@ class ActionFaultsIT extends StoreFixture {
     }
 
     @Test
-    void aDelayedCancelIsReportedAsIncomplete() {
+    void awaitCompletionTimesOutAndNamesTheActionWhoseCancelIsDelayed() {
         assent.delayOnce("payment", Point.BEFORE_CANCEL, Duration.ofDays(1));
 
         payAndAbort("visa");

@@ -80,7 +80,7 @@ class FaultsIT extends StoreFixture {
 
     /** The delay ends with the test method. Otherwise, the test would fail while it waits for completion. */
     @Test
-    void aDelayedCommitIsReportedAsIncomplete() {
+    void awaitCompletionTimesOutAndNamesTheBranchWhoseCommitIsDelayed() {
         assent.delayOnce("shop", Point.BEFORE_COMMIT, Duration.ofDays(1));
 
         CompletableFuture<Void> unused = CompletableFuture.runAsync(() -> sell("tea"));

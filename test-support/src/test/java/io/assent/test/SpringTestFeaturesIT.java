@@ -58,7 +58,7 @@ class SpringTestFeaturesIT extends StoreFixture {
 
     /** The context cache makes these calls when another test class uses a different context in between. */
     @Test
-    void aPausedContextAcceptsBranchesAfterItsRestart(AssentTestKit assent, ConfigurableApplicationContext context) {
+    void aTransactionCommitsAfterAContextPauseAndRestart(AssentTestKit assent, ConfigurableApplicationContext context) {
         context.pause();
         context.restart();
 

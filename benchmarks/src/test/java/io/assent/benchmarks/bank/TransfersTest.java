@@ -60,7 +60,7 @@ class TransfersTest {
     }
 
     @Test
-    void failedTransfersAreReportedWithTheirFirstCauseAndMarkTheLogsAsNeeded() throws IOException {
+    void failedTransfersAreReportedWithTheirFirstCauseAndMarkTheLogsToBeKept() throws IOException {
         AtomicInteger requests = new AtomicInteger();
         transfer(2, exchange -> {
             byte[] body = ("cause " + requests.incrementAndGet()).getBytes(StandardCharsets.UTF_8);

@@ -53,7 +53,7 @@ class PublicApiTest {
     @SystemTest
     @ParameterizedTest
     @MethodSource(RELEASES)
-    void theRecordedSignaturesAreThoseOfTheRelease(Release release) throws IOException {
+    void theSignatureFileOfEachReleaseMatchesItsPublicApi(Release release) throws IOException {
         assertThat(Files.readAllLines(release.signaturesFile())).isEqualTo(DocumentedApi.of(release));
     }
 }

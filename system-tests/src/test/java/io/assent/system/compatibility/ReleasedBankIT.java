@@ -32,8 +32,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Tests that the bank of each release works with the current coordinator and bank, both on its own SDK and on the
- * current one. Also tests that every released property, route and metric still exists.
+ * Tests that the sample bank application of each earlier release works with the current coordinator and bank. The old
+ * bank runs both with the SDK of its release and with the current SDK. Also tests that every released property, route
+ * and metric still exists.
  */
 @SystemTest
 class ReleasedBankIT {

@@ -37,7 +37,7 @@ class ReleasedCoordinatorIT {
 
     @ParameterizedTest
     @MethodSource("io.assent.system.compatibility.Release#all")
-    void busyInitiatorCommitsWhetherOrNotTheReleaseGrantsLeases(Release release) throws IOException {
+    void concurrentTransactionsCommitWhetherOrNotTheReleaseHasTheLeasesRoute(Release release) throws IOException {
         try (ServerGroup servers = new ServerGroup(directory);
                 ExecutorService callers = Executors.newFixedThreadPool(CALLERS)) {
             Server coordinator = servers.startCoordinator(

@@ -133,7 +133,7 @@ class StoredDataIT {
 
     @ParameterizedTest
     @MethodSource("withBackup")
-    void aStoredBackupRestoresACoordinator(Path file) throws IOException {
+    void restoringAnOlderVersionsBackupKeepsOutcomesAndIdempotencyKeys(Path file) throws IOException {
         Path old = directory.resolve("old");
         StoredData data = StoredData.unpack(file, old);
         assertThat(data.history()).isNotNull();

@@ -54,14 +54,15 @@ class HeapShortageIT {
 
     @Test
     @SystemTest
-    void rejectsNewTransactionsUntilTheOpenOnesHaveFinished() throws IOException {
+    void rejectsNewTransactionsOnLowHeapUntilTheOpenOnesHaveFinished() throws IOException {
         fillAndRecover("G1", 128);
     }
 
     @ParameterizedTest
     @FullTierTest
     @CsvSource({"Serial, 192", "Parallel, 192", "Z, 256"})
-    void rejectsNewTransactionsAndRecoversUnderTheOtherGarbageCollectors(String collector, int megabytes) throws IOException {
+    void rejectsNewTransactionsOnLowHeapAndRecoversWithNonG1Collectors(String collector, int megabytes)
+            throws IOException {
         fillAndRecover(collector, megabytes);
     }
 

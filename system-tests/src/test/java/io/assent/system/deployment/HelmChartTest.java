@@ -84,7 +84,7 @@ class HelmChartTest {
     }
 
     @Test
-    void everySelectorMatchesTheCoordinators() {
+    void everyLabelSelectorEqualsTheLabelsOfTheCoordinatorPods() {
         RenderedChart chart = RenderedChart.withSet(REQUIRED_VALUES);
         JsonNode labels = chart.statefulSet().at("/spec/template/metadata/labels");
 
@@ -101,7 +101,7 @@ class HelmChartTest {
 
     /** Only an eviction respects the disruption budget, so the StatefulSet controller must not replace pods itself. */
     @Test
-    void anUpgradeStopsNoPodByItself() {
+    void podsAreUpdatedOnlyOnDeleteAndTheDisruptionBudgetAllowsOneUnavailablePod() {
         RenderedChart chart = RenderedChart.withSet(REQUIRED_VALUES);
         JsonNode spec = chart.statefulSet().path("spec");
 
@@ -152,7 +152,7 @@ class HelmChartTest {
         "initialNodes=many, initialNodes must be a number from 1",
         "antiAffinity=never, antiAffinity must be"
     })
-    void reportsMissingOrInvalidValues(String value, String message) {
+    void renderingFailsIfAValueIsMissingOrInvalid(String value, String message) {
         String name = value.replaceFirst("=.*", "");
         List<String> values = Stream.concat(
                         REQUIRED_VALUES.stream().filter(required -> !required.startsWith(name)), Stream.of(value))

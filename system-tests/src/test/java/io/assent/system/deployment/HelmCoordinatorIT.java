@@ -140,7 +140,7 @@ class HelmCoordinatorIT {
 
     /** The second renewal shows that the file watcher survives the removal of the files that it first resolved. */
     @Test
-    void renewedCertificatesAreServedAndReported() throws IOException {
+    void aRenewedCertificateIsServedWithoutARestartAndAppearsInTheExpiryMetric() throws IOException {
         for (int serial : List.of(3, 4)) {
             secrets.put("assent-tls", issue("coordinator", serial));
 

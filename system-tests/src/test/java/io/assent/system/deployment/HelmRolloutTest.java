@@ -18,8 +18,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests that {@code deploy/helm/rollout} replaces one pod at a time. Each test runs single steps of the script against
- * a stub of {@code kubectl}.
+ * Tests that {@code deploy/helm/rollout} replaces one pod at a time. The tests run the script against a stub of
+ * {@code kubectl} that reports fixed pod states and records evictions.
  */
 @SystemTest
 class HelmRolloutTest {

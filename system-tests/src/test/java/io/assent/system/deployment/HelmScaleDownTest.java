@@ -20,8 +20,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests that {@code deploy/helm/scale-down} removes nodes safely. Each test runs one step of a reduction to one node
- * against a stub of a coordinator.
+ * Tests that {@code deploy/helm/scale-down} drains and removes coordinator nodes before it allows Helm to remove their
+ * pods. Each test asks the script to shrink a cluster to one node. A stub coordinator reports a fixed cluster state,
+ * and the test checks the script's next action.
  */
 @SystemTest
 class HelmScaleDownTest {
@@ -37,7 +38,7 @@ class HelmScaleDownTest {
             0=ACTIVE 1=ACTIVE 2=DRAINING   | false | POST /v1/cluster/nodes/tx-1/drain
             0=ACTIVE 1=DRAINED 2=DRAINED   | true  | DELETE /v1/cluster/nodes/tx-2
             """)
-    void drainsAndRemovesTheHighestNodeFirst(String nodes, boolean settled, String request) throws IOException {
+    void drainsAndRemovesTheHighestNumberedNodeFirst(String nodes, boolean settled, String request) throws IOException {
         Command.Result result = step(layout("shop", nodes, 1, settled), 202);
 
         assertThat(changes).as(result.output()).containsExactly(request);
@@ -73,7 +74,7 @@ class HelmScaleDownTest {
     }
 
     @Test
-    void permitsTheUpgradeOnceTheNodesAreRemoved() throws IOException {
+    void writesTheScaleDownAnnotationOnceTheSurplusNodesAreRemoved() throws IOException {
         Command.Result result = step(layout("shop", "0=ACTIVE", 1, true), 202);
 
         assertThat(result.succeeded()).as(result.output()).isTrue();

@@ -73,7 +73,7 @@ class HelmScalingTest {
     }
 
     @Test
-    void zonesComeFromThePodsLabel() {
+    void enablingZonesReadsTheZoneFromThePodLabelAndSpreadsPodsOverZones() {
         RenderedChart chart = RenderedChart.withValuesFile(VALUES + "zones: true");
 
         assertThat(chart.container().at("/env/1/name").asString()).isEqualTo("ASSENT_NODE_ZONE");

@@ -47,7 +47,7 @@ class HelmValuesTest {
             {a.b: "$(ZONE)${ZONE}"}       | --a.b=$(ZONE)${ZONE}
             {a.b: "logs-$(POD)"}          | --a.b=logs-tx-0
             """)
-    void settingsReachTheProcessUnchanged(String settings, String arguments) {
+    void settingsBecomeCommandLineArgumentsWithTheirValuesUnchanged(String settings, String arguments) {
         RenderedChart chart = RenderedChart.withValuesFile(
                 SHARED_SECRET + "extraEnv: [{name: ZONE, value: z1}]\nsettings: " + settings);
 
@@ -92,7 +92,7 @@ class HelmValuesTest {
 
     /** With {@code --reuse-values}, Helm does not apply the defaults of values that the installed chart lacked. */
     @Test
-    void optionalValuesMayBeAbsent() {
+    void nullOptionalValuesRenderTheSameManifestsAsTheDefaults() {
         RenderedChart chart = RenderedChart.withValuesFile(SHARED_SECRET + """
                 tls: null
                 clients: null
@@ -129,7 +129,7 @@ class HelmValuesTest {
     }
 
     @Test
-    void theSharedSecretMayHoldTwoValues() {
+    void twoSpaceSeparatedSharedSecretsAreBothWrittenToTheKubernetesSecret() {
         String secrets = "a".repeat(32) + " " + "b".repeat(32);
 
         RenderedChart chart = RenderedChart.withValuesFile(REQUIRED + "secret: " + secrets);
@@ -139,7 +139,7 @@ class HelmValuesTest {
     }
 
     @Test
-    void tlsAppliesToNodeUrlsAndProbes() {
+    void aTlsCertificateSwitchesNodeUrlsAndProbesToHttps() {
         RenderedChart chart = RenderedChart.withValuesFile(SHARED_SECRET + "tls: {certificate: rest-tls}");
 
         assertThat(chart.arguments())
@@ -192,7 +192,7 @@ class HelmValuesTest {
     }
 
     @Test
-    void reportsValuesWithWhichNoCoordinatorWouldStart() {
+    void renderingFailsForSecurityValuesThatWouldPreventStartup() {
         assertThatThrownBy(() -> RenderedChart.withValuesFile(ROLES_ONLY.replace("NODE", "VIEWER")))
                 .hasMessageContaining("the role NODE");
         assertThatThrownBy(() -> RenderedChart.withValuesFile(

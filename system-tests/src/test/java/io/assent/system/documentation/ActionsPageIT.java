@@ -28,8 +28,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests the example of the manual's page on actions. The example is compiled from the page, and runs with a coordinator
- * and an unreliable payment provider.
+ * Tests the manual's example of an action, an external call that is confirmed on commit and cancelled on abort. The
+ * example is a shop that takes card payments. It is compiled from the page, and runs with a coordinator and an
+ * unreliable payment provider.
  */
 @SystemTest
 class ActionsPageIT {
@@ -104,7 +105,7 @@ class ActionsPageIT {
     }
 
     @Test
-    void everyProtocolCompletesItsActionsAfterTheShopIsKilled() {
+    void afterAShopCrashCommittedPaymentsAreCapturedAndOthersVoidedUnderEveryProtocol() {
         List<String> committed = new ArrayList<>();
         for (Protocol protocol : Protocol.values()) {
             String slow = begin(protocol);

@@ -89,7 +89,7 @@ class DocumentedClientsIT {
     }
 
     @Test
-    void participantKilledWhilePreparedLooksUpTheOutcome() throws Exception {
+    void participantKilledWhilePreparedLearnsOfTheAbortOnRestartAndReleasesTheStock() throws Exception {
         String id = begin();
         reserve(id);
         assertThat(sendMessage(id, "PREPARE", 1, 1, "stock")).contains("YES");
@@ -123,7 +123,7 @@ class DocumentedClientsIT {
     }
 
     @Test
-    void participantRemembersTheAbortOfAnUnknownTransaction() throws Exception {
+    void participantRejectsWorkAndVotesNoIfTheAbortArrivedFirst() throws Exception {
         String id = begin();
 
         assertThat(sendMessage(id, "ABORT", 1, 0, "stock")).contains("ACK");

@@ -24,7 +24,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.springframework.util.FileSystemUtils;
 import org.springframework.web.client.RestClient;
 
-/** Tests that a cluster with added nodes or groups handles lost data, new addresses, dead nodes and a restore. */
+/**
+ * Tests that a coordinator cluster that has gained nodes or Raft groups still recovers from lost data, changed
+ * addresses and dead nodes, and can be restored from backups.
+ */
 @FullTierTest
 class ChangedClusterIT {
 

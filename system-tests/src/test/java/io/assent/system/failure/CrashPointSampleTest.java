@@ -9,7 +9,10 @@ import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Tests that the choice of crash points, which the Git commit ID seeds, is repeatable and omits no point over time. */
+/**
+ * Tests how a test run selects crash points, the named places in the code at which a test halts a server. The same Git
+ * commit ID must select the same points, and many IDs together must cover all points.
+ */
 class CrashPointSampleTest {
 
     private static final Sample WHOLE = new Sample("whole");

@@ -52,7 +52,7 @@ class DatabaseServersKilledIT {
 
     /** Prepared branches hold their locks until the bank is back, so its startup must not wait for those locks. */
     @Test
-    void aBankStartsWhileItsBranchesArePrepared() throws Exception {
+    void aBankKilledWithPreparedBranchesRestartsAndLosesNoTransfer() throws Exception {
         workload.underLoad(() -> {
             for (Server bank : cluster.banks()) {
                 Polling.until(
@@ -68,7 +68,7 @@ class DatabaseServersKilledIT {
     }
 
     @Test
-    void theBanksReconnectToTheirDatabasesAndLoseNothing() throws Exception {
+    void banksReconnectAfterADatabaseCrashAndLoseNoTransfer() throws Exception {
         List<Long> banks = cluster.banks().stream().map(Server::pid).toList();
 
         workload.underLoad(() -> {

@@ -25,8 +25,9 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests that a transfer ends in the same way at both banks if the leading coordinator dies while they are in doubt. Three
- * coordinators and two banks run as processes. This is the product's main guarantee, so the class is not in the rotation.
+ * Tests that a transfer ends in the same way at both banks if the leading coordinator dies while they are in doubt
+ * (prepared, but unaware of the outcome). Three coordinators and two banks run as processes. This is the product's main
+ * guarantee, so the class does not take turns in CI as other long tests do.
  */
 @SystemTest
 class FailoverIT {

@@ -9,6 +9,10 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+/**
+ * Tests {@link TestReport}, which summarises the Surefire and Failsafe reports of a CI run and lists the problems that
+ * fail the run.
+ */
 class TestReportTest {
 
     private static final String PASSING = "<testcase name='passes'/>";
@@ -29,7 +33,7 @@ class TestReportTest {
     }
 
     @Test
-    void aSkipIsAProblemUnlessItIsAllowed() throws IOException {
+    void aSkippedTestIsReportedAsAProblemUnlessItIsOnTheAllowlist() throws IOException {
         report("", "a.OneTest", 1, PASSING + "<testcase name='needsRoot'><skipped message='not root'/></testcase>");
         TestReport report = new TestReport(root);
 
@@ -39,7 +43,7 @@ class TestReportTest {
     }
 
     @Test
-    void theAllowlistDoesNotExcuseAFailure() throws IOException {
+    void aFailedTestIsReportedEvenIfItIsOnTheSkipAllowlist() throws IOException {
         report("", "a.OneTest", 1, "<testcase name='breaks'><error message='broken'/></testcase>");
 
         assertThat(new TestReport(root).problems(List.of("a.OneTest#breaks")))
@@ -47,7 +51,7 @@ class TestReportTest {
     }
 
     @Test
-    void aClassWithoutAnyReportedTestIsAProblem() throws IOException {
+    void aTestClassWithoutResultsIsReportedAsNotRun() throws IOException {
         for (String name : List.of("NestedTest", "AbortedTest", "ForgottenIT", "Fixture")) {
             write("module/src/test/java/a/" + name + ".java", "package a;\nclass " + name + " {}");
         }
@@ -65,7 +69,7 @@ class TestReportTest {
     }
 
     @Test
-    void theTenSlowestClassesAreListedWithTheTimeOfAllTiers() throws IOException {
+    void listsTheTenSlowestClassesByTheirTimeSummedOverAllReports() throws IOException {
         for (int seconds = 1; seconds <= 12; seconds++) {
             report("", "a.Test" + seconds, seconds, PASSING);
         }

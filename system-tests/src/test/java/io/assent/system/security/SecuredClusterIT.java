@@ -54,7 +54,10 @@ import org.junit.jupiter.params.provider.EnumSource;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Tests the threat model of the manual, and that a {@link SecuredCluster} commits while its credentials change. */
+/**
+ * Tests that a cluster with TLS and client roles rejects the attacks in the manual's threat model, and keeps committing
+ * while its certificates and secrets are replaced. {@link SecuredCluster} describes the setup.
+ */
 @SystemTest
 @Rotating
 class SecuredClusterIT {
@@ -192,7 +195,7 @@ class SecuredClusterIT {
     }
 
     @Test
-    void serviceSecretPermitsTheSdkOperationsThatAServiceNeeds() {
+    void aServiceSecretPermitsSdkCallsButNoOutcomeLookupForAnotherParticipant() {
         for (Server coordinator : cluster.coordinators) {
             RestCoordinatorClient sdk = sdkOfBankA(coordinator, Tls.of("test", cluster.authority.bundle("test")));
             Deadline until = Deadline.in(Timeouts.CONDITION);

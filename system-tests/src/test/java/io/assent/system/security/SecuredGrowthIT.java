@@ -32,7 +32,7 @@ class SecuredGrowthIT {
     private SecuredCluster cluster;
 
     @Test
-    void replicasAndKeysMoveToANewNodeAndANewGroup() throws IOException {
+    void replacingANodeAndAddingAGroupMovesReplicasAndKeepsIdempotencyKeys() throws IOException {
         cluster = new SecuredCluster(directory);
         cluster.start();
         List<String> transactions = beginWithKeys();
