@@ -16,7 +16,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Tests the manual's links and code blocks, and that the log messages and classes that it names exist. */
+/**
+ * Tests that the manual's links resolve, that its code blocks name their language, and that the log messages and
+ * classes it mentions exist in the code.
+ */
 class ManualTest {
 
     private static final Path ROOT = Path.of("..");

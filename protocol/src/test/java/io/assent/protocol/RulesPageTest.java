@@ -11,7 +11,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** Tests that {@code docs/internals/rules.md} matches the rules and sections that the code cites. */
+/**
+ * Tests that {@code docs/internals/rules.md}, the list of numbered protocol rules such as L7, matches the rules and
+ * sections that the code cites, and that every rule has a test.
+ */
 class RulesPageTest {
 
     /** The modules whose code cites rules. */

@@ -44,7 +44,7 @@ class TransactionIdTest {
     }
 
     @Test
-    void partsAreReadAsUnsignedNumbers() {
+    void parsingAnIdPreservesFieldsWhoseHighestBitIsSet() {
         TransactionId id = TransactionId.parse(issue(BIRTH, -1).toString());
         assertThat(id.group()).isEqualTo(0xabcd);
         assertThat(id.incarnation()).isEqualTo(0x8123_4567_89ab_cdefL);
@@ -54,7 +54,7 @@ class TransactionIdTest {
 
     @ParameterizedTest
     @EnumSource(Protocol.class)
-    void protocolIsPartOfTheId(Protocol protocol) {
+    void parsingAnIdReturnsTheProtocolItWasIssuedWith(Protocol protocol) {
         TransactionId id = TransactionId.issue(BIRTH, protocol, 7, TestIds.KEY);
         assertThat(TransactionId.parse(id.toString()).protocol()).isEqualTo(protocol);
     }
@@ -109,7 +109,7 @@ class TransactionIdTest {
     }
 
     @Test
-    void onlyTwentyTwoRandomBitsAreUsed() {
+    void issuingAnIdUsesOnlyTheLowest22BitsOfTheRandomNumber() {
         assertThat(issue(BIRTH, -1)).isEqualTo(issue(BIRTH, 0x3f_ffff));
     }
 

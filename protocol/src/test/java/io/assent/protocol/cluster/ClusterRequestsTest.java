@@ -91,7 +91,7 @@ class ClusterRequestsTest {
     }
 
     @Test
-    void registeringAgainUpdatesTheUrlAndDoesNotCancelADrain() {
+    void drainingNodeThatRegistersAgainUpdatesItsUrlAndKeepsDraining() {
         ClusterNode moved = new ClusterNode("n1", "n1", "http://other", "n1:1", null, State.ACTIVE);
 
         assertThat(ClusterRequests.register(DRAINING, moved))
@@ -107,7 +107,7 @@ class ClusterRequestsTest {
     }
 
     @Test
-    void anUnsafeJoinIsRejected() {
+    void rejectsAJoinWithAMissingOrDuplicateAddressOrToAFullClusterOrDuringTheNodesRemoval() {
         Catalog alone = cluster(1, 1, 3).withNode(new ClusterNode("n1", "n1", null, null, null, State.ACTIVE));
 
         assertRejected(() -> join(alone, node("n2")), "Node n1 has no address");
@@ -122,7 +122,7 @@ class ClusterRequestsTest {
     }
 
     @Test
-    void anUnsafeDrainIsRejected() {
+    void rejectsADrainIfANodeIsUnknownOrUnreachableOrTooFewNodesWouldRemain() {
         assertRejected(() -> drain(FOUR, "n9"), "has no node n9");
         assertRejected(() -> drain(THREE, "n1"), "would leave 2 nodes for 3 replicas");
         assertRejected(() -> drain(DRAINING, "n2"), "would leave 2 nodes for 3 replicas");
@@ -133,7 +133,7 @@ class ClusterRequestsTest {
     }
 
     @Test
-    void anUnsafeRemovalIsRejected() {
+    void rejectsRemovingAnUndrainedNodeAndForceRemovingAReachableNodeOrTheLastReplica() {
         assertRejected(() -> remove(FOUR, "n1"), "has not been drained");
         assertRejected(() -> remove(DRAINING, "n1"), "is still draining");
         assertRejected(() -> ClusterRequests.remove(FOUR, "n1", false, survey(FOUR, "n1")), "add force=true");
@@ -144,14 +144,14 @@ class ClusterRequestsTest {
     }
 
     @Test
-    void anUnsafeResizeIsRejected() {
+    void rejectsAResizeWithFewerGroupsTooFewNodesOrAnUnreachableNode() {
         assertRejected(() -> resize(THREE, 1, 3), "cannot be lowered");
         assertRejected(() -> resize(THREE, 2, 5), "too few for 5 replicas");
         assertRejected(() -> ClusterRequests.resize(THREE, 4, 3, survey(THREE, "n2")), "[n2] do not respond");
     }
 
     @Test
-    void newGroupStartsOnAllItsReplicasWithoutSlots() {
+    void groupAddedByAResizeStartsWithAllItsReplicasAndNoHashSlots() {
         Catalog resized = resize(THREE, 3, 3);
         List<String> all = List.of("n1", "n2", "n3");
 

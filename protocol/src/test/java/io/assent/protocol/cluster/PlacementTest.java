@@ -146,7 +146,7 @@ class PlacementTest {
     }
 
     @Test
-    void aGroupGrowsOnlyToAnOddSizeUntilThereAreEnoughNodes() {
+    void replicaCountStaysOddWhileJoiningNodesRaiseItToTheConfiguredCount() {
         Catalog catalog = cluster(1, 2, 5);
         List<Integer> sizes = new ArrayList<>();
         for (int i = 2; i <= 6; i++) {

@@ -44,7 +44,7 @@ class PlannerTest {
 
     @Test
     @Tag("E1")
-    void aReplicaIsAddedBeforeAnotherIsRemoved() {
+    void movingAReplicaAddsTheNewOneBeforeRemovingTheOldOne() {
         Catalog catalog = cluster(5, 1, 3)
                 .withGroups(
                         List.of(new GroupPlacement(List.of("n1", "n2", "n3"), List.of("n3", "n4", "n5"), null, false)));
@@ -128,7 +128,7 @@ class PlannerTest {
     }
 
     @Test
-    void aConfiguredClusterOfAnySizeHasNoSlotsToMove() {
+    void initialSlotAssignmentNeedsNoMovesForAnyNumberOfGroups() {
         Catalog catalog = cluster(1, 1, 1);
         for (int groups = 1; groups <= Catalog.MAX_GROUPS; groups++) {
             Catalog configured = catalog.withSlots(SlotTable.even(groups), null)
@@ -229,7 +229,7 @@ class PlannerTest {
     }
 
     @Test
-    void noLeaderMovesDuringAChangeOrAPauseOrToAFullNode() {
+    void movesNoLeaderDuringAResizeOrAPauseOrWhenNodesAreUnreachableOrOutOfDiskSpace() {
         Catalog settled = settle(GROWING);
 
         assertThat(Planner.nextLeader(settled, survey(settled), group -> true)).isPresent();

@@ -21,7 +21,10 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests moving hash slots and their idempotency keys from one Raft group to another, in pages of two keys. */
+/**
+ * Tests moving hash slots and their idempotency keys from one Raft group to another. Each key hashes to a slot, and one
+ * group owns each slot. The source group starts with all slots and five keys, and exports at most two keys per page.
+ */
 class SlotExportTest {
 
     private static final SlotRange ALL = new SlotRange(0, SlotRange.SLOTS - 1);
@@ -61,7 +64,7 @@ class SlotExportTest {
     }
 
     @Test
-    void aMoveTransfersAllKeysInPartsOfAtMostAPage() {
+    void movingSlotsTransfersAllKeysInRangesThatEachFitOnOnePage() {
         SlotPart part = null;
         for (var next = export.nextRelease(null); next.isPresent(); next = export.nextRelease(part)) {
             source.apply(next.get(), 1);

@@ -41,7 +41,11 @@ import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests how a branch handles each message in each state (table 1.7 of the rules). */
+/**
+ * Tests how a branch, one participant's part of a transaction, handles each coordinator message in each state (table
+ * 1.7 of the rules). A live branch has work that is not yet prepared. A fencing inquiry asks for the branch's state and
+ * aborts the branch if it has not voted.
+ */
 @Tag("L8")
 @Tag("P1")
 @Tag("P2")
@@ -151,7 +155,7 @@ class BranchTransitionsTest {
         }
 
         @Test
-        void commitAfterALateReadOnlyCallDiscardsTheCallAndUsesStoredState_P11() {
+        void commitRollsBackALateReadOnlyCallAndIsAcknowledgedOnceTheStoredBranchHasCommitted_P11() {
             // A delayed duplicate of a read-only call opened a second branch, which has no branch row.
             BranchScript script = workingReadOnly()
                     .receive(commit())

@@ -46,7 +46,11 @@ import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests how a branch admits application work, and how it handles messages that arrive during that work. */
+/**
+ * Tests how a branch admits application work, and how it handles messages that arrive during that work. A branch is one
+ * participant's part of a transaction. Its token and call count let PREPARE detect work that was lost or that the
+ * initiator does not know about.
+ */
 @Tag("L8")
 @Tag("P3")
 @Tag("P5")

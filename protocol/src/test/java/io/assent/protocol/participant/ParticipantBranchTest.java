@@ -46,7 +46,11 @@ import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests how a branch handles uncertain resource operations, leader terms, outcome lookups and expiry. */
+/**
+ * Tests how a branch handles uncertain resource operations, leader terms, outcome lookups and expiry. A branch is one
+ * participant's part of a transaction. An operation is uncertain if its result is unknown. A lookup asks the
+ * coordinator for the outcome. A tombstone is a persisted abort that makes late work fail.
+ */
 @Tag("L2")
 @Tag("P1")
 @Tag("P2")
@@ -91,7 +95,7 @@ class ParticipantBranchTest {
         }
 
         @Test
-        void deadlineResolvesAnUncertainPrepareFromStoredState() {
+        void deadlineAfterAnUncertainPrepareLeavesTheBranchInDoubtIfStoredStateIsPrepared() {
             BranchScript script = working()
                     .receive(prepare())
                     .on(new PrepareEnded(PrepareResult.UNKNOWN))
@@ -263,7 +267,7 @@ class ParticipantBranchTest {
     class OutcomeLookups {
 
         @Test
-        void committedLookupCommitsTheBranchWithoutSendingAReply() {
+        void commitsWithoutReplyingWhenALookupReturnsCommitted() {
             learned(LookupOutcome.COMMITTED)
                     .expectActions(new CommitPrepared())
                     .on(new CommitEnded(true))
@@ -275,25 +279,25 @@ class ParticipantBranchTest {
         }
 
         @Test
-        void abortedLookupRollsBackTheBranchWithoutSendingAReply() {
+        void rollsBackWithoutReplyingWhenALookupReturnsAborted() {
             learned(LookupOutcome.ABORTED).completeRollbackAndTombstone().expectNoActions();
         }
 
         @Test
-        void pendingLookupLeavesTheBranchInDoubt() {
+        void staysInDoubtWhenALookupReturnsPending() {
             BranchScript script = learned(LookupOutcome.PENDING).expectNoActions();
             assertThat(script.branch().isInDoubt()).isTrue();
         }
 
         @Test
-        void expiredLookupRaisesAnAlertAndLeavesTheBranchInDoubt_P7() {
+        void raisesAnAlertAndStaysInDoubtWhenALookupReturnsExpired_P7() {
             BranchScript script =
                     learned(LookupOutcome.EXPIRED).completeRead(Facts.PREPARED).expectNotice(Notice.EXPIRED_IN_DOUBT);
             assertThat(script.branch().isInDoubt()).isTrue();
         }
 
         @Test
-        void expiredLookupRaisesNoAlertWhenAnotherInstanceFinishedTheBranch_P9() {
+        void raisesNoAlertWhenALookupReturnsExpiredForABranchThatAnotherInstanceFinished_P9() {
             learned(LookupOutcome.EXPIRED).completeRead(Facts.COMMITTED).expectNoActions();
             BranchScript script =
                     learned(LookupOutcome.EXPIRED).completeRead(Facts.FORGOTTEN).expectNoActions();
@@ -301,7 +305,7 @@ class ParticipantBranchTest {
         }
 
         @Test
-        void committedLookupRaisesNoAlertWhenAnotherInstanceFinishedAndDeletedTheBranch_P9() {
+        void raisesNoAlertWhenALookupReturnsCommittedForABranchThatAnotherInstanceFinishedAndDeleted_P9() {
             BranchScript script = learned(LookupOutcome.COMMITTED)
                     .on(new CommitEnded(false))
                     .completeRead(Facts.FORGOTTEN)
@@ -310,7 +314,7 @@ class ParticipantBranchTest {
         }
 
         @Test
-        void unpreparedBranchIgnoresACommittedLookup() {
+        void unpreparedBranchIgnoresALookupThatReturnsCommitted() {
             working().on(new OutcomeLearned(LookupOutcome.COMMITTED)).expectNoActions();
         }
 

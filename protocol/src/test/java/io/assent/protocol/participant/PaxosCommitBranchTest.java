@@ -32,8 +32,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests a participant's branch in Paxos Commit. It behaves as in two-phase commit, but has no read-only vote or
- * one-phase commit (rule Q7). It does not use peers.
+ * Tests a branch, one participant's part of a transaction, in Paxos Commit. The branch behaves as in two-phase commit,
+ * but has no read-only vote or one-phase commit (rule Q7). It never asks other participants (peers) for the outcome.
  */
 @Tag("Q5")
 @Tag("Q7")
@@ -87,7 +87,7 @@ class PaxosCommitBranchTest {
     }
 
     @Test
-    void rollsBackInsteadOfVotingReadOnly_Q7() {
+    void rollsBackWhenTheResourceReportsReadOnlyAtPrepare_Q7() {
         working(true)
                 .receive(prepare(1))
                 .expectActions(new EndAndPrepare())

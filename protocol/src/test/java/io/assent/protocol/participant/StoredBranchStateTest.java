@@ -79,7 +79,7 @@ class StoredBranchStateTest {
     }
 
     @Test
-    void lookupRetriesAnUncertainCommitAfterThePreCommitTimeout() {
+    void retriesAnUncertainCommitWhenALookupReturnsCommittedAfterThePreCommitTimeout() {
         committing()
                 .completeRead(Facts.UNREADABLE)
                 .expectNotice(Notice.UNANSWERED)

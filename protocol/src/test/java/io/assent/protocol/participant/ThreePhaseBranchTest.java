@@ -32,7 +32,11 @@ import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests a branch in three-phase commit, including recovery through peers (sections 1.7, 2 and 4 of the rules). */
+/**
+ * Tests a branch in three-phase commit, including recovery through peers (sections 1.7, 2 and 4 of the rules). A branch
+ * is one participant's part of a transaction. Its peers are the other participants. A lookup asks the coordinator for
+ * the outcome.
+ */
 @Tag("1.7")
 @Tag("2")
 @Tag("F4")
@@ -119,7 +123,7 @@ class ThreePhaseBranchTest {
     }
 
     @Test
-    void rollsBackInsteadOfVotingReadOnly_T1() {
+    void rollsBackWhenTheResourceReportsReadOnlyAtPrepare_T1() {
         working().receive(PREPARE).on(new PrepareEnded(PrepareResult.READ_ONLY)).completeLiveRollbackAndTombstone();
     }
 
@@ -216,12 +220,12 @@ class ThreePhaseBranchTest {
         }
 
         @Test
-        void committedLookupDoesNotCommitBeforeThePreCommitTimeout_V() {
+        void doesNotCommitWhenALookupReturnsCommittedBeforeThePreCommitTimeout_V() {
             preCommitted().on(new OutcomeLearned(LookupOutcome.COMMITTED)).expectNoActions();
         }
 
         @Test
-        void committedLookupCommitsAfterThePreCommitTimeout() {
+        void commitsWhenALookupReturnsCommittedAfterThePreCommitTimeout() {
             preCommitted()
                     .on(new PreCommitTimedOut())
                     .expectNoActions()
@@ -250,7 +254,7 @@ class ThreePhaseBranchTest {
         }
 
         @Test
-        void preCommittedBranchWaitsWhileACoordinatorIsReachable() {
+        void preCommittedBranchDoesNotCommitOnItsOwnWhileACoordinatorIsReachable() {
             preCommitted()
                     .on(new OutcomeNotLearned(true))
                     .on(storedWithMembers(Facts.PRE_COMMITTED))
@@ -272,7 +276,7 @@ class ThreePhaseBranchTest {
     class Prepared {
 
         @Test
-        void committedLookupPersistsTheDecisionWithoutCommitting_V() {
+        void preparedBranchPersistsTheDecisionWithoutCommittingWhenALookupReturnsCommitted_V() {
             prepared()
                     .on(new OutcomeLearned(LookupOutcome.COMMITTED))
                     .expectActions(new WriteKnown(MEMBERS))

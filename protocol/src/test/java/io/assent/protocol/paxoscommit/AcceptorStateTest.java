@@ -23,7 +23,10 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests how an acceptor handles the votes, promises and proposals of one transaction (section 3.1 of the rules). */
+/**
+ * Tests how an acceptor handles the votes, promises and proposals of one transaction (section 3.1 of the rules). An
+ * acceptor is a coordinator replica that persists the votes in Paxos Commit.
+ */
 @Tag("Q5")
 @Tag("3.1")
 class AcceptorStateTest {

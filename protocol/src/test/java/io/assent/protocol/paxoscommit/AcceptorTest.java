@@ -68,7 +68,7 @@ class AcceptorTest {
     }
 
     @Test
-    void sealActsAsAPromiseForKnownAndUnknownTransactionsInItsRange() {
+    void sealRejectsVotesAndLowerBallotsForKnownAndUnknownTransactionsInItsRange() {
         for (Acceptor acceptor : List.of(acceptor(A, seal(3)), acceptor(A, votes("bank-a"), seal(3)))) {
             assertThat(reply(acceptor, votes("bank-a"))).isEqualTo(rejected(Reason.SEALED));
             assertThat(reply(acceptor, phase1a(4))).isEqualTo(rejected(Reason.SEALED));

@@ -55,7 +55,7 @@ class ForgetFenceTest {
     }
 
     @Test
-    void waitsForTheTimeoutWhenASealIsRejectedDespiteAHigherBallot() {
+    void retriesOnlyAfterTheTimeoutWhenASealIsRejectedAgainDespiteAHigherBallot() {
         refuse(40);
         fence.sealUpTo(TARGET, 1);
         refuse(40); // A leader of a later term has sealed the range.

@@ -18,7 +18,7 @@ class LearnedTransactionsTest {
     private final LearnedTransactions learned = new LearnedTransactions();
 
     @Test
-    void distinguishesTransactionsByTermAndSequence() {
+    void containsATransactionOnlyIfOneWithTheSameTermAndSequenceNumberWasAdded() {
         for (long sequence : SEQUENCES) {
             assertThat(learned.contains(born(5, sequence))).isFalse();
             learned.add(born(5, sequence));

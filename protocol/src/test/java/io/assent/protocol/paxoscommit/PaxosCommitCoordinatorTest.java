@@ -37,6 +37,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests how the Paxos Commit coordinator reaches an outcome with its acceptors (sections 3.2 and 3.3, rules Q3 to Q8).
+ * Acceptors are the replicas that persist the votes. A seal closes a range of transactions to new votes.
  */
 @Tag("U2")
 @Tag("Q3")
@@ -85,7 +86,7 @@ class PaxosCommitCoordinatorTest {
     }
 
     @Test
-    void countsVotesThatParticipantsSendDirectlyToAcceptors() {
+    void commitsWhenAMajorityOfAcceptorsReportVotesReceivedDirectlyFromParticipants() {
         CoordinatorScript script = preparing().voteDirectly(BANK_A, A, B).voteDirectly(BANK_B, A, B);
         List<CoordinatorEvent> reports = List.of(report(A), report(B));
         script.receiveHeldReplies(reports).expectPhase(Phase.COMMITTING).expectOutcome(Outcome.COMMITTED);
@@ -197,7 +198,7 @@ class PaxosCommitCoordinatorTest {
     }
 
     @Test
-    void lateVoteAcceptancesCommitAtEveryStageOfAnAbortBallot() {
+    void commitsAtAnyStageOfAnAbortBallotWhenLateRepliesShowThatAMajorityAcceptedAllVotes() {
         for (int stage = 0; stage < 4; stage++) {
             CoordinatorScript script = voted();
             List<CoordinatorEvent> a = script.sendAndHoldReplies(A);
@@ -334,7 +335,7 @@ class PaxosCommitCoordinatorTest {
     }
 
     @Test
-    void ballotOfASealReplacesARunningAbortBallot_Q6() {
+    void abortInProgressRestartsInTheSealsBallotWhenTheTransactionIsSealed_Q6() {
         reservingRound().underSeal(ballot(9)).expectAcceptorRequests("promise ballot 9");
         promising().underSeal(ballot(9)).expectAcceptorRequests("promise ballot 9");
         proposing()

@@ -50,7 +50,7 @@ class PaxosCommitLogTest {
     private static final Member[] NO_MEMBERS = {};
 
     @Test
-    void heuristicsAreLoggedAfterTheOutcome() {
+    void logsAHeuristicReplyOnlyAfterTheOutcomeRecordIsApplied() {
         committing()
                 .receiveHeuristic(BANK_A, HeuristicKind.ROLLBACK)
                 .expectNoActions()
@@ -204,7 +204,7 @@ class PaxosCommitLogTest {
 
     /** After ABORT delivery times out, a lookup can start a recovery before the leader's LEARNED record is applied. */
     @Test
-    void recoveryEndsWhenAnEarlierAbortRecordIsApplied_Q4() {
+    void recoveryEndsAsAbortedWhenAnEarlierAbortRecordIsApplied_Q4() {
         for (int stage = 0; stage < 3; stage++) {
             CoordinatorScript script = recovering();
             // Stop while the leader reserves a round, collects promises or proposes.

@@ -29,7 +29,10 @@ import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests ballot numbering, the values that recovery proposes, and how a tally of acceptances yields the outcome. */
+/**
+ * Tests the proposer side of Paxos Commit: how it numbers ballots, which values it proposes when it recovers a
+ * transaction, and how it derives the outcome from the replies of the acceptors.
+ */
 @Tag("Q1")
 @Tag("Q3")
 @Tag("3.3")

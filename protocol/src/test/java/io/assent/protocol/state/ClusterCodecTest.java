@@ -18,8 +18,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests the log and snapshot formats of cluster version 2. Existing logs and snapshots contain the pinned bytes, so
- * changing them requires a new format.
+ * Tests the binary format of the log records and snapshots that store nodes, replica placement and hash slot moves
+ * (cluster version 2). Existing logs and snapshots contain the pinned bytes, so changing them requires a new format.
  */
 class ClusterCodecTest {
 
@@ -85,7 +85,7 @@ class ClusterCodecTest {
     }
 
     @Test
-    void theFormatOfTheRecordsDoesNotChange() {
+    void encodedClusterRecordsMatchThePinnedBytes() {
         assertThat(records())
                 .map(record -> HexFormat.of().formatHex(LogRecordCodec.encode(List.of(record))))
                 .map(entry -> entry.substring(("01" + int32(1)).length()))
@@ -99,7 +99,7 @@ class ClusterCodecTest {
     }
 
     @Test
-    void snapshotFormat5DoesNotChange() {
+    void format5SnapshotEncodesToAndDecodesFromThePinnedBytes() {
         GroupState state = new GroupState(0);
         List.of(
                         new LogRecord.Version(ClusterVersion.MEMBERSHIP),

@@ -94,7 +94,7 @@ class GroupStateCodecTest {
     }
 
     @Test
-    void readsAFormat1SnapshotWithAnEmptyListOfDataHolders() {
+    void format1SnapshotDecodesToTheSameStateAsItsFormat2Equivalent() {
         byte[] second = snapshot(founded());
         byte[] first = Arrays.copyOf(second, second.length - Integer.BYTES);
         first[0] = 1;

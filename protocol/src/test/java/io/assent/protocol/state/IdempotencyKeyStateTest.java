@@ -81,7 +81,7 @@ class IdempotencyKeyStateTest {
     }
 
     @Test
-    void D2_duplicateOfARejectedBeginStaysAbortedAfterTheKeyExpires_L7() {
+    void D2_beginWithAUsedKeyStaysAbortedWhenRepeatedAfterTheKeyExpires_L7() {
         state.apply(enrollWithKey("k", "digest", T), 5);
         state.apply(decide(T), 5);
         state.apply(enrollWithKey("k", "digest", LATER), 5);
@@ -96,7 +96,7 @@ class IdempotencyKeyStateTest {
     }
 
     @Test
-    void D2_rejectedBeginStillReturnsTheOriginalTransactionInALaterTerm_G5() {
+    void D2_beginWithAUsedKeyReturnsTheOriginalTransactionAgainWhenRepeatedInALaterTerm_G5() {
         state.apply(enrollWithKey("k", "digest", T), 5);
         state.apply(enrollWithKey("k", "digest", LATER), 5);
         assertThat(state.apply(enrollWithKey("k", "digest", LATER), 6)).isEqualTo(new ApplyResult.KeyOf(T, true));
@@ -106,7 +106,7 @@ class IdempotencyKeyStateTest {
     }
 
     @Test
-    void D2_rejectedBeginStaysAbortedAcrossASnapshotUntilItExpires() {
+    void D2_transactionBegunWithAUsedKeyStaysAbortedAcrossASnapshotUntilItExpires() {
         state.apply(enrollWithKey("k", "digest", T), 5);
         state.apply(enrollWithKey("k", "digest", LATER), 5);
         GroupState installed = GroupFixtures.restored(GroupFixtures.snapshot(state));

@@ -95,7 +95,7 @@ class LogRecordCodecTest {
     }
 
     @Test
-    void theFormatOfTheLogDoesNotChange() {
+    void encodedLogEntryMatchesThePinnedBytes() {
         // Existing logs contain these bytes, so changing them requires a new format.
         List<LogRecord> batch = List.of(
                 new LogRecord.Decided(

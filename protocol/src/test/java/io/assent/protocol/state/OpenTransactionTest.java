@@ -6,7 +6,10 @@ import io.assent.protocol.TestIds;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests the deadline that a new leader uses for an open transaction when the nodes' clocks differ (1.9). */
+/**
+ * Tests the deadline that a new leader uses for an unfinished transaction when its clock differs from the previous
+ * leader's (section 1.9 of the rules).
+ */
 @Tag("1.9")
 class OpenTransactionTest {
 

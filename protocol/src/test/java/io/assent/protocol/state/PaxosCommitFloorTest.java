@@ -22,7 +22,8 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests how the floor affects the reported outcome of Paxos Commit transactions. The floor is the ID up to which every
- * commit is in the log, so acceptors can delete their records. Each test starts with the floor at {@code ABSENT}.
+ * commit is in the log, so acceptors can delete their records. Each test starts with transaction 1 committed and the
+ * floor at transaction 3, which has no log record.
  */
 @Tag("U6")
 class PaxosCommitFloorTest {

@@ -136,7 +136,7 @@ class RestoredGroupStateTest {
     }
 
     @Test
-    void distinguishesOldAndNewIdsWithTheSameTermAndSequenceNumber_D4() {
+    void idFromBeforeTheRestoreStaysExpiredWhenANewIdWithTheSameTermAndSequenceNumberCommits_D4() {
         restoreAs();
         state.apply(decide(fresh(6, 1), A), 6);
         state.apply(acknowledged(fresh(6, 1), "a"), 6);

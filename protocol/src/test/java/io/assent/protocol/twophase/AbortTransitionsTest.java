@@ -24,7 +24,10 @@ import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests how the two-phase coordinator aborts a transaction (table 1.2 of the rules). */
+/**
+ * Tests how the two-phase coordinator aborts a transaction (table 1.2 of the rules). A logged transaction has a record
+ * in the Raft log, and an unlogged one exists only in the memory of its leader.
+ */
 @Tag("G5")
 @Tag("1.2")
 class AbortTransitionsTest {
@@ -183,7 +186,7 @@ class AbortTransitionsTest {
     }
 
     @Test
-    void sendsAbortOnceWhenTheRecordsAreAppliedInALaterTerm() {
+    void sendsAbortOnlyOnceWhenTheEnrollAndAbortRecordsAreAppliedInALaterTerm() {
         begun(IntentLog.PREPARE)
                 .enlist(A)
                 .enlist(B)

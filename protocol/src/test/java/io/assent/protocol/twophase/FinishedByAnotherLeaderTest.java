@@ -71,7 +71,7 @@ class FinishedByAnotherLeaderTest {
     }
 
     @Test
-    void keepsCommittingWhileTheLogLacksAnAcknowledgement_L7() {
+    void keepsSendingCommitWhileTheLogLacksAMembersAcknowledgement_L7() {
         committing()
                 .receive(new Reply.Expired(T, "a"))
                 .readLogStatus()

@@ -22,7 +22,10 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests how the coordinator records the heuristic outcomes that participants report (section 1.9 of the rules). */
+/**
+ * Tests how the coordinator records the heuristic outcomes that participants report (section 1.9 of the rules). An
+ * outcome is heuristic if a branch ended, or may have ended, differently from the decision.
+ */
 @Tag("1.9")
 class HeuristicTest {
 

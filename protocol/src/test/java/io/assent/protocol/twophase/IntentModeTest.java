@@ -29,7 +29,8 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests which records the coordinator logs before the decision, in each {@link IntentLog} mode and for a transaction
- * with an idempotency key (section 1.6 of the rules).
+ * with an idempotency key (section 1.6 of the rules). The mode ({@code assent.log.intent}) determines when an undecided
+ * transaction is first written to the log.
  */
 @Tag("L9")
 @Tag("1.6")

@@ -183,7 +183,7 @@ class LateLogResultsTest {
     }
 
     @Test
-    void branchMismatchInALoggedTransactionLogsTheAbortFirst() {
+    void commitRetryWithDifferentBranchesLogsAnAbortBeforeNotifyingMembersOfALoggedTransaction() {
         begun(IntentLog.PREPARE)
                 .enlist(A)
                 .enlist(B)

@@ -69,7 +69,7 @@ class OnePhaseTest {
     }
 
     @Test
-    void logsARegularDecisionWhenTheSoleMemberHasAlreadyVoted() {
+    void logsATwoPhaseDecisionWhenTheSoleMemberHasAlreadyVoted() {
         begun().enlist(SOLE.withVote(Vote.YES)).commit().expectActions("log DECIDE");
         begun().enlist(SOLE.withVote(Vote.READ_ONLY)).commit().expectActions("log DECIDE");
     }

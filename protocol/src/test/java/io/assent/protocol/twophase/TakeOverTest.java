@@ -27,7 +27,10 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests how a new leader continues the open transactions that it finds in the log (table 1.3 of the rules). */
+/**
+ * Tests how a new leader continues the open transactions that it finds in the log (table 1.3 of the rules). The leader
+ * first adopts an undecided transaction: it logs a record that makes its own Raft term the owner.
+ */
 @Tag("L3")
 @Tag("L9")
 @Tag("1.3")
@@ -139,7 +142,7 @@ class TakeOverTest {
     }
 
     @Test
-    void neverPresumesThatAOnePhaseCommitAborted_M14() {
+    void pendingOnePhaseCommitStaysUndecidedAfterATimeoutOrAnAbortRequest_M14() {
         onePhase().fireTimer().expectNoActions().abort().expectAccepted().expectNoActions().expectNoOutcome().expectNotRemovable();
         assertThat(onePhase().role().timer()).isEqualTo(Timer.NONE);
     }
@@ -193,7 +196,7 @@ class TakeOverTest {
     }
 
     @Test
-    void newLeaderDecidesInItsOwnTerm() {
+    void logsTheDecisionAndSendsCommitInTheNewTermWhenAllMembersVoteYes() {
         CoordinatorScript script = adopting(A)
                 .applyNextRecord()
                 .receiveVote("a", Vote.YES)
@@ -250,7 +253,7 @@ class TakeOverTest {
     }
 
     @Test
-    void acceptsAnAbortRequestDuringAdoption() {
+    void abortRequestDuringAdoptionSendsAbortOnceTheAbortIsLogged() {
         adopting(A)
                 .abort()
                 .expectAccepted()
@@ -316,7 +319,7 @@ class TakeOverTest {
     }
 
     @Test
-    void transactionLoggedWithoutMembersBecomesActiveAgain() {
+    void transactionLoggedWithoutMembersAcceptsEnlistAndCommitRequestsAfterAdoption() {
         enlistmentsLost()
                 .expectNoMembers()
                 .enlist(A)
@@ -356,7 +359,7 @@ class TakeOverTest {
     }
 
     @Test
-    void commitWithABranchListProceedsAfterEnlistmentsAreLost() {
+    void commitWithABranchListCollectsVotesAndLogsTheDecisionAfterEnlistmentsAreLost() {
         enlistmentsLost()
                 .commit(withEndpoint(A), withEndpoint(B.withVote(Vote.YES)))
                 .expectActions("log ENROLL with members", "send PREPARE a")
