@@ -133,7 +133,7 @@ class ApiContractIT extends SingleNodeFixture {
     }
 
     @Test
-    void readsReturnConsistencyHeadersAndHonorMinIndex() {
+    void readsReturnConsistencyHeadersAndFailIfMinIndexIsNotReached() {
         String id = begin();
 
         for (String level : new String[] {"linearizable", "bounded", "local"}) {
@@ -150,7 +150,7 @@ class ApiContractIT extends SingleNodeFixture {
     }
 
     @Test
-    void distinguishesMalformedAndForgedIdsFromIdsOfAnotherIncarnation() {
+    void readRejectsMalformedAndForgedIdsButReportsIdsOfAnotherIncarnationAsExpired() {
         TransactionId known = TransactionId.parse(begin());
         TransactionId.Birth later =
                 new TransactionId.Birth(0, known.incarnation(), known.birthTerm(), known.sequence() + 1);

@@ -153,7 +153,7 @@ class ApiDescriptionTest {
     }
 
     @Test
-    void distinguishesNodeIdsFromTransactionIds() {
+    void idParameterDescriptionSaysWhetherItIdentifiesANodeOrATransaction() {
         assertThat(operations().get("drainNode").at("/parameters/0/description").asString())
                 .contains("node");
         assertThat(operations().get("getEvents").at("/parameters/0/description").asString())

@@ -88,7 +88,7 @@ class BeginTest {
     }
 
     @Test
-    void requestDigestIgnoresWhitespaceAndFieldOrder() {
+    void bodiesThatDifferOnlyInWhitespaceOrFieldOrderHaveTheSameIdempotencyDigest() {
         api.post(PATH, "", KEY, "k").expect(201);
         String nothing = lastBegin().digest();
         api.post(PATH, " { } ", KEY, "k").expect(201);
@@ -214,7 +214,7 @@ class BeginTest {
     }
 
     @Test
-    void namesTheHomeGroupOfAMovedKeyToTheForwardingNode() {
+    void forwardedBeginWithAMovedIdempotencyKeyReturnsNotReadyAndNamesTheOriginalGroup() {
         group.respondWith(new LeaderAnswer.KeyAtHome(1));
 
         Api.Reply reply = api.post(PATH, "", KEY, "k", "Assent-Forwarded", "1").expect(ProblemType.NOT_READY);

@@ -40,8 +40,8 @@ import org.springframework.test.context.TestConstructor;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Tests the routes that change the nodes, replicas and groups. WireMock simulates the node that joins. A catalog cannot
- * be reset, so each test removes the node that it has added.
+ * Tests the routes that change the nodes, replicas and groups. WireMock simulates the node that joins. The tests share
+ * the catalog (the cluster's record of its nodes and groups), so each test removes the node that it has added.
  */
 @SpringBootTest(
         classes = FakeCoordinator.class,
@@ -217,7 +217,7 @@ class ClusterChangeTest {
     }
 
     @Test
-    void givesOtherNodesItsCatalogAndReport() {
+    void catalogRouteReturnsTheClustersNodesAndTheGroupsThatThisNodeLeads() {
         String catalog = api.get(CATALOG).expect(200).text("/catalog");
         Api.Reply report = api.post(CATALOG, "").expect(200);
 

@@ -46,7 +46,7 @@ class ClusterVersionTest {
     }
 
     @Test
-    void showsThatTheVersionIsPersistedButNotYetInUse() {
+    void clusterStatusKeepsTheOldVersionWhileTheNewOneIsOnlyPersistedOnTheNode() {
         stored.reset(1);
 
         Api.Reply cluster = api.get(CLUSTER).expect(200);
@@ -80,7 +80,7 @@ class ClusterVersionTest {
     }
 
     @Test
-    void changingTheClusterRequiresVersionTwo() {
+    void rejectsAddingGroupsBelowClusterVersionTwo() {
         assertThat(api.patch(CLUSTER, "{'groups':2}")
                         .expect(ProblemType.CLUSTER_CONFLICT)
                         .text("/detail"))
@@ -107,7 +107,7 @@ class ClusterVersionTest {
     }
 
     @Test
-    void persistsASupportedVersionForAnotherNode() {
+    void persistsAVersionRequestedByAnotherNodeOnlyIfItIsSupported() {
         assertThat(api.post(NODE, "{'version':3}").expect(200).text("/persisted"))
                 .isEqualTo("0");
 

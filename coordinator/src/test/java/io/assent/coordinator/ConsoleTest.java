@@ -89,7 +89,7 @@ class ConsoleTest {
     }
 
     @Test
-    void apiStillRequiresAuthentication() {
+    void apiRejectsARequestWithoutTheSecretAlthoughConsoleFilesArePublic() {
         api.get("/v1/cluster").expect(ProblemType.UNAUTHENTICATED);
         api.get("/v1/cluster", "Authorization", "Bearer " + SECRET).expect(200);
     }

@@ -87,7 +87,7 @@ class DecisionContractIT extends SingleNodeFixture {
 
     @ParameterizedTest
     @EnumSource
-    void noVoteAbortsWithTheBranchAndItsReason(Protocol protocol) {
+    void aBranchVotingNoAbortsTheTransactionAndIsNamedInTheAbortReason(Protocol protocol) {
         participant.replyWith("poor", "PREPARE", "{'type':'VOTE','vote':'NO','reason':'insufficient funds'}");
         String id = begin(protocol);
 
@@ -104,7 +104,7 @@ class DecisionContractIT extends SingleNodeFixture {
     }
 
     @Test
-    void noVoteInTheCommitRequestAbortsAndYesVoteSkipsPrepare() {
+    void aVoteInTheCommitRequestAbortsIfItIsNoAndSkipsPrepareIfItIsYes() {
         String refused = begin();
         assertThat(commit(refused, branch("a").replace("}", ",'vote':'NO'}"))
                         .expect(ProblemType.TRANSACTION_ABORTED)
@@ -183,7 +183,7 @@ class DecisionContractIT extends SingleNodeFixture {
 
     @ParameterizedTest
     @EnumSource
-    void anAbortHasADecisionTime(Protocol protocol) {
+    void abortResponseAndALaterReadReturnTheSameDecisionTime(Protocol protocol) {
         String id = begin(protocol);
         api.post(path(id, "branches"), branch("a", protocol)).expect(201);
 

@@ -125,7 +125,7 @@ class DecisionTest {
     }
 
     @Test
-    void commitDistinguishesAnEmptyBranchListFromAnOmittedList() {
+    void commitPassesAnEmptyBranchListToTheLeaderAsEmptyRatherThanOmitted() {
         commit("{'branches':[]}").expect(200);
 
         assertThat(group.lastRequest().argument()).isEqualTo(List.of());
@@ -251,7 +251,7 @@ class DecisionTest {
     }
 
     @Test
-    void distinguishesAnExpiredTransactionFromANeverIssuedId() {
+    void returnsExpiredForAnExpiredTransactionAndNotFoundForANeverIssuedId() {
         group.respondWith(LeaderAnswer.Plain.EXPIRED);
         commit("").expect(ProblemType.EXPIRED);
         abort("").expect(ProblemType.EXPIRED);

@@ -216,7 +216,7 @@ class EnlistTest {
     }
 
     @Test
-    void distinguishesAnExpiredTransactionFromANeverIssuedId() {
+    void returnsExpiredForAnExpiredTransactionAndNotFoundForANeverIssuedId() {
         group.respondWith(LeaderAnswer.Plain.NEVER_ISSUED);
         api.post(path(), BRANCH).expect(ProblemType.NOT_FOUND);
 

@@ -51,7 +51,7 @@ class EventsTest {
     }
 
     @Test
-    void distinguishesAnExpiredTransactionFromANeverIssuedId() {
+    void returnsExpiredForAnExpiredTransactionAndNotFoundForANeverIssuedId() {
         TransactionId future = TransactionId.issue(
                 new TransactionId.Birth(0, FakeGroup.INCARNATION, FakeGroup.TERM, 1_000_000),
                 Protocol.TWO_PHASE,

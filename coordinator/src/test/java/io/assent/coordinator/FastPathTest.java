@@ -16,7 +16,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests that the fast path and Spring MVC return the same responses to begin, commit and abort requests. */
+/**
+ * Tests the fast path, a servlet filter that passes begin, commit and abort requests directly to their controllers. It
+ * must return the same responses as Spring MVC's dispatch.
+ */
 @ApiTest
 class FastPathTest {
 

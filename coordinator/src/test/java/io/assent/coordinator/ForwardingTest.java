@@ -359,7 +359,7 @@ class ForwardingTest {
     }
 
     @Test
-    void anIncompleteHistorySearchNamesBothPossibleCauses() {
+    void anIncompleteHistorySearchNamesATimeoutOrAnUnreadableFileAsTheCause() {
         String none = "{\"more\":false,\"transactions\":[]}";
         OTHER.stubFor(get(urlPathEqualTo("/v1/transactions"))
                 .willReturn(okJson("{\"leads\":[0],\"found\":" + none + ",\"copied\":" + none

@@ -58,7 +58,7 @@ class InitiatorRightsTest {
     /** Keys can be guessed, and a repeated begin request returns the transaction ID. */
     @ParameterizedTest
     @ValueSource(strings = {"/v1/transactions", "/v1/transactions?way=mvc", "/v1/batch"})
-    void idempotencyKeysAreScopedToTheClient(String path) {
+    void theSameIdempotencyKeyFromTwoClientsReachesTheLeaderAsTwoDifferentKeys(String path) {
         String body = path.equals("/v1/batch") ? "{'requests':[{'begin':{},'key':'order-17'}]}" : "{}";
 
         post(path, body, SHOP).expect(200);

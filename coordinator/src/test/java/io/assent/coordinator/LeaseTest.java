@@ -50,14 +50,14 @@ class LeaseTest {
                 "{'count':1,'begin':{'timeout':'soon'}}",
                 "{'count':1,'begin':{'protocol':'PAXOS_COMMIT'}}"
             })
-    void rejectsAnInvalidLease(String body) {
+    void rejectsAnInvalidLeaseRequestWithoutBeginningAnyTransaction(String body) {
         api.post("/v1/leases", body).expect(ProblemType.INVALID_REQUEST);
 
         assertThat(group.requests()).isEmpty();
     }
 
     @Test
-    void reportsTheRejectionOfAnOverloadedLeader() {
+    void returns429WhenTheLeaderIsOverloaded() {
         group.respondWith(LeaderAnswer.Plain.OVERLOADED);
 
         api.post("/v1/leases", "{'count':2}").expect(ProblemType.OVERLOADED);

@@ -100,7 +100,7 @@ class LenientInputTest {
     }
 
     @Test
-    void aRetriedBeginMayUseAnotherSpelling() {
+    void beginRequestsThatDifferOnlyInSpellingHaveTheSameIdempotencyDigest() {
         Group.Begin canonical = begin("{'protocol':'TWO_PHASE','timeout':'PT1M','labels':{'order':'17'}}");
 
         assertThat(begin("{'protocol':'two-phase','timeout':'60s','labels':{'order':17}}"))
@@ -139,7 +139,7 @@ class LenientInputTest {
     }
 
     @Test
-    void queryParametersAcceptOtherSpellings() {
+    void queryParametersAcceptEnumValuesInEitherCaseAndSimpleDurations() {
         group.putTransaction(FakeGroup.transaction(id, Transaction.State.ACTIVE, null));
 
         assertThat(api.get(PATH + "/" + id + "?consistency=LOCAL").expect(200).header("Assent-Consistency"))

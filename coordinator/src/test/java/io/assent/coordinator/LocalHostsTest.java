@@ -74,7 +74,7 @@ class LocalHostsTest {
     }
 
     @Test
-    void configuredNodeNamesAreLocal() {
+    void hostNamesFromTheNodeUrlAndTheServerAddressAreAcceptedAsLocal() {
         ClusterProperties cluster = new Binder(new MapConfigurationPropertySource(Map.of(
                         "cluster.nodes[0].id", "n1",
                         "cluster.nodes[0].url", "http://Node-1.test:8081",

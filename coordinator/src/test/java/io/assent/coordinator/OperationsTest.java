@@ -54,7 +54,7 @@ class OperationsTest {
     }
 
     @Test
-    void probesShowNoDetails() {
+    void healthAndReadinessResponsesOmitComponentDetails() {
         assertThat(api.get("/actuator/health/readiness").expect(200).response().body())
                 .isEqualTo("{\"status\":\"UP\"}");
         assertThat(api.get("/actuator/health").expect(200).response().body()).doesNotContain("leader");

@@ -128,7 +128,7 @@ class OverloadTest {
 
     @ParameterizedTest
     @CsvSource({"OVERLOADED, 429", "ACCEPTORS_UNKNOWN, 503"})
-    void countsRejectionsInsideABatch(LeaderAnswer.Plain answer, String status) {
+    void eachBatchItemThatTheLeaderRejectsIncrementsTheRejectionMetric(LeaderAnswer.Plain answer, String status) {
         Counter rejections =
                 meters.get("assent.batch.rejections").tag("status", status).counter();
         double before = rejections.count();

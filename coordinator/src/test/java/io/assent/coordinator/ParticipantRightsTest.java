@@ -51,7 +51,7 @@ class ParticipantRightsTest {
     }
 
     @Test
-    void looksUpItsOwnBranchesOnly() {
+    void lookupIsForbiddenIfItIncludesAnotherParticipantsBranch() {
         String own = "{'transaction':'" + id + "','branch':'bank-b'}";
         String other = own.replace("bank-b", "shop");
 
@@ -63,7 +63,7 @@ class ParticipantRightsTest {
     }
 
     @Test
-    void enlistsItselfOnly() {
+    void enlistingUnderAnotherParticipantsIdIsForbidden() {
         String branch = "{'participant':'bank-a','endpoint':'http://127.0.0.1:1/assent'}";
         group.respondWith(new LeaderAnswer.Shown(
                 FakeGroup.transaction(id, Transaction.State.ACTIVE, null, null, List.of(FakeGroup.branch("bank-a"))),
@@ -78,7 +78,7 @@ class ParticipantRightsTest {
 
     /** A permitted vote reaches the acceptor, which is not ready because it has no storage in this test. */
     @Test
-    void votesForItselfOnly() {
+    void votingForAnotherParticipantsBranchIsForbidden() {
         String transaction = group.issuePaxos().toString();
         String votes = "{'acceptor':'a','incarnation':'00000000000000ff','votes':[{'transaction':'" + transaction
                 + "','branch':'bank-a','participants':[{'participant':'bank-a','endpoint':'http://127.0.0.1:1/a'},"

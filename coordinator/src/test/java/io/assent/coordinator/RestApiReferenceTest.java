@@ -62,12 +62,12 @@ class RestApiReferenceTest {
 
     @ParameterizedTest
     @MethodSource("entries")
-    void listedTestsExistAndExpectTheProblemType(ResponseCoverage.Entry entry) {
+    void eachTestListedForAResponseExistsAndExpectsItsProblemType(ResponseCoverage.Entry entry) {
         assertThat(COVERAGE.violations(entry)).isEmpty();
     }
 
     @Test
-    void documentedResponsesAreThoseThatHaveTests() {
+    void everyDocumentedResponseHasAListedTestAndViceVersa() {
         assertThat(PAGE.responses()).containsExactlyInAnyOrderElementsOf(COVERAGE.responses());
     }
 

@@ -248,7 +248,7 @@ class RouteAccessTest {
     }
 
     @Test
-    void pinnedParticipantCannotBePairedWithAnotherEndpoint() {
+    void enlistAndCommitRejectAnEndpointOutsideTheParticipantsConfiguredHosts() {
         String[] initiator = {"Authorization", "Bearer INITIATOR-" + SECRET};
         String path = "/v1/transactions/" + group.issue();
         String pinned = "'participant':'bank-a','endpoint':'http://127.0.0.1:8091/a'";

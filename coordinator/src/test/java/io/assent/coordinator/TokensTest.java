@@ -194,7 +194,7 @@ class TokensTest {
 
     @ParameterizedTest
     @CsvSource({"JWT, 200", "at+jwt, 200", "at+JWT, 200", "application/at+jwt, 200", "logout+jwt, 401"})
-    void onlyAccessTokenTypesAreAccepted(String type, int status) {
+    void acceptsATokenOnlyIfItsTypeHeaderIsValidForAnAccessToken(String type, int status) {
         api.get(
                         "/v1/participants",
                         bearerHeader(KEY, new JOSEObjectType(type), claimsWithRole("on-call").build()))

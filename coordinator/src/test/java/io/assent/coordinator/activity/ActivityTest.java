@@ -19,7 +19,10 @@ import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
-/** Tests how the meters of several nodes are sampled and merged. */
+/**
+ * Tests how the transaction counts and latencies of each node are sampled and merged into one time series for the
+ * cluster.
+ */
 class ActivityTest {
 
     private static final long START = Instant.parse("2026-01-01T12:00:00Z").toEpochMilli();
@@ -93,7 +96,7 @@ class ActivityTest {
     }
 
     @Test
-    void capsDurationsAtTheLastBucket() {
+    void reportsALatencyAboveTheLastHistogramBucketAsThatBucketsLimit() {
         first.decide(1, Duration.ofHours(1));
         first.recorder.sampleAt(START);
 
@@ -115,7 +118,7 @@ class ActivityTest {
     }
 
     @Test
-    void discardsOldSamples() {
+    void discardsSamplesOlderThanTheReportedIntervals() {
         long now = START;
         for (int i = 0; i < 2 * INTERVALS; i++) {
             now += INTERVAL_MILLIS;

@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** Tests when the guard reports a heap shortage, using a simulated heap of 1,000 bytes and a manual clock. */
+/**
+ * Tests when {@link HeapGuard} requests a garbage collection and reports that live data has nearly filled the heap. The
+ * tests use a simulated heap of 1,000 bytes and a manual clock.
+ */
 class HeapGuardTest {
 
     private long live;
@@ -63,7 +66,7 @@ class HeapGuardTest {
     }
 
     @Test
-    void aShortageEndsOnlyWellBelowTheLimit() {
+    void aShortageStartsAbove85PercentLiveDataAndEndsOnlyAt75Percent() {
         assertThat(isShortAfter(0, 860, 0)).isTrue();
         assertThat(isShortAfter(60, 760, 100)).isTrue();
         assertThat(isShortAfter(0, 750, 0)).isFalse();

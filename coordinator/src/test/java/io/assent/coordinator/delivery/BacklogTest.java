@@ -7,7 +7,7 @@ import io.assent.protocol.message.Message;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests how the backlog of one endpoint orders, replaces, delays and drops messages. */
+/** Tests how the queue of undelivered messages for one participant endpoint orders, replaces, delays and drops them. */
 class BacklogTest {
 
     private static final String ENDPOINT = "http://127.0.0.1:1/";

@@ -219,7 +219,7 @@ class DeliveryFailureTest {
 
     @Test
     @ExtendWith(OutputCaptureExtension.class)
-    void theSecretIsSentAndNeverLogged(CapturedOutput output) {
+    void sendsTheSecretAsABearerTokenAndOmitsItFromLogsAndErrorsAfterHttp401(CapturedOutput output) {
         String secret = "0123456789abcdefghijklmnopqrstuvwxyz";
         delivery.close();
         delivery = new DeliveryFixture(new DefaultSslBundleRegistry(), TestSecurity.credentials("secret=" + secret));

@@ -92,7 +92,7 @@ class EndpointQueuesTest {
     }
 
     @Test
-    void aRequestHasAtMostTheConfiguredSize() {
+    void aRequestBodyStaysWithinTheConfiguredBatchSizeInBytes() {
         restartWith("batch-size", "8KB");
 
         send(200);
@@ -109,7 +109,7 @@ class EndpointQueuesTest {
     }
 
     @Test
-    void repliesAreMatchedInAnyOrder() {
+    void matchesEachReplyToItsMessageWhenRepliesArriveInReverseOrder() {
         participant.replyInReverseOrder();
         String endpoint = participant.endpoint();
         delivery.queues.offer(endpoint, TestMessages.many(endpoint, 1, 50, TestMessages::commit), listener);

@@ -15,7 +15,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests the backoff, the concurrency limit and the batch limit for one URL. Times are in milliseconds. */
+/**
+ * Tests how failed requests to one participant URL change its retry delay, concurrency limit and batch limit. Times are
+ * in milliseconds.
+ */
 class RouteTest {
 
     private static final String URL = "http://127.0.0.1:1/";

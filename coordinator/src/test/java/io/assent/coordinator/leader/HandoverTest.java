@@ -22,7 +22,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests how a leader drains before a planned change of term. */
+/**
+ * Tests that a planned leadership transfer does not abort open transactions. The leader first drains: it holds new
+ * begin requests, waits for open transactions, and passes the remaining ones on to the next leader through the log.
+ */
 class HandoverTest {
 
     private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(5);
@@ -87,7 +90,7 @@ class HandoverTest {
 
     @ParameterizedTest
     @EnumSource
-    void openTransactionsFinishFirstAndNewOnesGoToTheNextLeader(Protocol protocol) {
+    void aTransferWaitsForOpenTransactionsAndHoldsNewBeginsUntilTheLeaderChanges(Protocol protocol) {
         TransactionId open = begin(protocol);
 
         transfer();
@@ -122,7 +125,7 @@ class HandoverTest {
     }
 
     @Test
-    void aTransactionThatIsCollectingVotesIsPassedOnAtTheTimeoutEvenWithoutAnIntentLog() {
+    void aTransactionAwaitingVotesAtTheDrainTimeoutCommitsAtTheNextLeaderEvenWithoutAnIntentLog() {
         fixture = createFixture(IntentLog.OFF);
         TransactionId id = fixture.begin();
         assertThat(fixture.commit(id, member("bank-a"), member("bank-b"))).isNotDone();
@@ -140,7 +143,7 @@ class HandoverTest {
     }
 
     @Test
-    void aPaxosCommitTransactionIsAwaitedUntilTheTimeout() {
+    void anOpenPaxosCommitTransactionDelaysTheTransferUntilTheDrainTimeout() {
         begin(Protocol.PAXOS_COMMIT);
 
         transfer();
@@ -269,7 +272,7 @@ class HandoverTest {
     }
 
     @Test
-    void aLeaderWithoutAResponsiveFollowerStillRenewsItsTerm() {
+    void aLeaderWithoutAResponsiveFollowerStartsANewTermByTransferringToItself() {
         fixture.log.replicas = List.of(new Log.Replica("n1", "n1", Log.Role.LEADER, null, null));
 
         fixture.leader.handover().renewTerm();

@@ -256,7 +256,7 @@ class LeaderSettlementTest {
     }
 
     @Test
-    void aDeposedLeaderDoesNotReportADroppedTransactionAsExpired() {
+    void aDeposedLeaderFailsAnAbortWithLeaderChangedIfAcceptorsHaveDeletedTheTransaction() {
         TransactionId id = begin(Protocol.PAXOS_COMMIT);
         fixture.electNewLeader(2);
         dropElsewhere(id);
@@ -266,7 +266,7 @@ class LeaderSettlementTest {
     }
 
     @Test
-    void aDeposedLeaderDoesNotShowItsDroppedTransactionAsAborted() {
+    void aDeposedLeaderStillShowsATransactionAsPreparingIfAcceptorsHaveDeletedIt() {
         TransactionId id = begin(Protocol.PAXOS_COMMIT);
         assertThat(requestCommit(id)).isNotDone();
         dropElsewhere(id);

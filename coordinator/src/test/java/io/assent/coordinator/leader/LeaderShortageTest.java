@@ -78,7 +78,7 @@ class LeaderShortageTest {
     }
 
     @Test
-    void aFinishedTransactionLeavesTheBacklogOfItsEndpoints() {
+    void aFinishedTransactionIsRemovedFromTheBacklogOfItsEndpoints() {
         TransactionId id = fixture.begin();
         var unused = fixture.commit(id, LeaderFixture.member("a"), LeaderFixture.member("b"));
         CoordinatorRole role = fixture.leader.table().get(id).role();

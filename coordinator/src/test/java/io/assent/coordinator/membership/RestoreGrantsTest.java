@@ -11,8 +11,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests that only one of several competing restores gets the grants of a majority of five nodes. Each call of {@link
- * #start} simulates a new process.
+ * Tests that at most one node proceeds when several try to restore a cluster from backups. A restoring node needs a
+ * grant (a persisted approval) from a majority of the five nodes. Each call of {@link #start} simulates a new process
+ * on the node's data directory.
  */
 class RestoreGrantsTest {
 

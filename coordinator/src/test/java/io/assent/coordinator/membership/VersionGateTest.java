@@ -19,8 +19,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests raising the cluster version on three nodes that replicate one group. Every append checks that all nodes have
- * already persisted the version.
+ * Tests raising the cluster version, which determines the data formats that nodes may write. Three nodes replicate one
+ * group. Whenever a node appends the version to the group's log, the test checks that all nodes have already persisted
+ * it.
  */
 class VersionGateTest {
 
@@ -173,7 +174,7 @@ class VersionGateTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"killed", "rolled back", "disk full"})
-    void nothingIsLoggedUntilTheLastNodeHasPersistedTheVersion(String fault) throws IOException {
+    void versionIsAppendedToTheRaftLogOnlyAfterEveryNodeHasPersistedIt(String fault) throws IOException {
         assertThat(n1.gate.raise(ClusterVersion.LATEST)).isEmpty();
         n3.down = fault.equals("killed");
         n3.earlierRelease = fault.equals("rolled back");
@@ -201,7 +202,7 @@ class VersionGateTest {
     }
 
     @Test
-    void nodePersistsTheVersionOfItsGroups() throws IOException {
+    void nodePersistsAHigherVersionThatItFindsInAGroupsLog() throws IOException {
         group.apply(new LogRecord.Version(ClusterVersion.LATEST), 1);
 
         n3.gate.advance();

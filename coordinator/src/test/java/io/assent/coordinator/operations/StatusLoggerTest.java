@@ -17,7 +17,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
-/** Tests the lines that n1 logs about its startup and about n2. */
+/**
+ * Tests the messages that a node logs about its readiness, a missing leader and unreachable followers. The node under
+ * test is n1, and n2 is the other replica of its group.
+ */
 class StatusLoggerTest {
 
     private final Log log = mock(Log.class);

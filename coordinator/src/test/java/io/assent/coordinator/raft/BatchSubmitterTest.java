@@ -16,7 +16,10 @@ import org.apache.ratis.protocol.RaftClientReply;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests that each batch gets exactly one result, and is reported as refused only if it cannot be in the log. */
+/**
+ * Tests the submission of record batches to the Raft log. Each batch gets exactly one result, and is reported as
+ * refused only if it cannot be in the log.
+ */
 class BatchSubmitterTest {
 
     private static final LogEntry.Origin THIS_RUN = new LogEntry.Origin("n1", 1);

@@ -16,7 +16,7 @@ class LogPurgeTest {
     private final LogPurge purge = new LogPurge();
 
     @Test
-    void theLogBehindASmallSnapshotIsPurgedAtOnceAndOnlyOnce() {
+    void entriesCoveredByASmallSnapshotArePurgedOnceWithoutWaitingForAStoppedFollower() {
         assertThat(purge.advance(100, 1_000_000, FOLLOWER_DOWN, NO_TRANSFER, 0)).isEqualTo(100);
         assertThat(purge.advance(100, 1_000_000, FOLLOWER_DOWN, NO_TRANSFER, SECOND))
                 .isEqualTo(NONE);

@@ -25,8 +25,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests that log recovery repairs interrupted writes and rejects damage. Ratis encodes the segments, and entry 1 lists
- * the members.
+ * Tests the check of a group's Raft log files at startup. It repairs writes that a crash interrupted, and rejects
+ * damage to acknowledged entries. It tells the two apart by the watermark, a file that records how many entries were
+ * synced.
+ *
+ * <p>The tests write segment files in the format of Apache Ratis. The log entry at index 1 holds the group's member
+ * list.
  */
 class LogRecoveryTest {
 
@@ -67,7 +71,7 @@ class LogRecoveryTest {
     }
 
     @Test
-    void anUnsyncedBatchIsCutAtItsFirstMissingPage() throws IOException {
+    void truncatesUnsyncedEntriesFromTheFirstPageThatNeverReachedTheDisk() throws IOException {
         int acknowledged = encode(0, 3).length;
         byte[] whole = encode(0, 3 + 128);
         int pages = 5;
@@ -92,7 +96,7 @@ class LogRecoveryTest {
     }
 
     @Test
-    void aNewSegmentWithAPartOfItsHeaderIsDeleted() throws IOException {
+    void deletesANewSegmentFileThatContainsAtMostAHeader() throws IOException {
         closed(0, 3);
         watermark(3);
         for (String header : List.of("", "Raft", "RaftLog1", "\0\0\0\0Log1")) {

@@ -24,7 +24,7 @@ class ReplicasTest {
     /** Ratis moves a restarted sender to the end of its list, which may happen between any two reads. */
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3, 4})
-    void eachFollowerKeepsItsMatchIndexWhenASenderRestarts(int restartBeforeRead) {
+    void reportsEachFollowersOwnMatchIndexEvenIfRatisReordersFollowersDuringTheRead(int restartBeforeRead) {
         List<Follower> senders = new ArrayList<>(FOLLOWERS);
         AtomicInteger reads = new AtomicInteger();
         Runnable read = () -> Collections.rotate(senders, reads.incrementAndGet() == restartBeforeRead ? -1 : 0);

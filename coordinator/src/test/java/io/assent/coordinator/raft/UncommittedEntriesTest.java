@@ -47,10 +47,11 @@ import org.springframework.test.util.ReflectionTestUtils;
 import org.springframework.util.FileSystemUtils;
 
 /**
- * Tests the time between the append of an entry and its commit, and other behavior of Ratis that Assent depends on.
+ * Tests how replicas behave while a Raft log entry is appended but not yet committed, and other behavior of Ratis that
+ * Assent depends on.
  *
- * <p>The election timeouts are so long that only the tests start elections. They delay a commit by holding the monitor
- * of the leader's watermark, which stalls its log writer like a slow disk, while it still replicates.
+ * <p>The election timeouts are so long that only the tests start elections. A test delays a commit by holding a lock
+ * that the leader's log writer needs. The writer then stalls as on a slow disk, while the leader still replicates.
  */
 @SystemTest
 class UncommittedEntriesTest {
@@ -86,7 +87,7 @@ class UncommittedEntriesTest {
     }
 
     @Test
-    void aMembershipChangeCountsOnlyOnceItIsCommitted() throws IOException {
+    void aMembershipChangeIsReportedAsInProgressUntilItIsCommitted() throws IOException {
         start(Map.of());
         synchronized (log(1).logObserver()) {
             var unused = changeMembers(peers(1, 2));
@@ -115,7 +116,7 @@ class UncommittedEntriesTest {
 
     /** This is why {@link Membership} never changes more than one replica at a time. */
     @Test
-    void aNewLeaderDropsTheOldHalfOfAnUncommittedJointConfiguration() throws IOException {
+    void aLeaderElectedDuringAnUncommittedMembershipChangeUsesOnlyTheNewMemberList() throws IOException {
         start(Map.of());
         synchronized (log(1).logObserver()) {
             var unused = changeMembers(peers(1, 2));

@@ -108,7 +108,7 @@ class ClusterLayoutTest {
     }
 
     @Test
-    void spreadsReplicasOverTheNodes() {
+    void placesEachGroupOnThreeDistinctNodesWithSimilarReplicaCountsPerNode() {
         ClusterLayout layout = layout("n1", nodes(5), 100);
 
         Map<String, Long> held = layout.groups().stream()

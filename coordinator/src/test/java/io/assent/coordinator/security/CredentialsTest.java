@@ -73,7 +73,7 @@ class CredentialsTest {
     }
 
     @Test
-    void secretGoesOnlyToTheListedHosts() {
+    void secretIsSentOnlyToEndpointsListedInParticipantSecretHosts() {
         Credentials credentials = withClient("INITIATOR", "secret=" + SHARED, "participant-secret-hosts=bank:8091");
 
         assertThat(secretSentTo(BANK, credentials)).isEqualTo("Bearer " + SHARED);
@@ -92,7 +92,7 @@ class CredentialsTest {
 
     @ParameterizedTest
     @CsvSource({"bank-a, bank-a", "eu.bank-a, eu.bank-a", "Bank_A, Bank_A", "[bank_a], bank_a", "banka, bank-a"})
-    void pinnedParticipantGetsNoSignatureAtAnotherHost(String key, String participant) {
+    void signatureIsNotSentToAnEndpointOutsideTheParticipantsConfiguredHosts(String key, String participant) {
         Credentials credentials = TestSecurity.credentials("participant-hosts." + key + "=other, bank");
 
         assertThat(credentials.forParticipants(SHOP, List.of(participant))).isEmpty();

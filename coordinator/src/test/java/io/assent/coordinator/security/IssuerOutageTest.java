@@ -125,7 +125,7 @@ class IssuerOutageTest {
     }
 
     @Test
-    void metadataOfAnotherIssuerIsNotUsed(CapturedOutput output) throws JOSEException {
+    void validationFailsWith503IfTheProvidersMetadataNamesAnotherIssuer(CapturedOutput output) throws JOSEException {
         publishMetadata("https://elsewhere.example");
         String token = token("k1");
 

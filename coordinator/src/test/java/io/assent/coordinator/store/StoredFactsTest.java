@@ -115,7 +115,7 @@ class StoredFactsTest {
     }
 
     @Test
-    void flushingReclaimingAndRestartingNeverChangeAResult() throws IOException {
+    void readsMatchAnInMemoryStoreAcrossRandomFlushesCleanupsAndRestarts() throws IOException {
         for (int seed = 0; seed < 4; seed++) {
             close();
             open();
@@ -126,7 +126,7 @@ class StoredFactsTest {
 
     @Test
     @Tag("E7")
-    void theKeysOfSlotsArePagedInOrderAcrossBuffersAndDisk() {
+    void pagingASlotRangeReturnsItsIdempotencyKeysInOrderFromBuffersAndDisk() {
         List<String> all = IntStream.range(0, 900).mapToObj(i -> "key-" + i).toList();
         for (int i = 0; i < all.size(); i++) {
             facts.putKey(all.get(i), begin(i + 1));
@@ -364,7 +364,7 @@ class StoredFactsTest {
     }
 
     @Test
-    void aClosedStoreThrowsWithoutFailingTheNode() {
+    void readingFromAClosedStoreThrowsWithoutFailingTheNode() {
         facts.putOutcome(new Horizon(1, 1), COMMITTED);
         flush();
 

@@ -40,7 +40,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests that an acceptor discards a transaction only after the log has its outcome or the floor has passed it (Q6). */
+/**
+ * Tests the cleanup of a Paxos Commit acceptor's votes (Q6). The acceptor discards a transaction only after the log has
+ * its outcome, or after the retention floor, the point up to which acceptors may delete records, has passed it.
+ */
 @Tag("Q6")
 class AcceptorMaintenanceTest {
 

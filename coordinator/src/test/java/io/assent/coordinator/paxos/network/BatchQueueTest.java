@@ -9,7 +9,10 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** Tests that the queue limits the requests in flight and sends the waiting items in batches. */
+/**
+ * Tests that the queue of requests to another node's acceptor limits the requests in flight and sends the waiting items
+ * in batches.
+ */
 class BatchQueueTest {
 
     private final List<List<Integer>> sent = new ArrayList<>();

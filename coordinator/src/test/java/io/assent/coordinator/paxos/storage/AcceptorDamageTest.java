@@ -33,9 +33,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests how an acceptor opens files that were damaged while it was stopped. The storage has forty acknowledged frames
- * and a last frame of ten votes. The watermark covers that frame in {@code acknowledged}, but not in {@code
- * unacknowledged}.
+ * Tests how a Paxos Commit acceptor opens vote storage that was damaged while the acceptor was stopped.
+ *
+ * <p>Each test starts with two copies of a storage that holds forty writes of one vote and a last write of ten votes.
+ * In the copy {@code acknowledged}, the watermark file records the last write as synced, so it must not be lost. In the
+ * copy {@code unacknowledged}, it does not, so that write may be discarded.
  */
 @Tag("Q1")
 class AcceptorDamageTest {
@@ -193,7 +195,7 @@ class AcceptorDamageTest {
     }
 
     @Test
-    void everyDamageToEveryFileKeepsAllVotesOrNamesTheRemedy() throws IOException {
+    void storageWithAnyDamagedFileOpensWithAllVotesOrRefusesToOpenAndNamesTheRemedy() throws IOException {
         Path storage = withSeveralSegments();
         List<Path> files;
         try (Stream<Path> list = Files.list(storage)) {

@@ -101,7 +101,7 @@ class AcceptorFailureTest {
     }
 
     @Test
-    void stopsBeforeTheDiskIsFull() {
+    void failsRequestsAndRefusesToReopenWhenFreeDiskSpaceIsTooLow() {
         FailingFiles files = new FailingFiles();
         try (AcceptorStore store = open(files)) {
             send(store, vote(1));
