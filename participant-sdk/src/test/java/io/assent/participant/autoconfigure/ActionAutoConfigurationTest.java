@@ -25,7 +25,10 @@ import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** Tests the validation of action handlers and arguments, and actions in an application that has disabled the SDK. */
+/**
+ * Tests the validation of action handlers and arguments, and how actions run if the SDK is disabled. An action makes a
+ * reservation in another system, which the SDK confirms after a commit or cancels after an abort.
+ */
 class ActionAutoConfigurationTest {
 
     private final ApplicationContextRunner withoutMode =
@@ -118,7 +121,7 @@ class ActionAutoConfigurationTest {
     }
 
     @Test
-    void rejectsHandlersThatCouldNotBeCalledAfterARestart() {
+    void startupFailsIfAHandlerIsUntypedIsNotASingletonOrHasAnOverlongBeanName() {
         disabled.withBean("generic", Recording.class)
                 .run(context -> assertThat(context)
                         .getFailure()
@@ -232,7 +235,7 @@ class ActionAutoConfigurationTest {
     }
 
     @Test
-    void rejectsInvalidProperties() {
+    void rejectsAnOutOfRangeScanIntervalRetryDelayOrConcurrency() {
         Duration second = Duration.ofSeconds(1);
         assertThatThrownBy(() -> new ActionProperties(Duration.ZERO, second, 1, false))
                 .hasMessageContaining("scan-interval must be at least 10ms");

@@ -139,7 +139,7 @@ class InitiatorAutoConfigurationTest {
     }
 
     @Test
-    void annotationChoosesProtocolTimeoutAndName() {
+    void beginRequestCarriesTheProtocolTimeoutAndNameOfTheAnnotation() {
         configured().run(context -> {
             context.getBean(Transfers.class).custom();
 

@@ -59,7 +59,7 @@ class BranchConnectionsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"jdbc:mariadb:sequential:", "jdbc:mysql:"})
-    void noStatementRunsAfterTheDriverHasReconnected(String scheme) {
+    void branchFailsAndWritesNothingIfTheDriverReconnectsAfterAConnectionLoss(String scheme) {
         DatabaseServer server = DatabaseServer.mariaDb();
         JdbcService.runner(server.newDatabase().replace("jdbc:mariadb:", scheme) + "?autoReconnect=true")
                 .run(application -> {
@@ -77,7 +77,7 @@ class BranchConnectionsTest {
     }
 
     @Test
-    void aCommitOnASilentConnectionIsRetriedOnAnother() throws IOException {
+    void commitIsRetriedOnAnotherConnectionIfTheFirstStopsResponding() throws IOException {
         try (Relay relay = new Relay(DatabaseServer.postgres().newDatabase())) {
             JdbcService.runner(relay.url())
                     .withPropertyValues(
@@ -96,7 +96,7 @@ class BranchConnectionsTest {
     }
 
     @Test
-    void aSilentConnectionDoesNotDelayTheTimeoutOfAnotherBranch() throws IOException {
+    void unresponsiveConnectionDoesNotDelayTheTimeoutOfAnotherBranch() throws IOException {
         try (Relay relay = new Relay(DatabaseServer.postgres().newDatabase())) {
             JdbcService.runner(relay.url())
                     .withPropertyValues("assent.participant.database-timeout=1h")

@@ -146,7 +146,7 @@ class DataSourceArrangementsTest {
     }
 
     @Test
-    void aWrapperThatBranchesWouldBypassIsRejected() {
+    void startupFailsIfBranchConnectionsWouldBypassADataSourceWrapper() {
         for (Supplier<DataSource> bean : List.<Supplier<DataSource>>of(
                 () -> new Opaque(configured(new HikariDataSource())), () -> configured(new TenantPool()))) {
             JdbcService.runner()
@@ -182,7 +182,7 @@ class DataSourceArrangementsTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aProxyThatBranchesWouldBypassIsRejected(boolean springAop) {
+    void startupFailsIfBranchConnectionsWouldBypassADataSourceProxy(boolean springAop) {
         JdbcService.runner()
                 .withBean(DataSource.class, () -> springAop ? advisedPool() : jdkProxy())
                 .withBean(XADataSource.class, () -> {
@@ -196,7 +196,7 @@ class DataSourceArrangementsTest {
     }
 
     @Test
-    void theProxyOfAScopedPoolIsAccepted() {
+    void branchesCommitAndRollBackIfThePoolIsBehindAScopedProxy() {
         JdbcService.runner()
                 .withInitializer(context -> {
                     GenericApplicationContext beans = (GenericApplicationContext) context;

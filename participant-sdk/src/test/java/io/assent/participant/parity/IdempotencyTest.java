@@ -112,7 +112,7 @@ class IdempotencyTest {
     }
 
     @Test
-    void aConcurrentDuplicateWaitsForTheOutcome() {
+    void concurrentCallWithTheSameKeyWaitsForTheCommitAndThrowsAlreadyCommitted() {
         with(application -> {
             Orders orders = application.getBean(Orders.class);
             CompletableFuture<?> duplicate = (CompletableFuture<?>) ((List<?>) orders.place("7", () -> {

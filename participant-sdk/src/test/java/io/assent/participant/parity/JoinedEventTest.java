@@ -84,7 +84,7 @@ class JoinedEventTest {
     }
 
     @Test
-    void inTheTransactionOfAnotherServiceTheEventIsRejected() {
+    void publishingAnEventFailsInACalledServiceWithoutAParticipantId() {
         assertThatThrownBy(() -> bound(received(), () -> publishJoined("sold")))
                 .isInstanceOf(IllegalTransactionStateException.class)
                 .hasMessageContainingAll("would be dropped", "assent.participant.id");
@@ -92,7 +92,7 @@ class JoinedEventTest {
     }
 
     @Test
-    void onAnotherThreadOfTheInitiatorTheEventIsRejected() {
+    void publishingAnEventFailsOnAnotherThreadOfTheInitiator() {
         assertThatThrownBy(() -> template.executeWithoutResult(context -> CompletableFuture.runAsync(
                                 () -> bound(context, () -> publishJoined("sold")))
                         .join()))
@@ -102,7 +102,7 @@ class JoinedEventTest {
     }
 
     @Test
-    void fallbackExecutionAndEventsOutsideTheMethodBehaveAsInSpring() {
+    void fallbackListenerGetsItsEventAndAnEventOutsideATransactionalMethodIsDropped() {
         bound(received(), () -> {
             publishJoined(7);
             application.publishEvent("outside any transactional method");

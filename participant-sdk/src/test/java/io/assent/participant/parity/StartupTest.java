@@ -72,7 +72,7 @@ class StartupTest {
     }
 
     @Test
-    void applicationWideRollbackRulesApply() {
+    void checkedExceptionAbortsIfTheApplicationRollsBackOnAllExceptions() {
         JdbcService.runner().withUserConfiguration(RollsBackAlways.class).run(application -> {
             JdbcService service = JdbcService.of(application);
 
@@ -171,7 +171,7 @@ class StartupTest {
     }
 
     @Test
-    void aReactiveApplicationCannotBeAParticipant() {
+    void startupFailsIfAReactiveWebApplicationHasAParticipantId() {
         new ReactiveWebApplicationContextRunner()
                 .withConfiguration(AutoConfigurations.of(UnitAutoConfiguration.class))
                 .withPropertyValues("assent.coordinators=http://127.0.0.1:1", "assent.participant.id=shop")

@@ -30,7 +30,11 @@ import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.interceptor.TransactionAspectSupport;
 
-/** Tests the guarantees of a consistent cache with any provider. The cached value is whether an item exists. */
+/**
+ * Tests consistent caches, which are Spring caches whose evictions are coordinated with the distributed transaction.
+ * Each subclass supplies one cache provider. The tests cache a boolean that says whether an item exists in the
+ * database.
+ */
 @Tag("R9")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class CacheContract {
@@ -181,7 +185,7 @@ abstract class CacheContract {
     }
 
     @Test
-    void aLocalTransactionEvictsAgainAfterItsCommit() {
+    void valueCachedBetweenAnEvictionAndItsLocalCommitIsNotServedAfterwards() {
         service.work().shop(() -> {
             insert();
             items.evict(id);
@@ -213,7 +217,7 @@ abstract class CacheContract {
     }
 
     @Test
-    void anIndependentChangeIsInvalidatedAlthoughTheTransactionAborts() {
+    void evictionAfterARequiresNewWriteTakesEffectEvenIfTheTransactionAborts() {
         assertThat(read()).isFalse();
 
         service.abort(() -> service.work().shop(() -> {

@@ -16,7 +16,10 @@ import org.springframework.cache.caffeine.CaffeineCacheManager;
 import org.springframework.context.annotation.Bean;
 import org.springframework.core.env.Environment;
 
-/** Tests {@link CacheContract} with Caffeine, and the cases that do not depend on the provider. */
+/**
+ * Tests consistent caches, which are Spring caches whose evictions are coordinated with the distributed transaction.
+ * This class runs {@link CacheContract} with Caffeine, and adds the tests that do not depend on the cache provider.
+ */
 class CaffeineCacheTest extends CacheContract {
 
     private static final String NAMES = "assent.cache.names[0]=items";
@@ -55,7 +58,7 @@ class CaffeineCacheTest extends CacheContract {
     }
 
     @Test
-    void unlistedCachesAndTheCacheManagerKeepTheirTypes() {
+    void cacheManagerAndCachesNotConfiguredAsConsistentKeepTheirCaffeineTypes() {
         assertThat(service.bean(CaffeineCacheManager.class).getCache("other")).isInstanceOf(CaffeineCache.class);
     }
 
@@ -77,7 +80,7 @@ class CaffeineCacheTest extends CacheContract {
     }
 
     @Test
-    void anUnsuitableConfigurationFailsTheStartup() {
+    void startupFailsIfAConsistentCacheIsMissingNeverExpiresOrHasUnsupportedAnnotations() {
         List<Class<?>> caches = List.of(Caches.class);
 
         assertThat(RunningService.startupFailure(List.of(), NAMES)).hasMessageContaining("no cache manager has it");

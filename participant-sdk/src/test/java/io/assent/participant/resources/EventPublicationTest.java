@@ -259,7 +259,7 @@ class EventPublicationTest {
 
     @ParameterizedTest
     @MethodSource("places")
-    void aReadOnlyTransactionCannotDeliverAnEventBeforeTheOutcome(Consumer<Runnable> place) {
+    void eventOfAReadOnlyTransactionIsRejectedOrDiscardedOnAbort(Consumer<Runnable> place) {
         Consumer<Runnable> readStock = template("stockManager", template -> template.setReadOnly(true));
 
         service.abort(() -> place.accept(() -> {
@@ -286,7 +286,7 @@ class EventPublicationTest {
     }
 
     @Test
-    void aFailedDeliveryIsResubmitted() {
+    void eventWhoseListenerFailsIsMarkedFailedAndDeliveredOnResubmission() {
         service.commit(() -> publish("failing"));
         RunningService.eventually().until(this::publications, List.of("FAILED")::equals);
 
@@ -327,7 +327,7 @@ class EventPublicationTest {
     }
 
     @Test
-    void anEventOutsideTheBranchIsRejected() {
+    void publishingAnEventOutsideABranchFailsInACalledService() {
         assertThatThrownBy(() -> service.call(() -> publish("outside"))).isInstanceOf(WorkOutsideBranchException.class);
     }
 

@@ -67,7 +67,7 @@ class FileCallbackTest {
     }
 
     @Test
-    void afterCommitCallbacksWaitForTheFile(@TempDir Path root) {
+    void afterCommitCallbackRunsOnlyAfterTheWrittenFileIsVisible(@TempDir Path root) {
         try (RunningService service = new RunningService(List.of(GateObserver.class), "assent.files.root=" + root)) {
             GateObserver gate = service.bean(GateObserver.class);
             CompletableFuture<Boolean> callbackSawFile = new CompletableFuture<>();

@@ -34,7 +34,10 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.dao.CannotAcquireLockException;
 
-/** Tests the guarantees of transactional files that depend on the database, which holds their locks. */
+/**
+ * Tests {@code TransactionalFiles}, which stages file writes and deletions and applies them after the distributed
+ * transaction commits. The database holds the file locks, so each subclass runs the tests on one database engine.
+ */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class FileContract {
 
@@ -80,7 +83,7 @@ abstract class FileContract {
     }
 
     @Test
-    void changesApplyOnlyAtTheCommit() throws IOException {
+    void fileWritesAndDeletionsBecomeVisibleOnlyAfterTheCommit() throws IOException {
         Files.createDirectories(files.resolve("2026/12"));
         service.commit(() -> List.of("replaced", "deleted").forEach(path -> write(path, "old")));
         Runnable changes = () -> service.work().shopBranch(() -> {
@@ -106,7 +109,7 @@ abstract class FileContract {
 
     @Test
     @Tag("R7")
-    void aFileStaysLockedUntilItHasBeenReplaced() {
+    void writtenFileStaysLockedAfterTheCommitUntilItsNewContentIsInPlace() {
         CompletableFuture<Void> released = new CompletableFuture<>();
         service.bean(RunningService.Steps.class).next(ActionInterceptor.Step.CONFIRM, confirm -> {
             released.join();
@@ -183,7 +186,7 @@ abstract class FileContract {
 
     @Test
     @Tag("R7")
-    void theLockKeyOfAPathKeepsItsStoredFormat() {
+    void writingAFileStoresAStableLockKeyForItsPathInTheActionTable() {
         RunningService.Call call = service.call(() -> service.work().shopBranch(() -> write("./Written", "new")));
         List<String> keys = service.shop().queryForList("SELECT lock_key FROM assent_action", String.class);
         call.abort();

@@ -14,7 +14,10 @@ import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests transactional files on different kinds of root directory. */
+/**
+ * Tests {@code TransactionalFiles}, which stages file writes and deletions and applies them after the distributed
+ * transaction commits. The tests cover a replaced or full volume, a path on another file system, and a disabled SDK.
+ */
 class FileVolumeTest {
 
     @TempDir

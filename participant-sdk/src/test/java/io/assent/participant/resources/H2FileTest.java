@@ -34,7 +34,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.util.FileSystemUtils;
 
-/** Tests {@link FileContract} on H2, and the cases that do not depend on the database. */
+/**
+ * Tests {@code TransactionalFiles}, which stages file writes and deletions and applies them after the distributed
+ * transaction commits. This class runs {@link FileContract} on H2, and adds tests of path validation, durability and
+ * file system failures.
+ */
 class H2FileTest extends FileContract {
 
     @Override
@@ -83,7 +87,7 @@ class H2FileTest extends FileContract {
     }
 
     @Test
-    void aChangeOutsideAWritingBranchOfTheMainDatabaseIsRejected() {
+    void fileWriteIsRejectedOutsideADistributedTransactionAndInASecondDatabasesBranch() {
         assertThatThrownBy(() -> write("outside", "x")).hasMessageContaining("outside a distributed transaction");
         assertThatThrownBy(() -> service.commit(() -> service.work().stock(() -> write("outside", "x"))))
                 .hasMessageContaining("main database");
@@ -113,7 +117,7 @@ class H2FileTest extends FileContract {
 
     @Test
     @Tag("R8")
-    void aReplacementIsAtomicAndKeepsThePermissions() throws IOException {
+    void commitReplacesAnExistingFileAtomicallyAndKeepsItsPermissions() throws IOException {
         Path file = Files.writeString(root.resolve("secret"), "old");
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
         RunningService.Call call = stage("secret", "new");
@@ -170,7 +174,7 @@ class H2FileTest extends FileContract {
 
     @ParameterizedTest
     @ValueSource(strings = {".assent", "moved"})
-    void aMissingVolumeOrDirectoryOnlyDelaysTheChange(String missing) throws IOException {
+    void committedFileChangesAreRetriedUntilAMissingVolumeOrDirectoryReturns(String missing) throws IOException {
         Files.createDirectories(root.resolve("moved"));
         Files.writeString(root.resolve("moved/deleted"), "old");
         RunningService.Call call = service.call(() -> service.work().shopBranch(() -> {

@@ -20,7 +20,10 @@ import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
 import org.springframework.data.redis.connection.lettuce.LettuceClientConfiguration;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 
-/** Tests {@link CacheContract} with a Redis server whose data survives a kill. */
+/**
+ * Runs {@link CacheContract} with Redis as the cache provider. The Redis server keeps its entries when a test kills and
+ * restarts it.
+ */
 @SystemTest
 class RedisCacheTest extends CacheContract {
 

@@ -186,7 +186,7 @@ class SeveralDatabasesTest {
     }
 
     @Test
-    void transactionalMethodsOfAnInitiatorNeedNoBranchAnnotation() {
+    void initiatorsPlainTransactionalMethodsCommitOrRollBackBothDatabasesTogether() {
         Runnable nested = () -> work.shop(all(this::sell, () -> work.stock(this::ship), this::sell));
         service.abort(nested);
         service.commit(all(nested, () -> work.stock(this::ship)));
@@ -206,7 +206,7 @@ class SeveralDatabasesTest {
     }
 
     @Test
-    void queriesSeeTheChangesOfTheirOwnDatabase() {
+    void queriesInATransactionSeeItsUncommittedWritesInEachDatabase() {
         service.abort(() -> {
             work.stock(this::ship);
             assertRows(0, 1);
@@ -226,7 +226,7 @@ class SeveralDatabasesTest {
     }
 
     @Test
-    void independentWorkInTheOtherDatabaseSurvivesAnAbort() {
+    void requiresNewAndNotSupportedWritesToTheOtherDatabaseSurviveAnAbort() {
         service.abort(() -> {
             work.shop(all(() -> variants.newStock(this::ship), () -> variants.withoutStock(this::ship), this::sell));
             work.shop(() -> work.stock(all(() -> variants.newShop(this::sell), this::ship)));
@@ -299,7 +299,7 @@ class SeveralDatabasesTest {
     }
 
     @Test
-    void aNestedQueryIsRejectedIfAnotherInstanceHoldsItsBranch() {
+    void queryOfTheSecondDatabaseIsRejectedIfAnotherInstanceHoldsThatDatabasesBranch() {
         String elsewhere =
                 BranchField.writeLive(List.of(new LiveMember("stock", "token", "http://127.0.0.1:2/assent")));
 
@@ -312,7 +312,7 @@ class SeveralDatabasesTest {
     }
 
     @Test
-    void callbacksOfBothDatabasesWaitForTheOutcome() {
+    void afterCommitCallbacksOfBothDatabasesRunOnlyAfterTheDistributedCommit() {
         List<String> events = new CopyOnWriteArrayList<>();
         Function<String, Runnable> record = name ->
                 () -> TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
@@ -332,7 +332,7 @@ class SeveralDatabasesTest {
     }
 
     @Test
-    void bothBranchesAreListedAsWaitingWhileTheirTransactionsAreNested() {
+    void contextListsEachBranchAsWaitingOnlyWhileItsTransactionalMethodRuns() {
         service.commit(() -> work.shop(() -> {
             work.stock(() -> assertThat(TransactionContext.current().waiting()).containsExactly("shop", "stock"));
             assertThat(TransactionContext.current().waiting()).containsExactly("shop");
@@ -350,7 +350,7 @@ class SeveralDatabasesTest {
                 "data-source=missing|No bean named 'missing'",
                 "transaction-manager=missing|there is no bean named"
             })
-    void aWrongSettingFailsTheStartup(String setting, String cause) {
+    void invalidPropertyOfTheSecondDatabaseFailsStartupWithTheCause(String setting, String cause) {
         assertThat(RunningService.startupFailure(List.of(), "assent.participant.databases.stock." + setting))
                 .hasMessageContaining(cause);
     }

@@ -287,7 +287,7 @@ class TwoPersistenceUnitsTest {
 
     @ParameterizedTest
     @MethodSource("arrangements")
-    void repositoriesCommitTogether(Role role, Database outer, Database inner) {
+    void repositoryWritesToBothDatabasesCommitOrRollBackTogether(Role role, Database outer, Database inner) {
         Runnable work = all(
                 outer::save, inner::save, () -> inner.methods().required(all(inner::save, outer::save)), outer::save);
 
@@ -298,7 +298,7 @@ class TwoPersistenceUnitsTest {
     }
 
     @Test
-    void anInitiatorNeedsNoLocalTransactionAroundRepositories() {
+    void initiatorsRepositoryWritesCommitOrRollBackTogetherWithoutALocalTransaction() {
         Runnable work = all(
                 shop()::save,
                 stock()::save,
@@ -331,7 +331,7 @@ class TwoPersistenceUnitsTest {
 
     @ParameterizedTest
     @MethodSource("arrangements")
-    void workWithoutATransactionOfItsOwnDatabaseIsRejected(Role role, Database outer, Database inner) {
+    void jpaAccessToOneDatabaseIsRejectedIfOnlyTheOtherHasALocalTransaction(Role role, Database outer, Database inner) {
         EntityManager entities = SharedEntityManagerCreator.createSharedEntityManager(inner.factory());
 
         assertThatThrownBy(() -> commit(role, outer, all(outer::save, () -> entities.persist(new Product()))))

@@ -18,7 +18,10 @@ import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.dao.DataAccessResourceFailureException;
 
-/** Tests the limits on retry delays, tasks, actions per branch and backlogs. */
+/**
+ * Tests the limits on the retry delay, the background tasks and the number of pending actions. An action makes a
+ * reservation in another system, which the SDK confirms after a commit or cancels after an abort.
+ */
 class ActionLimitsTest {
 
     private static final TransactionId TRANSACTION = mock(TransactionId.class);
@@ -36,7 +39,7 @@ class ActionLimitsTest {
     }
 
     @Test
-    void duplicateAndSurplusTasksAreDropped() {
+    void taskIsDroppedIfItsKeyIsAlreadyPendingOrTheTaskLimitIsReached() {
         KeyedTasks<Integer> tasks = new KeyedTasks<>(1);
         CompletableFuture<Void> released = new CompletableFuture<>();
         assertThat(tasks.submit(0, released::join)).isTrue();

@@ -34,7 +34,11 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
-/** Tests the guarantees of actions (rules R1 to R6) that depend on the database. */
+/**
+ * Tests that actions follow the outcome of their transaction (rules R1 to R6). An action makes a reservation in another
+ * system, which the SDK confirms after a commit or cancels after an abort. Each subclass runs the tests on one database
+ * engine.
+ */
 abstract class ActionContract extends ActionFixture {
 
     @ParameterizedTest
@@ -93,7 +97,7 @@ abstract class ActionContract extends ActionFixture {
     @ParameterizedTest
     @EnumSource
     @Tag("R2")
-    void cancelsFailedAndUndoneActionsOfACommittedBranch(Protocol protocol) {
+    void commitCancelsActionsThatFailedToReserveOrWereRolledBackToASavepoint(Protocol protocol) {
         TransactionId transaction = coordinator.transaction(protocol);
         ActionSteps.fail("after-reserve", transaction + "-failed");
         Bank.Response response = inBranch(transaction, () -> {

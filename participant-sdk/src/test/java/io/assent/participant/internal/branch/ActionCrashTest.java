@@ -36,9 +36,12 @@ import org.springframework.boot.SpringApplication;
 import org.springframework.jdbc.core.JdbcTemplate;
 
 /**
- * Tests that every action is confirmed or cancelled after a crash. It stops one action at every step under every
- * protocol, and kills the process. A paused instance first recovers the branches by looking up their outcomes. Another
- * instance then finds the actions by its scan.
+ * Tests that every action is completed after a crash. An action makes a reservation in another system, which the SDK
+ * confirms after a commit or cancels after an abort.
+ *
+ * <p>Each test starts one action for each combination of protocol and crash point, and then kills the process. A second
+ * instance, with {@code assent.actions.paused=true}, recovers the branches. A third instance then finds the pending
+ * actions in the database and completes them.
  */
 class ActionCrashTest {
 

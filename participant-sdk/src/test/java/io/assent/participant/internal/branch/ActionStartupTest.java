@@ -12,7 +12,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 
-/** Tests the creation of the action tables, and the configurations that fail the startup. */
+/**
+ * Tests how startup creates or validates the tables that store actions, and which configurations it rejects. An action
+ * makes a reservation in another system, which the SDK confirms after a commit or cancels after an abort.
+ */
 @SystemTest
 class ActionStartupTest {
 

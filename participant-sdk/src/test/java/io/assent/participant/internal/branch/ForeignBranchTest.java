@@ -23,8 +23,8 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
 /**
- * Tests the recovery of a prepared branch whose transaction none of the configured coordinators began, as after the
- * loss or an edit of the ledger.
+ * Tests the recovery of a prepared branch whose transaction none of the configured coordinators began. This can happen
+ * if the participant's stored list of known clusters is lost or edited.
  */
 @ExtendWith(OutputCaptureExtension.class)
 class ForeignBranchTest {

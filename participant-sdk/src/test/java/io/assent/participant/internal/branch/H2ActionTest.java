@@ -29,7 +29,10 @@ import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.boot.health.contributor.Status;
 import org.springframework.transaction.IllegalTransactionStateException;
 
-/** Tests {@link ActionContract} on H2 with JPA, and the cases that do not depend on the database. */
+/**
+ * Runs {@link ActionContract} on H2 with JPA, and tests the validation, retries and monitoring of actions. An action
+ * makes a reservation in another system, which the SDK confirms after a commit or cancels after an abort.
+ */
 class H2ActionTest extends ActionContract {
 
     @Override
@@ -55,7 +58,7 @@ class H2ActionTest extends ActionContract {
     }
 
     @Test
-    void rejectsAnActionOutsideAWritingBranch() {
+    void rejectsAnActionStartedOutsideAReadWriteBranch() {
         BankApplication.Work work = bank.work();
         Callable<?> pay = () -> pay("rejected");
         String independent = "in work that is independent of the distributed transaction";

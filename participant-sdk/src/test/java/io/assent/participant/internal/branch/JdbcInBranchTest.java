@@ -135,7 +135,7 @@ class JdbcInBranchTest {
     }
 
     @Test
-    void aNestedTransactionIsASavepointInTheBranch() {
+    void failedNestedTransactionUndoesOnlyItsOwnWritesAndTheBranchCommits() {
         Member member = bank.call(
                         transaction,
                         () -> bank.work().branch(() -> {

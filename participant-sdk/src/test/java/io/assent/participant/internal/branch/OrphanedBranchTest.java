@@ -33,7 +33,7 @@ class OrphanedBranchTest {
     private final String account = UUID.randomUUID().toString();
 
     @Test
-    void onlyTheBranchOfAnAbortedTransactionIsRolledBack() {
+    void orphanCleanupRollsBackABranchOnlyIfItsTransactionHasAborted() {
         TransactionId aborted = coordinator.transaction();
         TransactionId active = coordinator.transaction();
         coordinator.stubOutcome(active, Bank.ID, "PENDING");

@@ -19,8 +19,9 @@ import org.junit.jupiter.api.Test;
 import org.springframework.jdbc.datasource.DataSourceUtils;
 
 /**
- * Tests {@link ActionContract} while a second instance scans the same database, and the cases that need two instances.
- * The second pool is configured for dirty reads, which the journal must not inherit.
+ * Runs {@link ActionContract} while a second instance of the service scans the same database for pending actions, and
+ * adds the tests that need two instances. The second instance's pool allows dirty reads, but the SDK must still read
+ * only committed rows of the action tables.
  */
 abstract class SharedActionContract extends ActionContract {
 
@@ -71,7 +72,7 @@ abstract class SharedActionContract extends ActionContract {
     }
 
     @Test
-    void bothInstancesConfirmIfTheFirstCallIsSlow() {
+    void slowConfirmIsRepeatedByTheOtherInstanceAndTheActionIsNeverCancelled() {
         TransactionId transaction = coordinator.transaction();
         CountDownLatch calls = new CountDownLatch(2);
         ActionSteps.always("before-confirm", transaction, () -> {

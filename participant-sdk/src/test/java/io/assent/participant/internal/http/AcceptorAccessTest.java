@@ -9,7 +9,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests which acceptor URLs in a PREPARE may receive votes. The tests only validate URLs and send no requests. */
+/**
+ * Tests to which acceptors a participant may send its Paxos Commit vote. Acceptors are the coordinator nodes that store
+ * votes, and the PREPARE message lists their URLs. The tests only validate URLs and send no requests.
+ */
 class AcceptorAccessTest {
 
     private static final List<URI> COORDINATORS =

@@ -30,7 +30,11 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Tests that a vote is sent once to a majority of three acceptors, and to the remaining acceptor only on failure. */
+/**
+ * Tests how a participant sends its Paxos Commit vote to the acceptors, which are the coordinator nodes that store
+ * votes. The tests use three fake acceptors. The client sends each vote to the first two, and fails over to the third
+ * only if one of them fails.
+ */
 class AcceptorClientTest {
 
     private static final String SECRET = "0123456789abcdef0123456789abcdef";
@@ -90,7 +94,7 @@ class AcceptorClientTest {
     }
 
     @Test
-    void sendsAVoteOnlyToTheFirstMajorityOfAcceptors() {
+    void sendsAVoteOnlyToTheFirstTwoOfThreeAcceptorsIfBothAcceptIt() {
         assertThat(client.cast(prepare(1))).isTrue();
 
         await().atMost(AWAIT_TIMEOUT)
@@ -210,7 +214,7 @@ class AcceptorClientTest {
     }
 
     @Test
-    void redirectsAreNotFollowed() {
+    void failsOverInsteadOfFollowingAnAcceptorsRedirect() {
         two.respondWith(form -> new FakeAcceptor.Response(307, one.entry().url() + "/v1/acceptor/votes", ""));
         client.cast(prepare(1));
 

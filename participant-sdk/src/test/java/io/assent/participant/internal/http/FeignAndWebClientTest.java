@@ -97,7 +97,7 @@ class FeignAndWebClientTest extends InitiatorFixture {
 
     @ParameterizedTest
     @ValueSource(strings = {"feign", "reactor"})
-    void aCallCarriesTheTransactionAndIsSentOnce(String client) {
+    void callInATransactionCarriesItsIdAndIsNeitherRetriedNorRedirected(String client) {
         with(client, (template, call) -> {
             bankA.respondWithBranches(A);
             template.execute(context -> call.getAsInt());

@@ -22,7 +22,10 @@ import java.util.stream.Stream;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.Test;
 
-/** Tests the leasing of transaction IDs, with a clock that only the test advances. */
+/**
+ * Tests how a busy initiator leases transaction IDs in advance, so that it can begin a transaction without a request to
+ * a coordinator. The tests advance the clock manually.
+ */
 class IdLeasesTest implements IdLeases.Requests {
 
     private static final BeginRequest ORDER = new BeginRequest("TWO_PHASE", "PT30S", "order", null, null);

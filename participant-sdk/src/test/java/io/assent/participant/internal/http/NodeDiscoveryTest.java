@@ -19,7 +19,10 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
-/** Tests that a client tracks the nodes of a changing cluster. Only {@code coordinator} is configured. */
+/**
+ * Tests that the coordinator client discovers nodes that join or leave the cluster. Two stub coordinators run, and the
+ * client is configured with the URL of only the first.
+ */
 @ExtendWith(OutputCaptureExtension.class)
 class NodeDiscoveryTest extends TwoCoordinatorsFixture {
 
@@ -49,7 +52,7 @@ class NodeDiscoveryTest extends TwoCoordinatorsFixture {
     }
 
     @Test
-    void transactionsWithoutAKeyReachTheLeaderOfANewGroup() {
+    void beginWithoutAnIdempotencyKeyEventuallyGoesToTheLeaderOfANewlyAddedGroup() {
         for (StubCoordinator node : List.of(coordinator, second)) {
             node.onBegin(json(201, view("ACTIVE", null))
                     .withHeader(Headers.LEADER, node.url().toString()));
@@ -75,7 +78,7 @@ class NodeDiscoveryTest extends TwoCoordinatorsFixture {
     }
 
     @Test
-    void discoveredNodesReplaceTheConfiguredOnesWithOneWarning(CapturedOutput output) {
+    void usesADiscoveredNodeAndWarnsOnceIfNoConfiguredNodeResponds(CapturedOutput output) {
         stubNodeList(coordinator, coordinator.url(), second.url());
         client.refreshNodes();
         assertThat(client.configurationWarning()).isEmpty();

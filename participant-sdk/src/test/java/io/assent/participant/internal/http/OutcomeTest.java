@@ -174,7 +174,7 @@ class OutcomeTest extends TwoCoordinatorsFixture {
         }
 
         @Test
-        void branchMismatchOnAnAbortedTransactionThrowsAborted() {
+        void commitThrowsAbortedIfABranchMismatchResponseShowsAnAbortedTransaction() {
             coordinator.onCommit(problem(ProblemType.BRANCH_MISMATCH, null, view("ABORTED", "ABORTED")));
 
             assertThatThrownBy(() -> client.commit(TRANSACTION, NO_BRANCHES, longDeadline()))

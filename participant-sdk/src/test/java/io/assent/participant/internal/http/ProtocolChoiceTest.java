@@ -18,7 +18,10 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.EnumSource.Mode;
 import tools.jackson.databind.JsonNode;
 
-/** Tests how the commit protocol affects an initiator's requests. Only two-phase commit uses handed-over votes. */
+/**
+ * Tests how the commit protocol affects an initiator's requests. Only under two-phase commit does the initiator copy
+ * the votes from service responses into its commit request.
+ */
 @Tag("Q7")
 class ProtocolChoiceTest extends InitiatorFixture {
 

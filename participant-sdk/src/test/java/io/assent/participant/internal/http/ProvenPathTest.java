@@ -116,7 +116,7 @@ class ProvenPathTest extends InitiatorFixture {
     }
 
     @Test
-    void abortMessageReportsMoreExecutedCallsThanReceivedResponses() {
+    void abortExceptionReportsBothCountsIfAServiceRanMoreCallsThanResponsesArrived() {
         bankA.respondWithBranches(A + ";token=\"t\";calls=2, end");
         coordinator.onCommit(StubCoordinator.problem(
                 ProblemType.TRANSACTION_ABORTED, new ReasonView("VOTE_NO", "bank-a", "other work"), null));

@@ -82,7 +82,8 @@ class TransactionFilterTest extends MiddleServiceFixture {
 
     @ParameterizedTest
     @CsvSource({"Assent-Timeout, 20", "Assent-Timeout, -PT1S", "Assent-Timeout, PT25H", "Assent-Branches, ("})
-    void malformedHeaderIsABadRequest(String header, String value) throws Exception {
+    void requestWithAMalformedPropagationHeaderIsRejectedWithTheHeaderName(String header, String value)
+            throws Exception {
         HttpResponse<String> answer = post("/work", "", "Assent-Transaction", TRANSACTION.toString(), header, value);
 
         assertRefused(answer, ProblemType.INVALID_REQUEST, header);
@@ -133,7 +134,7 @@ class TransactionFilterTest extends MiddleServiceFixture {
     }
 
     @Test
-    void callbackRunsOnceBeforeTheBranchHeaderIsWritten() throws Exception {
+    void responseCallbackRunsOnceAndItsVoteAppearsInTheBranchHeader() throws Exception {
         int[] times = new int[1];
         behaviour.work = response -> {
             TransactionContext context = current();

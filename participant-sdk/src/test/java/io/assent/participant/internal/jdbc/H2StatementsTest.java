@@ -49,7 +49,7 @@ class H2StatementsTest {
                 "UPDATE item SET id = 2; ANALYZE",
                 "// SELECT\nTRUNCATE TABLE transactional",
             })
-    void aStatementThatCommitsIsRejected(String sql) throws SQLException {
+    void statementThatMakesH2CommitTheOpenTransactionIsRejected(String sql) throws SQLException {
         assertCommits(sql, true);
     }
 
@@ -76,7 +76,7 @@ class H2StatementsTest {
                 "create cached local temporary table if not exists scratch (id int) on commit drop transactional",
                 "CREATE TEMP TABLE scratch TRANSACTIONAL AS SELECT 1 a",
             })
-    void aTransactionalStatementIsAccepted(String sql) throws SQLException {
+    void statementThatDoesNotMakeH2CommitIsAccepted(String sql) throws SQLException {
         assertCommits(sql, false);
     }
 }

@@ -60,7 +60,7 @@ class PostgresBranchTest extends BranchContract {
     }
 
     @Test
-    void branchCostsFiveRoundTrips() throws SQLException {
+    void beginningPreparingAndCommittingABranchTakesFiveDatabaseRoundTrips() throws SQLException {
         try (Engine counted = new Engine(url() + "?socketFactory=" + CountingSockets.class.getName())) {
             // The pool adds round trips for a connection that is new or has been idle.
             int fewest = Integer.MAX_VALUE;

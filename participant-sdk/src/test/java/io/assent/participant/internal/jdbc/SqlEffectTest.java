@@ -80,7 +80,7 @@ class SqlEffectTest {
     }
 
     @Test
-    void onlyShortStatementsAreCached() {
+    void statementAboveTheCacheLengthLimitIsClassifiedButNotCached() {
         String longest = "SELECT 1" + " ".repeat(SqlText.MAX_CACHED_LENGTH - "SELECT 1".length());
         assertThat(SqlText.of(longest)).isSameAs(SqlText.of(longest));
 

@@ -16,7 +16,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests two instances of a participant that share a database, of which only one receives a new horizon. */
+/**
+ * Tests that two instances of a participant that share a database agree on which transactions have expired. A
+ * transaction expires when the retention horizon passes its ID. Only one instance is told the new horizon.
+ */
 @Tag("P7")
 @Tag("P9")
 class TwoInstancesTest {
