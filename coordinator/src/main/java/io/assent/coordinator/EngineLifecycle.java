@@ -94,7 +94,7 @@ final class EngineLifecycle implements SmartLifecycle, ApplicationRunner {
         node.start();
         try {
             storedVersion.open();
-            joining.enter(node.outside());
+            joining.enter(node::outside);
             acceptors.start();
         } catch (RuntimeException e) {
             stop();

@@ -1,5 +1,6 @@
 package io.assent.coordinator.membership;
 
+import java.util.function.Supplier;
 import io.assent.coordinator.leader.Log;
 import io.assent.coordinator.leader.Logs;
 import io.assent.coordinator.leader.StoredVersion;
@@ -172,21 +173,23 @@ public final class Joining {
         }
         LOG.info("This node has no data and is joining its groups as a new replica. Removing its previous replica"
                 + " first");
-        logs.hosted().forEach(log -> changeMembership(log, null));
+        logs.hosted().forEach(log -> changeMembership(new MembersRequest(log, null, () -> false)));
     }
 
     /**
-     * Adds this node's replica to the given groups, which completes its startup as a member. The logs must be running.
+     * Adds this node's replica to its groups, which completes its startup as a member. The logs must be running.
      *
+     * @param outside supplies the logs that do not yet show a committed admission of their replica
      * @throws StartupRefusedException if this does not succeed within the timeout
      */
-    public void enter(Collection<Log> outside) {
-        outside.forEach(log -> changeMembership(log, log.replica()));
+    public void enter(Supplier<Collection<Log>> outside) {
+        for (Log log : outside.get()) {
+changeMembership(new MembersRequest(log, log.replica(), () -> !outside.get().contains(log)));
+}
         grants.finish();
     }
 
-    private void changeMembership(Log log, @Nullable String replica) {
-        MembersRequest request = new MembersRequest(log.state().group(), replica);
+    private void changeMembership(MembersRequest request) {
         RetryTemplate retryTemplate = new RetryTemplate(RetryPolicy.builder()
                 .maxRetries(Long.MAX_VALUE)
                 .timeout(STEP_TIMEOUT)
@@ -194,17 +197,15 @@ public final class Joining {
                 .excludes(StartupRefusedException.class)
                 .build());
         try {
-            MembersForm result = retryTemplate.execute(request::send);
-            LOG.info(
-                    "Membership confirmed: group={} replicas={}",
-                    request.group,
-                    result == null ? List.of() : result.members());
+            MembersForm result = retryTemplate.<@Nullable MembersForm>execute(request::send);
+if (result == null) { LOG.info("Membership confirmed by the local log: group={}", request.group); } else {
+LOG.info("Membership confirmed: group={} replicas={}", request.group, result.members()); }
         } catch (RetryException e) {
             if (e.getCause() instanceof StartupRefusedException refusal) {
                 throw refusal;
             }
             throw new StartupRefusedException(
-                    "This node could not " + (replica == null ? "remove its previous replica from" : "join") + " group "
+                    "This node could not " + (request.leaving ? "remove its previous replica from" : "join") + " group "
                             + request.group + ": " + request.blocker + ".",
                     RETRY_ACTION,
                     e);
@@ -215,18 +216,21 @@ public final class Joining {
     private final class MembersRequest {
         private final int group;
         private final boolean leaving;
+        private final BooleanSupplier admitted;
         private final byte[] body;
         private Iterator<String> urls = List.<String>of().iterator();
         private String blocker = "no request has been sent";
 
-        MembersRequest(int group, @Nullable String replica) {
-            this.group = group;
+        MembersRequest(Log log, @Nullable String replica, BooleanSupplier admitted) {
+            this.group = log.state().group();
+            this.admitted = admitted;
             this.leaving = replica == null;
             this.body =
                     json.writeValueAsBytes(new ReplicaForm(group, layout.self().id(), replica));
         }
 
-        MembersForm send() throws IOException {
+        /** Returns the leader's confirmation, or null if the local log proves the admission instead. */
+        @Nullable MembersForm send() throws IOException {
             if (!urls.hasNext()) {
                 urls = otherNodeUrls().iterator();
             }
@@ -241,6 +245,10 @@ public final class Joining {
                 }
                 recordBlocker(response.obstacle());
             } catch (CompletionException e) {
+                // The leader may be this node, or another that is still joining. Its HTTP port is then closed.
+                if (admitted.getAsBoolean()) {
+                    return null;
+                }
                 recordBlocker(url + " did not respond successfully: "
                         + Optional.ofNullable(e.getCause()).orElse(e));
             }
