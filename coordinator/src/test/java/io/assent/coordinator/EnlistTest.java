@@ -113,7 +113,7 @@ class EnlistTest {
     }
 
     @Test
-    void rejectsTheSameParticipantWithAnotherEndpoint() {
+    void returnsBranchConflictWhenTheLeaderRejectsAConflictingBranch() {
         leaderRejects(RequestRefusal.BRANCH_CONFLICT);
 
         api.post(path(), BRANCH).expect(ProblemType.BRANCH_CONFLICT);

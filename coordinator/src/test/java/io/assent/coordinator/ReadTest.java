@@ -22,7 +22,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests {@code GET /v1/transactions/{id}}: the consistency levels, and rules U1 to U5 for unknown transactions. */
+/**
+ * Tests reading a transaction over HTTP: the consistency levels, and the response for a transaction that has no log
+ * record (rules U1 to U5).
+ */
 @ApiTest
 class ReadTest {
 
@@ -224,7 +227,7 @@ class ReadTest {
     }
 
     @Test
-    void replicaWithoutDataReportsPendingRatherThanExpired() {
+    void emptyReplicaWithoutALeaderReturnsPendingForLocalReadsAndNoQuorumByDefault() {
         group.clearState();
         group.loseLeader();
 

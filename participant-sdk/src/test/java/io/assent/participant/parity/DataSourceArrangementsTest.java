@@ -39,7 +39,10 @@ import org.springframework.jdbc.datasource.AbstractDataSource;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 
-/** Tests that pools and wrappers apply in a branch as in a local transaction, or else that startup fails. */
+/**
+ * Tests that connection pools and data source wrappers work alike in distributed and local transactions. An
+ * unsupported setup must fail at startup.
+ */
 class DataSourceArrangementsTest {
 
     private static final ThreadLocal<@Nullable String> TENANT = new ThreadLocal<>();

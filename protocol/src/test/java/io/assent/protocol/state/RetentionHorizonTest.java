@@ -24,8 +24,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests how transactions expire: when a FORGET record advances the horizon, which is the ID up to which outcomes are no
- * longer retained (section 1.4), and when a FOUNDED record reinitializes the group (D3).
+ * Tests how outcomes expire. The horizon is the ID up to which outcomes are discarded. A FORGET record advances it, and
+ * a FOUNDED record starts a new incarnation of the group.
  */
 @Tag("U4")
 @Tag("U5")
