@@ -85,7 +85,8 @@ class AcceptorApiTest {
 
     private Api.Reply sendAsNode(String kind, String... requests) {
         return api.post(
-                "/v1/acceptor/" + kind, "{" + recipientFields() + ",'group':0,'requests':[" + String.join(",", requests) + "]}");
+                "/v1/acceptor/" + kind,
+                "{" + recipientFields() + ",'group':0,'requests':[" + String.join(",", requests) + "]}");
     }
 
     private static String promise(TransactionId id, long ballot) {
@@ -117,8 +118,9 @@ class AcceptorApiTest {
     @Test
     void rejectsAVoteAddressedToAnotherAcceptor_Q1() {
         TransactionId id = group.issuePaxos();
-        for (String identity :
-                List.of("'acceptor':'n1','incarnation':'00000000000000ab'", recipientFields().replace("'n1'", "'n2'"))) {
+        for (String identity : List.of(
+                "'acceptor':'n1','incarnation':'00000000000000ab'",
+                recipientFields().replace("'n1'", "'n2'"))) {
             Api.Reply reply = api.post("/v1/acceptor/votes", "{" + identity + ",'votes':[" + vote(id, "a") + "]}")
                     .expect(200);
 
@@ -176,7 +178,8 @@ class AcceptorApiTest {
 
         votes(vote(forged, "a")).expect(ProblemType.MALFORMED_ID);
         votes(vote(forged, "a").replace(forged.toString(), "x")).expect(ProblemType.MALFORMED_ID);
-        sendAsNode("promises", promise(forged, 3).replace(forged.toString(), "x")).expect(ProblemType.MALFORMED_ID);
+        sendAsNode("promises", promise(forged, 3).replace(forged.toString(), "x"))
+                .expect(ProblemType.MALFORMED_ID);
     }
 
     @Test
@@ -253,7 +256,8 @@ class AcceptorApiTest {
         assertThat(sendAsNode("relays", relayed).expect(200).response().body())
                 .isEqualTo("{\"replies\":[{\"type\":\"VOTES_ACCEPTED\"}]}");
         assertThat(notifications).isEmpty();
-        sendAsNode("relays", relayed.replace("'prepared'", "'ballot':1,'prepar'")).expect(ProblemType.INVALID_REQUEST);
+        sendAsNode("relays", relayed.replace("'prepared'", "'ballot':1,'prepar'"))
+                .expect(ProblemType.INVALID_REQUEST);
     }
 
     @Test
@@ -262,7 +266,8 @@ class AcceptorApiTest {
         TransactionId other = group.issuePaxos();
         votes(vote(one, "a"), vote(other, "a")).expect(200);
 
-        Api.Reply page = sendAsNode("unlearned", "{'after':'" + one + "','limit':1}").expect(200);
+        Api.Reply page =
+                sendAsNode("unlearned", "{'after':'" + one + "','limit':1}").expect(200);
         assertThat(page.text("/replies/0/held/0")).isEqualTo(other.toString());
         sendAsNode("unlearned", "{'limit':0}").expect(ProblemType.INVALID_REQUEST);
 
@@ -310,7 +315,9 @@ class AcceptorApiTest {
 
         sendAsNode("reports", report).expect(204);
 
-        assertThat(notifications).extracting(AcceptorReply.VotesAccepted::transaction).containsExactly(id);
+        assertThat(notifications)
+                .extracting(AcceptorReply.VotesAccepted::transaction)
+                .containsExactly(id);
         sendAsNode("reports", report.replace("['a']", "['c']")).expect(ProblemType.INVALID_REQUEST);
     }
 
@@ -356,10 +363,10 @@ class AcceptorApiTest {
         Api.Reply reply = api.get("/v1/acceptor").expect(200);
 
         assertThat(reply.response().body())
-                .isEqualTo(
-                        ("{'node':'n1','groups':[{'group':0,'replica':'n1'," + recipientFields().replaceFirst("'acceptor':'n1',", "")
-                                        + ",'holders':[],'known':[],'lowDisk':null}]}")
-                                .replace('\'', '"'));
+                .isEqualTo(("{'node':'n1','groups':[{'group':0,'replica':'n1',"
+                                + recipientFields().replaceFirst("'acceptor':'n1',", "")
+                                + ",'holders':[],'known':[],'lowDisk':null}]}")
+                        .replace('\'', '"'));
 
         assertThat(reply.text("/node")).isEqualTo("n1");
         assertThat(recipientFields()).contains(reply.text("/groups/0/incarnation"));

@@ -166,8 +166,8 @@ class ApiContractIT extends SingleNodeFixture {
 
         Api.Reply reply = api.post(
                         "/v1/outcomes/lookup",
-                        "{'branches':[" + lookupItem("x") + "," + lookupItem(forged) + "," + lookupItem(restored) + "," + lookupItem(known)
-                                + "]}")
+                        "{'branches':[" + lookupItem("x") + "," + lookupItem(forged) + "," + lookupItem(restored) + ","
+                                + lookupItem(known) + "]}")
                 .expect(200);
         assertThat(IntStream.range(0, 4)
                         .mapToObj(i -> reply.text("/outcomes/" + i + "/outcome"))

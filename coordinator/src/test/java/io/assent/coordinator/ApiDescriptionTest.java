@@ -123,7 +123,8 @@ class ApiDescriptionTest {
         assertThat(enumValues("EventView", "type")).contains("BEGUN", "RESOLVED");
         assertThat(enumValues("AttentionView", "code")).isEqualTo(namesIn("search.Attention$Code"));
         assertThat(enumValues("ParticipantsEndpoint", "state")).hasSameElementsAs(namesIn("search.EndpointState"));
-        assertThat(enumValues("LookupAnswerItem", "outcome")).containsExactly("COMMITTED", "ABORTED", "PENDING", "EXPIRED");
+        assertThat(enumValues("LookupAnswerItem", "outcome"))
+                .containsExactly("COMMITTED", "ABORTED", "PENDING", "EXPIRED");
         assertThat(enumValues("LayoutNode", "state")).containsExactly("ACTIVE", "DRAINING", "DRAINED", "REMOVING");
         assertThat(enumValues("ProblemView", "type"))
                 .contains("about:blank")

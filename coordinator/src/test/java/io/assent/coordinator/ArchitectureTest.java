@@ -186,8 +186,8 @@ class ArchitectureTest {
             "io.assent.coordinator.rest");
 
     @ArchTest
-    static final ArchRule CONSOLE_USES_NO_OTHER_PACKAGE = HouseRules.arrow(
-            "io.assent.coordinator.console..", "the console gets its data from the REST API");
+    static final ArchRule CONSOLE_USES_NO_OTHER_PACKAGE =
+            HouseRules.arrow("io.assent.coordinator.console..", "the console gets its data from the REST API");
 
     @ArchTest
     static final ArchRule ACTIVITY_USES_ONLY_ALLOWED_PACKAGES = HouseRules.arrow(
@@ -217,8 +217,8 @@ class ArchitectureTest {
             "io.assent.coordinator.paxos.network");
 
     @ArchTest
-    static final ArchRule SECURITY_USES_ONLY_ALLOWED_PACKAGES = HouseRules.arrow(
-            SECURITY + "..", "both inbound and outbound code depend on it", IDS, API, NODE);
+    static final ArchRule SECURITY_USES_ONLY_ALLOWED_PACKAGES =
+            HouseRules.arrow(SECURITY + "..", "both inbound and outbound code depend on it", IDS, API, NODE);
 
     @ArchTest
     static final ArchRule NODE_USES_NO_OTHER_PACKAGE =

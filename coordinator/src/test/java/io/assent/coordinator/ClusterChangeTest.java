@@ -132,7 +132,8 @@ class ClusterChangeTest {
         assertThat(states(layoutIn(api.delete(NODES + "/n2?force=true").expect(202))))
                 .containsExactly("ACTIVE", "REMOVING");
 
-        await().atMost(Duration.ofMinutes(1)).pollInterval(Duration.ofMillis(10))
+        await().atMost(Duration.ofMinutes(1))
+                .pollInterval(Duration.ofMillis(10))
                 .untilAsserted(
                         () -> assertThat(states(layoutIn(api.get(LAYOUT)))).containsExactly("ACTIVE"));
         assertAudited(output, "An operator removes a node: node=n2 force=true");
@@ -146,11 +147,13 @@ class ClusterChangeTest {
         assertThat(accepted.slotsToMove()).isEqualTo(SlotRange.SLOTS / 2);
         assertThat(accepted.groups()).map(LayoutView.Group::slots).containsExactly(SlotRange.SLOTS, 0);
         // The fake node never opens the new group.
-        await().atMost(Duration.ofMinutes(1)).pollInterval(Duration.ofMillis(10)).untilAsserted(() -> {
-            assertThat(api.get(LAYOUT).expect(200).text("/waitingFor")).isEqualTo("group 1 has no leader");
-            assertThat(meters.get("assent.cluster.slots.moving").gauge().value())
-                    .isEqualTo(accepted.slotsToMove());
-        });
+        await().atMost(Duration.ofMinutes(1))
+                .pollInterval(Duration.ofMillis(10))
+                .untilAsserted(() -> {
+                    assertThat(api.get(LAYOUT).expect(200).text("/waitingFor")).isEqualTo("group 1 has no leader");
+                    assertThat(meters.get("assent.cluster.slots.moving").gauge().value())
+                            .isEqualTo(accepted.slotsToMove());
+                });
         assertThat(api.patch(CLUSTER, "{'groups':1}").expect(409).text("/detail"))
                 .contains("cannot be lowered");
         assertThat(api.patch(CLUSTER, "{'groups':1000}").expect(409).text("/detail"))

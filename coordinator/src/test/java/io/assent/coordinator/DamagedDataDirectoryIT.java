@@ -79,8 +79,7 @@ class DamagedDataDirectoryIT {
     private void assertServes(Path data) {
         try (ConfigurableApplicationContext coordinator = start(data)) {
             Api api = api(coordinator);
-            await().atMost(TIMEOUT)
-                    .until(() -> api.post("/v1/transactions", "").status() == 201);
+            await().atMost(TIMEOUT).until(() -> api.post("/v1/transactions", "").status() == 201);
             for (String id : committed) {
                 assertThat(api.get("/v1/transactions/" + id).expect(200).text("/outcome"))
                         .isEqualTo("COMMITTED");

@@ -19,7 +19,9 @@ final class FixedTimeoutExtender implements BeanPostProcessor {
         } else if (bean instanceof History) {
             Class<?> timeouts = ReflectionTestUtils.getField(bean, "timeouts").getClass();
             ReflectionTestUtils.setField(
-                    bean, "timeouts", BeanUtils.instantiateClass(timeouts.getDeclaredConstructors()[0], TIMEOUT, TIMEOUT));
+                    bean,
+                    "timeouts",
+                    BeanUtils.instantiateClass(timeouts.getDeclaredConstructors()[0], TIMEOUT, TIMEOUT));
         }
         return bean;
     }

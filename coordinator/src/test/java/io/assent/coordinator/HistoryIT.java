@@ -29,7 +29,10 @@ class HistoryIT {
 
     private static ConfigurableApplicationContext start(Path data) {
         return new SpringApplicationBuilder(CoordinatorApplication.class, FixedTimeoutExtender.class)
-                .run("--server.port=0", "--assent.node.data-dir=" + data, "--assent.history.min-free=1MB",
+                .run(
+                        "--server.port=0",
+                        "--assent.node.data-dir=" + data,
+                        "--assent.history.min-free=1MB",
                         "--assent.raft.election.step-down-wait=1h");
     }
 

@@ -135,7 +135,8 @@ class LenientInputTest {
         api.post(PATH + "/" + id + "/resolution", "{'branch':'a','outcome':'aborted','by':'anna','reason':'lost'}")
                 .expect(200);
 
-        assertThat(((Group.Resolution) group.lastRequest().argument()).outcome()).isEqualTo(Outcome.ABORTED);
+        assertThat(((Group.Resolution) group.lastRequest().argument()).outcome())
+                .isEqualTo(Outcome.ABORTED);
     }
 
     @Test

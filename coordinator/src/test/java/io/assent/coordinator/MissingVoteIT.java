@@ -3,7 +3,6 @@ package io.assent.coordinator;
 import static com.github.tomakehurst.wiremock.client.WireMock.aResponse;
 import static com.github.tomakehurst.wiremock.client.WireMock.okJson;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import com.github.tomakehurst.wiremock.client.ResponseDefinitionBuilder;
 import io.assent.coordinator.leader.Delivery;
@@ -28,13 +27,20 @@ class MissingVoteIT extends SingleNodeFixture {
     private static Map<String, String> failures() {
         Map<String, String> failures = new LinkedHashMap<>();
         failures.put(
-                endpointReturning("/nobody", aResponse().withStatus(404)), "returned HTTP 404: no participant is listening");
-        failures.put(endpointReturning("/secret", aResponse().withStatus(401)), "returned HTTP 401: it was sent no secret");
-        failures.put(endpointReturning("/moved", aResponse().withStatus(302)), "returned HTTP 302: redirects are not followed");
-        failures.put(endpointReturning("/page", aResponse().withBody("<html>")), "not JSON of the form {\"replies\":[...]}");
+                endpointReturning("/nobody", aResponse().withStatus(404)),
+                "returned HTTP 404: no participant is listening");
         failures.put(
-                endpointReturning("/empty", okJson("{\"replies\":[]}")), "returned HTTP 200 without a reply to this message");
-        failures.put(endpointReturning("/slow", aResponse().withFixedDelay(60_000)), "has not responded to a request for ");
+                endpointReturning("/secret", aResponse().withStatus(401)), "returned HTTP 401: it was sent no secret");
+        failures.put(
+                endpointReturning("/moved", aResponse().withStatus(302)),
+                "returned HTTP 302: redirects are not followed");
+        failures.put(
+                endpointReturning("/page", aResponse().withBody("<html>")), "not JSON of the form {\"replies\":[...]}");
+        failures.put(
+                endpointReturning("/empty", okJson("{\"replies\":[]}")),
+                "returned HTTP 200 without a reply to this message");
+        failures.put(
+                endpointReturning("/slow", aResponse().withFixedDelay(60_000)), "has not responded to a request for ");
         failures.put("http://127.0.0.1:" + Ports.free() + "/", "refused the connection (");
         return failures;
     }
@@ -55,7 +61,8 @@ class MissingVoteIT extends SingleNodeFixture {
                 assertThat(problem == null ? current.text("/branches/1/lastError") : problem)
                         .contains(expectedMessage);
             });
-            Api.Reply reply = api.post(path + "/commit", "{'await':'DECISION'}").expect(ProblemType.TRANSACTION_ABORTED);
+            Api.Reply reply =
+                    api.post(path + "/commit", "{'await':'DECISION'}").expect(ProblemType.TRANSACTION_ABORTED);
             assertThat(reply.text("/reason/code")).isEqualTo("UNREACHABLE");
             assertThat(reply.text("/reason/branch")).isEqualTo("lost");
             assertThat(reply.text("/reason/message"))

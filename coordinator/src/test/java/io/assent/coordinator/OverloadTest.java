@@ -47,7 +47,8 @@ class OverloadTest {
     /** A request of an earlier test releases its permit and records its metrics only after it has responded. */
     @BeforeEach
     void awaitIdleServer() {
-        await().atMost(Duration.ofMinutes(1)).pollDelay(Duration.ZERO)
+        await().atMost(Duration.ofMinutes(1))
+                .pollDelay(Duration.ZERO)
                 .until(() -> meters.get("assent.admission.requests").gauge().value() == 0);
     }
 

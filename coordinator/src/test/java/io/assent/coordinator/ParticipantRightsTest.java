@@ -94,7 +94,8 @@ class ParticipantRightsTest {
     @ParameterizedTest
     @ValueSource(strings = {"/v1/transactions", "/v1/transactions/ID/commit", "/v1/transactions/ID/abort"})
     void cannotBeginCommitOrAbort(String path) {
-        assertForbidden(post(path.replace("ID", id.toString()), "{}").expect(ProblemType.FORBIDDEN), "the role INITIATOR");
+        assertForbidden(
+                post(path.replace("ID", id.toString()), "{}").expect(ProblemType.FORBIDDEN), "the role INITIATOR");
         assertThat(group.requests()).isEmpty();
     }
 

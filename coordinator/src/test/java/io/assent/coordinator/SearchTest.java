@@ -203,10 +203,11 @@ class SearchTest {
     void metricsCountStuckTransactionsByAttentionCode() {
         givenStuckTransaction();
 
-        await().atMost(Duration.ofMinutes(1)).untilAsserted(() -> assertThat(scraped())
-                .contains("assent_attention{code=\"waits_for_vote\",group=\"0\"} 1.0")
-                .contains("assent_attention{code=\"heuristic\",group=\"0\"} 0.0")
-                .doesNotContain("assent_indoubt_age_seconds{group=\"0\"} 0.0"));
+        await().atMost(Duration.ofMinutes(1))
+                .untilAsserted(() -> assertThat(scraped())
+                        .contains("assent_attention{code=\"waits_for_vote\",group=\"0\"} 1.0")
+                        .contains("assent_attention{code=\"heuristic\",group=\"0\"} 0.0")
+                        .doesNotContain("assent_indoubt_age_seconds{group=\"0\"} 0.0"));
     }
 
     @Test
@@ -217,8 +218,9 @@ class SearchTest {
         group.apply(new LogRecord.Decided(committed, List.of(member), 1), FakeGroup.TERM);
         group.apply(new LogRecord.HeuristicReported(committed, "bank-a", HeuristicKind.ROLLBACK), FakeGroup.TERM);
 
-        await().atMost(Duration.ofMinutes(1)).untilAsserted(() -> assertThat(scraped())
-                .contains("assent_attention{code=\"heuristic\",group=\"0\"} 1.0")
-                .contains("assent_indoubt_age_seconds{group=\"0\"} 0.0"));
+        await().atMost(Duration.ofMinutes(1))
+                .untilAsserted(() -> assertThat(scraped())
+                        .contains("assent_attention{code=\"heuristic\",group=\"0\"} 1.0")
+                        .contains("assent_indoubt_age_seconds{group=\"0\"} 0.0"));
     }
 }

@@ -1,8 +1,8 @@
 package io.assent.coordinator;
 
-import io.assent.coordinator.leader.AdjustableClock;
 import static org.awaitility.Awaitility.await;
 
+import io.assent.coordinator.leader.AdjustableClock;
 import io.assent.coordinator.leader.SteadyClock;
 import io.assent.protocol.Protocol;
 import java.nio.file.Path;

@@ -107,7 +107,8 @@ class ThreeNodesIT {
         Queue<String> received = new ConcurrentLinkedQueue<>();
         HttpClient client = HttpClient.newHttpClient();
         try {
-            var unused = client.sendAsync(request, HttpResponse.BodyHandlers.fromLineSubscriber(new LineCollector(received)));
+            var unused = client.sendAsync(
+                    request, HttpResponse.BodyHandlers.fromLineSubscriber(new LineCollector(received)));
             await().atMost(TIMEOUT)
                     .pollInterval(Duration.ofMillis(300))
                     .ignoreExceptions()
@@ -175,10 +176,12 @@ class ThreeNodesIT {
             Api contacted = node(i % 3 + 1);
             await().atMost(TIMEOUT)
                     .pollInterval(Duration.ofSeconds(1))
-                    .until(() -> contacted.post("/v1/cluster/groups/1/leader", "{'node':'" + chosen + "'}", BEARER)
+                    .until(() -> contacted
+                                            .post("/v1/cluster/groups/1/leader", "{'node':'" + chosen + "'}", BEARER)
                                             .status()
                                     == 202
-                            && chosen.equals(contacted.get("/v1/cluster", BEARER).text("/groups/1/leader")));
+                            && chosen.equals(
+                                    contacted.get("/v1/cluster", BEARER).text("/groups/1/leader")));
         }
     }
 

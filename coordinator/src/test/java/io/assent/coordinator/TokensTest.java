@@ -1,11 +1,5 @@
 package io.assent.coordinator;
 
-import io.assent.coordinator.security.TestSecurity;
-import io.assent.coordinator.security.SecurityProperties;
-import io.assent.coordinator.security.Callers;
-import org.springframework.context.annotation.Import;
-import org.springframework.context.annotation.Primary;
-import org.springframework.context.annotation.Bean;
 import static com.github.tomakehurst.wiremock.client.WireMock.get;
 import static com.github.tomakehurst.wiremock.client.WireMock.okJson;
 import static com.github.tomakehurst.wiremock.core.WireMockConfiguration.options;
@@ -23,6 +17,9 @@ import com.nimbusds.jose.jwk.gen.RSAKeyGenerator;
 import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.SignedJWT;
 import io.assent.coordinator.leader.LeaderAnswer;
+import io.assent.coordinator.security.Callers;
+import io.assent.coordinator.security.SecurityProperties;
+import io.assent.coordinator.security.TestSecurity;
 import io.assent.protocol.api.ProblemType;
 import java.time.Instant;
 import java.util.Date;
@@ -35,6 +32,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Import;
+import org.springframework.context.annotation.Primary;
 import org.springframework.test.context.DynamicPropertyRegistry;
 import org.springframework.test.context.DynamicPropertySource;
 import org.springframework.test.context.TestPropertySource;
@@ -181,7 +181,9 @@ class TokensTest {
         assertRejected(claims -> claims.expirationTime(Date.from(Instant.now().minusSeconds(600))), "expired");
         assertRejected(claims -> claims.claim("preferred_username", "anna\nberta"), "preferred_username");
         assertRejected(claims -> claims.claim("preferred_username", null), "preferred_username");
-        api.get("/v1/participants", bearerHeader(newKey("k1"), claimsWithRole("on-call").build()))
+        api.get(
+                        "/v1/participants",
+                        bearerHeader(newKey("k1"), claimsWithRole("on-call").build()))
                 .expect(ProblemType.UNAUTHENTICATED);
         api.get("/v1/participants", "Authorization", "Bearer a.b.c").expect(ProblemType.UNAUTHENTICATED);
         api.get("/v1/participants").expect(ProblemType.UNAUTHENTICATED);
@@ -197,12 +199,16 @@ class TokensTest {
     void acceptsATokenOnlyIfItsTypeHeaderIsValidForAnAccessToken(String type, int status) {
         api.get(
                         "/v1/participants",
-                        bearerHeader(KEY, new JOSEObjectType(type), claimsWithRole("on-call").build()))
+                        bearerHeader(
+                                KEY,
+                                new JOSEObjectType(type),
+                                claimsWithRole("on-call").build()))
                 .expect(status);
     }
 
     private void assertRejected(UnaryOperator<JWTClaimsSet.Builder> change, String why) {
-        String[] bearer = bearerHeader(KEY, change.apply(claimsWithRole("on-call")).build());
+        String[] bearer =
+                bearerHeader(KEY, change.apply(claimsWithRole("on-call")).build());
 
         assertThat(api.get("/v1/participants", bearer)
                         .expect(ProblemType.UNAUTHENTICATED)

@@ -36,15 +36,18 @@ class DemoOptionsTest {
     void rejectsAnUnknownProtocolAndListsTheValidOnes() {
         assertThatThrownBy(() -> Demo.protocol("four-phase"))
                 .isInstanceOf(DemoException.class)
-                .hasMessageContainingAll(
-                        Arrays.stream(Protocol.values()).map(DemoOptionsTest::nameOf).toArray(String[]::new));
+                .hasMessageContainingAll(Arrays.stream(Protocol.values())
+                        .map(DemoOptionsTest::nameOf)
+                        .toArray(String[]::new));
     }
 
     @Test
     void theDemoScriptListsEveryProtocolAndDatabaseEngine() throws IOException {
         assertThat(Files.readString(Path.of("..", "demo")))
                 .contains("PROTOCOLS=\""
-                        + Arrays.stream(Protocol.values()).map(DemoOptionsTest::nameOf).collect(Collectors.joining(" ")) + '"')
+                        + Arrays.stream(Protocol.values())
+                                .map(DemoOptionsTest::nameOf)
+                                .collect(Collectors.joining(" ")) + '"')
                 .contains("ENGINES=\""
                         + Arrays.stream(Engine.values()).map(Engine::toString).collect(Collectors.joining(" ")) + '"');
     }

@@ -2,8 +2,8 @@ package io.assent.participant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.assent.protocol.TestIds;
 import io.assent.protocol.Protocol;
+import io.assent.protocol.TestIds;
 import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

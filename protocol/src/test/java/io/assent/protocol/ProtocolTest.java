@@ -16,7 +16,8 @@ class ProtocolTest {
             THREE_PHASE,  false,         true,       false
             PAXOS_COMMIT, true,          false,      false
             """)
-    void eachProtocolReportsWhetherItUsesAcceptorsPreCommitAndShortcuts(Protocol protocol, boolean asksAcceptors, boolean preCommits, boolean allowsShortcuts) {
+    void eachProtocolReportsWhetherItUsesAcceptorsPreCommitAndShortcuts(
+            Protocol protocol, boolean asksAcceptors, boolean preCommits, boolean allowsShortcuts) {
         assertThat(protocol.asksAcceptors()).isEqualTo(asksAcceptors);
         assertThat(protocol.preCommits()).isEqualTo(preCommits);
         assertThat(protocol.allowsShortcuts()).isEqualTo(allowsShortcuts);

@@ -28,7 +28,14 @@ import org.springframework.test.web.servlet.client.RestTestClient;
  * account and initiates the transfers.
  */
 @FullTierTest
-@AssentTest(properties = {"assent.participant.id=bank-a", "spring.datasource.url=jdbc:h2:mem:bank-a", "assent.initiator.timeout=60s", "spring.http.clients.connect-timeout=60s", "spring.http.clients.read-timeout=60s"})
+@AssentTest(
+        properties = {
+            "assent.participant.id=bank-a",
+            "spring.datasource.url=jdbc:h2:mem:bank-a",
+            "assent.initiator.timeout=60s",
+            "spring.http.clients.connect-timeout=60s",
+            "spring.http.clients.read-timeout=60s"
+        })
 class TransferIT {
 
     @AutoClose

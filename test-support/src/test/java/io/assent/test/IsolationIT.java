@@ -50,7 +50,8 @@ class IsolationIT {
     /** The class path also has Spring Security and an {@code application.properties} with a secret and TLS. */
     @SystemTest
     @Test
-    void theEmbeddedCoordinatorIgnoresApplicationSettingsAndChangesNoJvmSetting(@TempDir Path directory) throws IOException {
+    void theEmbeddedCoordinatorIgnoresApplicationSettingsAndChangesNoJvmSetting(@TempDir Path directory)
+            throws IOException {
         Path log = directory.resolve("application.log");
         Path logback = Files.writeString(directory.resolve("logback.xml"), """
                 <configuration>
@@ -131,11 +132,13 @@ class IsolationIT {
                 throw new IllegalStateException("Injected by the test");
             });
 
-            await().atMost(Duration.ofMinutes(1)).untilAsserted(() -> assertThatThrownBy(node::url)
-                    .hasMessageContaining("has stopped after a fatal error")
-                    .hasRootCauseMessage("Injected by the test"));
-            await().atMost(Duration.ofMinutes(1)).untilAsserted(() -> assertThatThrownBy(() -> new Socket(url.getHost(), url.getPort()).close())
-                    .isInstanceOf(ConnectException.class));
+            await().atMost(Duration.ofMinutes(1))
+                    .untilAsserted(() -> assertThatThrownBy(node::url)
+                            .hasMessageContaining("has stopped after a fatal error")
+                            .hasRootCauseMessage("Injected by the test"));
+            await().atMost(Duration.ofMinutes(1))
+                    .untilAsserted(() -> assertThatThrownBy(() -> new Socket(url.getHost(), url.getPort()).close())
+                            .isInstanceOf(ConnectException.class));
             assertThat(Thread.getAllStackTraces().keySet()).map(Thread::getName).doesNotContain("assent-exit");
         }
     }

@@ -72,7 +72,8 @@ class LoadLoopTest {
         try (ClosedLoop loop = new ClosedLoop(workload, 3, (attempt, at) -> ended.incrementAndGet())) {
             await(allStarted);
             // Each caller may still report one attempt from before the window, so a fourth lies within it.
-            measured = loop.measureDuring(() -> awaitIncrease(ended, 4), beginning -> Map.of("figure", beginning ? 1.0 : 4.0));
+            measured = loop.measureDuring(
+                    () -> awaitIncrease(ended, 4), beginning -> Map.of("figure", beginning ? 1.0 : 4.0));
         }
 
         assertThat(maxActive).hasValue(3);

@@ -38,8 +38,7 @@ class ReportTest {
     }
 
     @Test
-    void aMissedTargetIsOnlyReportedButAViolatedRequirementFailsTheRun(@TempDir Path directory)
-            throws IOException {
+    void aMissedTargetIsOnlyReportedButAViolatedRequirementFailsTheRun(@TempDir Path directory) throws IOException {
         Report report = new Report(sink(), sink());
         report.target("growth", "cost", Limit.atMost(300, " us"), 301);
         report.target(Target.GOODPUT, 80);

@@ -1,6 +1,5 @@
 package io.assent.coordinator.membership;
 
-import java.util.function.Supplier;
 import io.assent.coordinator.leader.Log;
 import io.assent.coordinator.leader.Logs;
 import io.assent.coordinator.leader.StoredVersion;
@@ -22,6 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -184,8 +184,9 @@ public final class Joining {
      */
     public void enter(Supplier<Collection<Log>> outside) {
         for (Log log : outside.get()) {
-changeMembership(new MembersRequest(log, log.replica(), () -> !outside.get().contains(log)));
-}
+            changeMembership(
+                    new MembersRequest(log, log.replica(), () -> !outside.get().contains(log)));
+        }
         grants.finish();
     }
 
@@ -198,8 +199,11 @@ changeMembership(new MembersRequest(log, log.replica(), () -> !outside.get().con
                 .build());
         try {
             MembersForm result = retryTemplate.<@Nullable MembersForm>execute(request::send);
-if (result == null) { LOG.info("Membership confirmed by the local log: group={}", request.group); } else {
-LOG.info("Membership confirmed: group={} replicas={}", request.group, result.members()); }
+            if (result == null) {
+                LOG.info("Membership confirmed by the local log: group={}", request.group);
+            } else {
+                LOG.info("Membership confirmed: group={} replicas={}", request.group, result.members());
+            }
         } catch (RetryException e) {
             if (e.getCause() instanceof StartupRefusedException refusal) {
                 throw refusal;
@@ -230,7 +234,8 @@ LOG.info("Membership confirmed: group={} replicas={}", request.group, result.mem
         }
 
         /** Returns the leader's confirmation, or null if the local log proves the admission instead. */
-        @Nullable MembersForm send() throws IOException {
+        @Nullable
+        MembersForm send() throws IOException {
             if (!urls.hasNext()) {
                 urls = otherNodeUrls().iterator();
             }

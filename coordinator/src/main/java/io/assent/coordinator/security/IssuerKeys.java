@@ -53,7 +53,8 @@ final class IssuerKeys implements JWKSetSource<SecurityContext> {
     }
 
     /** Returns a cached, rate-limited source that keeps serving the last keys while the issuer is unavailable. */
-    static JWKSource<SecurityContext> cached(String issuer, SecurityProperties.Jwt properties, Tls tls, Duration timeout) {
+    static JWKSource<SecurityContext> cached(
+            String issuer, SecurityProperties.Jwt properties, Tls tls, Duration timeout) {
         long refresh = properties.keyRefresh().toMillis();
         return JWKSourceBuilder.create(new IssuerKeys(issuer, properties.jwkSetUri(), tls, timeout))
                 .cache(refresh, JWKSourceBuilder.DEFAULT_CACHE_REFRESH_TIMEOUT)

@@ -63,7 +63,8 @@ final class JwtCallers {
                             + " accepted.");
         }
         Tls tls = Tls.of("assent.security.jwt.ssl-bundle", properties.sslBundle(), bundles);
-        NimbusJwtDecoder decoder = NimbusJwtDecoder.withJwkSource(IssuerKeys.cached(issuer, properties, tls, issuerTimeout))
+        NimbusJwtDecoder decoder = NimbusJwtDecoder.withJwkSource(
+                        IssuerKeys.cached(issuer, properties, tls, issuerTimeout))
                 .jwsAlgorithms(all -> all.addAll(List.of(SignatureAlgorithm.values())))
                 .build();
         JwtTimestampValidator timestamps = new JwtTimestampValidator();

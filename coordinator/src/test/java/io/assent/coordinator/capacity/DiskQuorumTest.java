@@ -27,7 +27,8 @@ class DiskQuorumTest {
         "abcde, '', bc,  ''",
         "abcde, '', bcd, bcd"
     })
-    void lowDiskSpaceBlocksAGroupUnlessTheLeaderAndAMajorityHaveSpace(String members, String unresponsive, String low, String blockers) {
+    void lowDiskSpaceBlocksAGroupUnlessTheLeaderAndAMajorityHaveSpace(
+            String members, String unresponsive, String low, String blockers) {
         List<Log.Replica> replicas = nodes(members).stream()
                 .map(node -> new Log.Replica(node, node, roleOf(node, unresponsive), null, null))
                 .toList();

@@ -34,8 +34,10 @@ class BacklogTest {
         for (int i = 1; i <= 5; i++) {
             assertThat(offer(TestMessages.commit(i), 0)).isTrue();
         }
-        assertThat(messages(backlog.take(2, LARGE, pending -> true, 0))).containsExactly(TestMessages.commit(1), TestMessages.commit(2));
-        assertThat(messages(takeAll(0))).containsExactly(TestMessages.commit(3), TestMessages.commit(4), TestMessages.commit(5));
+        assertThat(messages(backlog.take(2, LARGE, pending -> true, 0)))
+                .containsExactly(TestMessages.commit(1), TestMessages.commit(2));
+        assertThat(messages(takeAll(0)))
+                .containsExactly(TestMessages.commit(3), TestMessages.commit(4), TestMessages.commit(5));
         assertThat(backlog.queuedCount()).isZero();
         assertThat(backlog.isEmpty()).as("all messages are in flight").isFalse();
     }
@@ -127,7 +129,9 @@ class BacklogTest {
     void stopsRetryingAnAbortAfter30Seconds() {
         offer(TestMessages.abort(1), 0);
         offer(TestMessages.commit(2), 0);
-        assertThat(messages(takeAll(40_000))).as("a late first attempt is still made").contains(TestMessages.abort(1));
+        assertThat(messages(takeAll(40_000)))
+                .as("a late first attempt is still made")
+                .contains(TestMessages.abort(1));
 
         offer(TestMessages.abort(3), 50_000);
         PendingMessage tried = takeAll(50_000).get(0);
@@ -152,7 +156,9 @@ class BacklogTest {
         offer(TestMessages.commit(3), 0);
         backlog.scheduleResend(takeAll(0).get(0), 0);
         backlog.withdraw(branchOf(TestMessages.commit(3)), new RecordingListener());
-        assertThat(backlog.queuedCount()).as("another listener cannot withdraw the message").isEqualTo(1);
+        assertThat(backlog.queuedCount())
+                .as("another listener cannot withdraw the message")
+                .isEqualTo(1);
         backlog.withdraw(branchOf(TestMessages.commit(3)), listener);
         assertThat(backlog.queuedCount()).isZero();
     }
@@ -196,7 +202,9 @@ class BacklogTest {
         batch.forEach(backlog::requeue);
         assertThat(backlog.queuedCount()).isEqualTo(20);
         assertThat(backlog.isHalfEmpty()).isFalse();
-        assertThat(offer(TestMessages.abort(3), 0)).as("replaces a queued message").isTrue();
+        assertThat(offer(TestMessages.abort(3), 0))
+                .as("replaces a queued message")
+                .isTrue();
     }
 
     @Test

@@ -77,7 +77,8 @@ class BatchCodecTest {
         List<Member> members = IntStream.range(0, 221)
                 .mapToObj(i -> Member.of("%064d".formatted(i), "u".repeat(1_024)))
                 .toList();
-        Message message = new Message.Prepare(TestMessages.id(1), "b".repeat(64), 1, members, 10_000, "t".repeat(128), 1);
+        Message message =
+                new Message.Prepare(TestMessages.id(1), "b".repeat(64), 1, members, 10_000, "t".repeat(128), 1);
         List<String> horizons = Collections.nCopies(10_000, "h".repeat(40));
 
         assertThat(codec.encode(List.of(message), horizons, 0)).hasSizeLessThan(512 * 1024);

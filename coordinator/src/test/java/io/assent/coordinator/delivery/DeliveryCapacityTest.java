@@ -49,7 +49,8 @@ class DeliveryCapacityTest {
     }
 
     private int offer(int first, int count) {
-        return delivery.queues.offer(endpoint, TestMessages.many(endpoint, first, count, TestMessages::commit), listener);
+        return delivery.queues.offer(
+                endpoint, TestMessages.many(endpoint, first, count, TestMessages::commit), listener);
     }
 
     @Test
@@ -63,7 +64,8 @@ class DeliveryCapacityTest {
         assertThat(listener.freedEndpoints).isEmpty();
 
         participant.releaseResponses();
-        await().until(() -> listener.replies.size() == 4 + Delivery.QUEUE_CAPACITY && !listener.freedEndpoints.isEmpty());
+        await().until(() ->
+                listener.replies.size() == 4 + Delivery.QUEUE_CAPACITY && !listener.freedEndpoints.isEmpty());
         assertThat(listener.freedEndpoints).containsExactly(endpoint);
     }
 
@@ -141,7 +143,8 @@ class DeliveryCapacityTest {
             boolean room = true;
             while (room && next < end) {
                 int some = Math.min(7, end - next);
-                int taken = delivery.queues.offer(free, TestMessages.many(free, next, some, TestMessages::commit), this);
+                int taken =
+                        delivery.queues.offer(free, TestMessages.many(free, next, some, TestMessages::commit), this);
                 next += taken;
                 room = taken == some;
             }
@@ -169,7 +172,8 @@ class DeliveryCapacityTest {
         assertThat(replaced.failed).isEmpty();
         assertThat(participant.messages())
                 .extracting(MessageForm::transaction)
-                .doesNotContain(TestMessages.id(2).toString(), TestMessages.id(11).toString());
+                .doesNotContain(
+                        TestMessages.id(2).toString(), TestMessages.id(11).toString());
     }
 
     @Test
@@ -262,7 +266,8 @@ class DeliveryCapacityTest {
         for (int i = 0; i < 2; i++) {
             String dead = "http://127.0.0.1:" + Ports.free() + "/" + i;
             int number = i;
-            assertThat(delivery.offer(dead, TestMessages.abort(number), listener)).isEqualTo(1);
+            assertThat(delivery.offer(dead, TestMessages.abort(number), listener))
+                    .isEqualTo(1);
             await().until(() -> listener.failed.contains(TestMessages.abort(number)));
         }
 

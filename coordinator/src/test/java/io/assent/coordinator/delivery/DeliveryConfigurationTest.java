@@ -70,7 +70,9 @@ class DeliveryConfigurationTest {
                 RecordingListener listener = new RecordingListener();
                 Delivery delivery = context.getBean(Delivery.class);
                 delivery.offer(
-                        participant.endpoint(), List.of(TestMessages.to(participant.endpoint(), TestMessages.commit(1))), listener);
+                        participant.endpoint(),
+                        List.of(TestMessages.to(participant.endpoint(), TestMessages.commit(1))),
+                        listener);
                 await().until(() -> listener.replies.size() == 1);
 
                 MeterRegistry meters = context.getBean(MeterRegistry.class);

@@ -106,7 +106,8 @@ class DeliveryFailureTest {
 
     @Test
     void retriesAfterAConnectionReset() {
-        assertRetriesAfter(aResponse().withFault(Fault.CONNECTION_RESET_BY_PEER), "closed the connection unexpectedly", "lost");
+        assertRetriesAfter(
+                aResponse().withFault(Fault.CONNECTION_RESET_BY_PEER), "closed the connection unexpectedly", "lost");
     }
 
     @Test
@@ -242,7 +243,8 @@ class DeliveryFailureTest {
     void sendsNoAuthorizationHeaderWithoutASecret() {
         delivery.offer(participant, TestMessages.commit(1), listener);
         await().until(() -> listener.replies.size() == 1);
-        assertThat(participant.requests().get(0).containsHeader("Authorization")).isFalse();
+        assertThat(participant.requests().get(0).containsHeader("Authorization"))
+                .isFalse();
     }
 
     @Test
@@ -257,7 +259,9 @@ class DeliveryFailureTest {
 
         delivery.offer(participant, TestMessages.commit(4), listener);
         delivery.awaitSubmittedTasks();
-        assertThat(delivery.queues.queuedCount()).as("messages behind the retry").isOne();
+        assertThat(delivery.queues.queuedCount())
+                .as("messages behind the retry")
+                .isOne();
         participant.releaseResponses();
 
         await().until(() -> listener.replies.size() == 4);

@@ -38,11 +38,13 @@ class EndpointQueuesTest {
 
     @Test
     void sendsASingleMessageWithoutWaitingForABatch() {
-        assertThat(delivery.offer(participant, TestMessages.commit(1), listener)).isEqualTo(1);
+        assertThat(delivery.offer(participant, TestMessages.commit(1), listener))
+                .isEqualTo(1);
 
         await().until(() -> listener.replies.size() == 1);
         assertThat(listener.repliedTo).containsExactly(TestMessages.commit(1));
-        assertThat(listener.replies).containsExactly(new Reply.Acknowledged(TestMessages.id(1), TestMessages.PARTICIPANT));
+        assertThat(listener.replies)
+                .containsExactly(new Reply.Acknowledged(TestMessages.id(1), TestMessages.PARTICIPANT));
         assertThat(participant.batchSizes()).containsExactly(1);
         assertThat(delivery.queues.queuedCount()).isZero();
     }
@@ -79,7 +81,9 @@ class EndpointQueuesTest {
         await().until(() -> listener.replies.size() == 104);
         assertThat(participant.batchSizes()).startsWith(1, 1, 1, 1);
         assertThat(participant.batches().size()).as("requests").isLessThan(20);
-        assertThat(participant.maxConcurrentRequests()).as("concurrent requests").isEqualTo(4);
+        assertThat(participant.maxConcurrentRequests())
+                .as("concurrent requests")
+                .isEqualTo(4);
     }
 
     @Test
@@ -102,7 +106,8 @@ class EndpointQueuesTest {
 
     private List<String> send(int count) {
         String endpoint = participant.endpoint();
-        assertThat(delivery.queues.offer(endpoint, TestMessages.many(endpoint, 1, count, TestMessages::commit), listener))
+        assertThat(delivery.queues.offer(
+                        endpoint, TestMessages.many(endpoint, 1, count, TestMessages::commit), listener))
                 .isEqualTo(count);
         await().until(() -> listener.replies.size() == count);
         return participant.messages().stream().map(MessageForm::transaction).toList();
@@ -145,14 +150,16 @@ class EndpointQueuesTest {
         participant.holdResponses();
         delivery.offer(participant, TestMessages.commit(1), listener);
         await().until(() -> participant.batches().size() == 1);
-        assertThat(delivery.offer(participant, TestMessages.commit(1), listener)).isEqualTo(1);
+        assertThat(delivery.offer(participant, TestMessages.commit(1), listener))
+                .isEqualTo(1);
         participant.releaseResponses();
 
         delivery.offer(participant, TestMessages.commit(2), listener);
         await().until(() -> listener.replies.size() == 2);
         assertThat(participant.messages())
                 .extracting(MessageForm::transaction)
-                .containsExactlyInAnyOrder(TestMessages.id(1).toString(), TestMessages.id(2).toString());
+                .containsExactlyInAnyOrder(
+                        TestMessages.id(1).toString(), TestMessages.id(2).toString());
     }
 
     @Test
@@ -184,7 +191,9 @@ class EndpointQueuesTest {
         delivery.queues.offer(endpoint, TestMessages.many(endpoint, 1, 2, TestMessages::commit), listener);
 
         await().until(() -> listener.replies.size() == 2);
-        assertThat(listener.repliedTo).as("the first is sent again").containsExactly(TestMessages.commit(2), TestMessages.commit(1));
+        assertThat(listener.repliedTo)
+                .as("the first is sent again")
+                .containsExactly(TestMessages.commit(2), TestMessages.commit(1));
         assertThat(listener.failed).isEmpty();
     }
 

@@ -46,7 +46,12 @@ class FallbackEndpointTest {
     @Test
     void afterThreeRefusedConnectionsTheSecondPhaseGoesToTheFallback() {
         // Refusals are counted per endpoint, so every message must be queued before the first attempt.
-        offer(prepare(1), TestMessages.commit(2), TestMessages.abort(3), TestMessages.inquire(4), TestMessages.preCommit(5));
+        offer(
+                prepare(1),
+                TestMessages.commit(2),
+                TestMessages.abort(3),
+                TestMessages.inquire(4),
+                TestMessages.preCommit(5));
 
         await().until(() -> listener.replies.size() == 4);
         assertThat(fallback.messages())
@@ -115,7 +120,10 @@ class FallbackEndpointTest {
             int number = i;
             offer(TestMessages.commit(number));
             delivery.queues.offer(
-                    otherDownEndpoint, List.of(TestMessages.to(otherDownEndpoint, fallback.endpoint(), TestMessages.commit(1_000 + number))), listener);
+                    otherDownEndpoint,
+                    List.of(TestMessages.to(
+                            otherDownEndpoint, fallback.endpoint(), TestMessages.commit(1_000 + number))),
+                    listener);
         }
         // A request includes all queued messages, so each further request needs a new message.
         AtomicInteger last = new AtomicInteger(20);

@@ -1,7 +1,6 @@
 package io.assent.coordinator.leader;
 
 import java.time.Duration;
-import java.util.concurrent.atomic.AtomicLong;
 
 /** Provides a {@link SteadyClock} that runs in real time, and that a test can pause and advance. */
 public final class AdjustableClock {

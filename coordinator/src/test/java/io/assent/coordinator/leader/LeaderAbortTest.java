@@ -98,7 +98,9 @@ class LeaderAbortTest {
         CompletableFuture<LeaderAnswer> aborted = fixture.abort(id, member("a"));
         settle();
 
-        assertThat(transactionOf(aborted).reason()).extracting(AbortReason::code).isEqualTo(AbortReason.Code.COORDINATOR_LOST);
+        assertThat(transactionOf(aborted).reason())
+                .extracting(AbortReason::code)
+                .isEqualTo(AbortReason.Code.COORDINATOR_LOST);
         assertThat(takeMessageSummaries()).containsExactly("Abort a");
     }
 

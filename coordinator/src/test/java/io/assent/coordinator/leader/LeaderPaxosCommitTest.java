@@ -66,7 +66,8 @@ class LeaderPaxosCommitTest {
     }
 
     private void report(AcceptorId by, TransactionId id, String participant) {
-        AcceptorReply reply = fixture.acceptors.send(by, new AcceptorRequest.VoteBundle(id, MEMBERS, List.of(participant)));
+        AcceptorReply reply =
+                fixture.acceptors.send(by, new AcceptorRequest.VoteBundle(id, MEMBERS, List.of(participant)));
         assertThat(reply).isInstanceOf(AcceptorReply.VotesAccepted.class);
         fixture.acceptors.listener.accept(by, (AcceptorReply.VotesAccepted) reply);
         fixture.runIteration();
@@ -251,7 +252,8 @@ class LeaderPaxosCommitTest {
         }
         TransactionId undecided = begin();
         assertThat(commit(undecided)).isNotDone();
-        fixture.acceptors.send(ScriptedAcceptors.id(1), new AcceptorRequest.VoteBundle(undecided, MEMBERS, List.of("bank-a")));
+        fixture.acceptors.send(
+                ScriptedAcceptors.id(1), new AcceptorRequest.VoteBundle(undecided, MEMBERS, List.of("bank-a")));
         fixture.electNewLeader(2);
         fixture.runIteration();
         fixture.applyAll();
@@ -259,7 +261,9 @@ class LeaderPaxosCommitTest {
         fixture.applyAll();
         assertThat(outcome(committed)).isEqualTo(OutcomeReader.Status.COMMITTED);
         assertThat(outcome(undecided)).isEqualTo(OutcomeReader.Status.ABORTED);
-        assertThat(fixture.takeSentMessages()).filteredOn(Message.Commit.class::isInstance).hasSize(2);
+        assertThat(fixture.takeSentMessages())
+                .filteredOn(Message.Commit.class::isInstance)
+                .hasSize(2);
     }
 
     @Test

@@ -31,7 +31,8 @@ class LeaderResolutionTest {
     /** Commits a named transaction whose only branch reports a heuristic rollback. */
     private TransactionId withHeuristic() {
         Transaction.Description named = new Transaction.Description("transfer", null, null);
-        TransactionId id = transactionOf(fixture.requestBegin(new Group.Begin(Protocol.TWO_PHASE, 30_000, named, null, null)))
+        TransactionId id = transactionOf(
+                        fixture.requestBegin(new Group.Begin(Protocol.TWO_PHASE, 30_000, named, null, null)))
                 .id();
         var unused = fixture.commit(id, prepared("a"));
         fixture.applyAll();
@@ -102,7 +103,8 @@ class LeaderResolutionTest {
 
     @Test
     void resolvesFromTheLogWhenTheTransactionIsNotCached() {
-        fixture = LeaderFixture.founded(new RuntimeLimits(1_000, 100, 100, 10, 0, 0, Duration.ofHours(1), Duration.ZERO));
+        fixture =
+                LeaderFixture.founded(new RuntimeLimits(1_000, 100, 100, 10, 0, 0, Duration.ofHours(1), Duration.ZERO));
         TransactionId id = withHeuristic();
 
         CompletableFuture<LeaderAnswer> response = fixture.resolve(id, "a", Outcome.ABORTED);
@@ -132,7 +134,9 @@ class LeaderResolutionTest {
         TransactionId id = fixture.begin();
         CompletableFuture<LeaderAnswer> committed = fixture.commit(id, prepared("a"), prepared("b"));
         fixture.applyAll();
-        fixture.takeSentMessages().stream().filter(message -> message.branch().equals("b")).forEach(fixture::acknowledge);
+        fixture.takeSentMessages().stream()
+                .filter(message -> message.branch().equals("b"))
+                .forEach(fixture::acknowledge);
         assertThat(committed).isNotDone();
 
         CompletableFuture<LeaderAnswer> response = fixture.resolve(id, "a", Outcome.COMMITTED);
@@ -140,7 +144,9 @@ class LeaderResolutionTest {
 
         assertThat(transactionOf(response).state()).isEqualTo(Transaction.State.COMMITTED);
         assertThat(transactionOf(committed).heuristics()).isEmpty();
-        assertThat(fixture.delivery.withdrawnMessages).extracting(Message::branch).containsExactly("a");
+        assertThat(fixture.delivery.withdrawnMessages)
+                .extracting(Message::branch)
+                .containsExactly("a");
         assertFinishedAndForgotten(id);
     }
 
@@ -167,7 +173,8 @@ class LeaderResolutionTest {
         CompletableFuture<LeaderAnswer> response = fixture.resolve(id, "a", Outcome.ABORTED);
         fixture.applyAll();
 
-        assertThat(transactionOf(response).heuristics()).containsExactly(new HeuristicOutcome("a", HeuristicKind.ROLLBACK, true));
+        assertThat(transactionOf(response).heuristics())
+                .containsExactly(new HeuristicOutcome("a", HeuristicKind.ROLLBACK, true));
         assertThat(fixture.log.submitted).contains(new LogRecord.HeuristicResolved(id, "a", "anna"));
         assertFinishedAndForgotten(id);
     }
@@ -183,7 +190,8 @@ class LeaderResolutionTest {
 
         assertRefused(fixture.resolve(id, "a", Outcome.ABORTED));
         assertRefused(fixture.resolve(id, "b", Outcome.COMMITTED));
-        assertThat(transactionOf(fixture.resolve(id, "a", Outcome.COMMITTED)).outcome()).isEqualTo(Outcome.COMMITTED);
+        assertThat(transactionOf(fixture.resolve(id, "a", Outcome.COMMITTED)).outcome())
+                .isEqualTo(Outcome.COMMITTED);
     }
 
     private static void assertRefused(CompletableFuture<LeaderAnswer> response) {

@@ -45,8 +45,8 @@ class LeaderSettlementTest {
 
     private static final Duration INTERVAL = Duration.ofSeconds(10);
     private static final int SEGMENT_BYTES = 2_048;
-    private static final Registered MEMBERS =
-            new Registered(List.of(new Address("bank-a", LeaderFixture.ENDPOINT), new Address("bank-b", LeaderFixture.ENDPOINT)));
+    private static final Registered MEMBERS = new Registered(
+            List.of(new Address("bank-a", LeaderFixture.ENDPOINT), new Address("bank-b", LeaderFixture.ENDPOINT)));
 
     private final LeaderFixture fixture =
             LeaderFixture.founded(new RuntimeLimits(1_000, 100, 100, 10, 0, 0, Duration.ofHours(24), Duration.ZERO));
@@ -106,7 +106,8 @@ class LeaderSettlementTest {
 
     private AcceptorReply vote(int acceptor, TransactionId id) {
         return fixture.acceptors.send(
-                ScriptedAcceptors.id(acceptor), new AcceptorRequest.VoteBundle(id, MEMBERS, List.of("bank-a", "bank-b")));
+                ScriptedAcceptors.id(acceptor),
+                new AcceptorRequest.VoteBundle(id, MEMBERS, List.of("bank-a", "bank-b")));
     }
 
     private Status outcome(TransactionId id) {

@@ -39,14 +39,16 @@ class LeaderShortageTest {
         assertThat(fixture.requestBegin()).isCompletedWithValue(SHORTAGE);
         assertThat(fixture.requestBegin(keyed("new"))).isCompletedWithValue(SHORTAGE);
         assertThat(transactionOf(fixture.requestBegin(keyed("known"))).id()).isEqualTo(known);
-        CompletableFuture<LeaderAnswer> commit = fixture.commit(known, Group.Await.DECISION, LeaderFixture.prepared("a"));
+        CompletableFuture<LeaderAnswer> commit =
+                fixture.commit(known, Group.Await.DECISION, LeaderFixture.prepared("a"));
         fixture.applyAll();
         assertThat(transactionOf(commit).outcome()).isEqualTo(Outcome.COMMITTED);
     }
 
     @Test
     void acceptsARetriedIdempotencyKeyAtTheLimitOfOpenTransactions() {
-        LeaderFixture small = LeaderFixture.founded(new RuntimeLimits(1, 100, 100, 10, 10, 10, Duration.ofHours(1), Duration.ZERO));
+        LeaderFixture small =
+                LeaderFixture.founded(new RuntimeLimits(1, 100, 100, 10, 10, 10, Duration.ofHours(1), Duration.ZERO));
         TransactionId known = beginWithKey(small);
 
         LeaderFixture.assertOverloaded(small.requestBegin(keyed("new")));
@@ -94,7 +96,8 @@ class LeaderShortageTest {
 
     private TransactionTable.Entry abortWithLabel(String value) {
         var description = new Transaction.Description(null, null, Map.of("label", value));
-        TransactionId id = transactionOf(fixture.requestBegin(new Group.Begin(Protocol.TWO_PHASE, 30_000, description, null, null)))
+        TransactionId id = transactionOf(
+                        fixture.requestBegin(new Group.Begin(Protocol.TWO_PHASE, 30_000, description, null, null)))
                 .id();
         var unused = fixture.abort(id);
         fixture.applyAll();

@@ -48,7 +48,9 @@ class LeaderTakeOverTest {
     void sendsPrepareImmediatelyAndLogsTheTransactionAfterTheBatchDelay() {
         TransactionId id = fixture.begin();
         var unused = fixture.commit(id, member("a"));
-        assertThat(fixture.takeSentMessages()).as("PREPARE does not wait for the log").hasSize(1);
+        assertThat(fixture.takeSentMessages())
+                .as("PREPARE does not wait for the log")
+                .hasSize(1);
         fixture.applyAll();
         assertThat(fixture.log.state.open(id)).isNull();
 
@@ -157,7 +159,9 @@ class LeaderTakeOverTest {
         assertThat(prepare).isInstanceOf(Message.Prepare.class);
         fixture.vote(prepare, Vote.YES);
         fixture.applyAll();
-        assertThat(fixture.takeSentMessages()).hasOnlyElementsOfType(Message.Commit.class).hasSize(1);
+        assertThat(fixture.takeSentMessages())
+                .hasOnlyElementsOfType(Message.Commit.class)
+                .hasSize(1);
     }
 
     @Test
@@ -226,8 +230,9 @@ class LeaderTakeOverTest {
         CompletableFuture<LeaderAnswer> begun = fixture.requestBegin(
                 new Group.Begin(Protocol.TWO_PHASE, 30_000, Transaction.Description.NONE, "key", "digest"));
         fixture.applyAll();
-        CompletableFuture<LeaderAnswer> enlisted =
-                fixture.enlist(transactionOf(begun).id(), Member.of("a", LeaderFixture.ENDPOINT).withWork("token", 0));
+        CompletableFuture<LeaderAnswer> enlisted = fixture.enlist(
+                transactionOf(begun).id(),
+                Member.of("a", LeaderFixture.ENDPOINT).withWork("token", 0));
 
         fixture.leader.retire();
 
@@ -249,7 +254,8 @@ class LeaderTakeOverTest {
     void aNewLeaderSendsAFencingInquiryForAnUnfinishedOnePhaseCommit() {
         TransactionId id = fixture.begin();
         var unused = fixture.commit(
-                id, new CommitMember("a", LeaderFixture.ENDPOINT, null, Member.DEFAULT_PROTOCOLS, true, null, null, null));
+                id,
+                new CommitMember("a", LeaderFixture.ENDPOINT, null, Member.DEFAULT_PROTOCOLS, true, null, null, null));
         fixture.applyAll();
         assertThat(fixture.takeSentMessages())
                 .hasOnlyElementsOfType(Message.CommitOnePhase.class)
@@ -284,8 +290,8 @@ class LeaderTakeOverTest {
 
     @Test
     void aNewLeaderAdoptsManyTransactionsOverSeveralLoopIterations() {
-        LeaderFixture large =
-                LeaderFixture.founded(new RuntimeLimits(1_000, 10_000, 100, 10, 100, 100, Duration.ofHours(1), Duration.ZERO));
+        LeaderFixture large = LeaderFixture.founded(
+                new RuntimeLimits(1_000, 10_000, 100, 10, 100, 100, Duration.ofHours(1), Duration.ZERO));
         List<TransactionId> ids = IntStream.range(0, 300)
                 .mapToObj(i -> {
                     TransactionId id = large.begin();

@@ -116,7 +116,9 @@ class LeaderTest {
         fixture.vote(prepares.get(1), Vote.NO);
         fixture.applyAll();
 
-        assertThat(transactionOf(response).reason()).extracting(AbortReason::code).isEqualTo(AbortReason.Code.VOTE_NO);
+        assertThat(transactionOf(response).reason())
+                .extracting(AbortReason::code)
+                .isEqualTo(AbortReason.Code.VOTE_NO);
         assertThat(fixture.log.submitted).noneMatch(LogRecord.Decided.class::isInstance);
     }
 
@@ -150,7 +152,9 @@ class LeaderTest {
         fixture.advanceTime(PAUSE_AFTER_UNKNOWN);
         fixture.applyAll();
 
-        assertThat(fixture.takeSentMessages()).hasOnlyElementsOfType(Message.Commit.class).hasSize(1);
+        assertThat(fixture.takeSentMessages())
+                .hasOnlyElementsOfType(Message.Commit.class)
+                .hasSize(1);
     }
 
     @Test
@@ -195,7 +199,9 @@ class LeaderTest {
         fixture.applyAll();
 
         assertThat(transactionOf(abort).outcome()).isEqualTo(Outcome.ABORTED);
-        assertThat(fixture.takeSentMessages()).hasOnlyElementsOfType(Message.Abort.class).hasSize(1);
+        assertThat(fixture.takeSentMessages())
+                .hasOnlyElementsOfType(Message.Abort.class)
+                .hasSize(1);
     }
 
     @Test
@@ -211,7 +217,8 @@ class LeaderTest {
 
     @Test
     void rejectsBeginAtTheLimitOfOpenTransactionsUntilSomeFinish() {
-        LeaderFixture small = LeaderFixture.founded(new RuntimeLimits(2, 100, 100, 10, 10, 10, Duration.ofHours(1), Duration.ZERO));
+        LeaderFixture small =
+                LeaderFixture.founded(new RuntimeLimits(2, 100, 100, 10, 10, 10, Duration.ofHours(1), Duration.ZERO));
         TransactionId first = small.begin();
         TransactionId second = small.begin();
         assertOverloaded(small.requestBegin());
@@ -228,7 +235,8 @@ class LeaderTest {
 
     @Test
     void aFullAppendPipelineRejectsBeginAndEnlistButAcceptsCommitAndAbort() {
-        LeaderFixture small = LeaderFixture.founded(new RuntimeLimits(1_000, 1, 100, 10, 10, 10, Duration.ofHours(1), Duration.ZERO));
+        LeaderFixture small =
+                LeaderFixture.founded(new RuntimeLimits(1_000, 1, 100, 10, 10, 10, Duration.ofHours(1), Duration.ZERO));
         List<TransactionId> ids =
                 IntStream.range(0, 12).mapToObj(i -> small.begin()).toList();
         List<CompletableFuture<LeaderAnswer>> responses = ids.subList(0, 10).stream()
@@ -243,7 +251,8 @@ class LeaderTest {
         small.takeSentMessages().forEach(small::acknowledge);
 
         assertThat(responses)
-                .allSatisfy(response -> assertThat(transactionOf(response).outcome()).isEqualTo(Outcome.COMMITTED));
+                .allSatisfy(response ->
+                        assertThat(transactionOf(response).outcome()).isEqualTo(Outcome.COMMITTED));
     }
 
     @Test
@@ -257,7 +266,8 @@ class LeaderTest {
 
         assertThat(fixture.enlist(id, Member.of("one-more", LeaderFixture.ENDPOINT)))
                 .isCompletedWithValue(LeaderAnswer.Plain.TOO_MANY_BRANCHES);
-        assertThat(transactionOf(fixture.enlist(id, Member.of("p0", LeaderFixture.ENDPOINT))).branches())
+        assertThat(transactionOf(fixture.enlist(id, Member.of("p0", LeaderFixture.ENDPOINT)))
+                        .branches())
                 .hasSize(LeaderFixture.MAX_BRANCHES);
     }
 

@@ -62,7 +62,9 @@ class LeaderThreePhaseTest {
         fixture.acknowledge(preCommits.get(1));
 
         assertThat(transactionOf(response).outcome()).isEqualTo(Outcome.COMMITTED);
-        assertThat(fixture.takeSentMessages()).hasOnlyElementsOfType(Message.Commit.class).hasSize(2);
+        assertThat(fixture.takeSentMessages())
+                .hasOnlyElementsOfType(Message.Commit.class)
+                .hasSize(2);
     }
 
     @Test
@@ -130,6 +132,8 @@ class LeaderThreePhaseTest {
         fixture.electNewLeader(2);
         fixture.runIteration();
 
-        assertThat(fixture.takeSentMessages()).hasOnlyElementsOfType(Message.PreCommit.class).hasSize(2);
+        assertThat(fixture.takeSentMessages())
+                .hasOnlyElementsOfType(Message.PreCommit.class)
+                .hasSize(2);
     }
 }

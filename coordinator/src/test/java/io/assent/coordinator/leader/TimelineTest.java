@@ -207,7 +207,8 @@ class TimelineTest {
     @Test
     void recordsThePreCommitOfABranchInThreePhaseCommit() {
         TransactionId id = fixture.begin(Protocol.THREE_PHASE);
-        Member threePhaseMember = new Member("a", LeaderFixture.ENDPOINT, null, List.of(Protocol.THREE_PHASE), false, null, null, null);
+        Member threePhaseMember =
+                new Member("a", LeaderFixture.ENDPOINT, null, List.of(Protocol.THREE_PHASE), false, null, null, null);
         var unused = fixture.commit(id, CommitMember.of(threePhaseMember));
         fixture.applyAll();
         fixture.vote(fixture.takeSentMessages().getFirst(), Vote.YES);

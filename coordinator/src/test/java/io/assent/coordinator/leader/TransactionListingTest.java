@@ -111,7 +111,8 @@ class TransactionListingTest {
 
     @Test
     void listsOnlyTheMostRecentlyFinishedTransactions() {
-        LeaderFixture small = LeaderFixture.founded(new RuntimeLimits(100, 100, 100, 10, 2, 0, Duration.ofHours(1), Duration.ZERO));
+        LeaderFixture small =
+                LeaderFixture.founded(new RuntimeLimits(100, 100, 100, 10, 2, 0, Duration.ofHours(1), Duration.ZERO));
         List<TransactionId> ids = Stream.generate(small::begin).limit(4).toList();
         ids.forEach(id -> {
             var unused = small.abort(id);

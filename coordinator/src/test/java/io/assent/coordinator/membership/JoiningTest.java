@@ -7,9 +7,9 @@ import static org.mockito.Mockito.mock;
 import static org.mockito.Mockito.when;
 
 import io.assent.coordinator.leader.Log;
-import io.assent.coordinator.routing.NodeProperties;
 import io.assent.coordinator.paxos.network.NodeClient;
 import io.assent.coordinator.routing.ClusterLayout;
+import io.assent.coordinator.routing.NodeProperties;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

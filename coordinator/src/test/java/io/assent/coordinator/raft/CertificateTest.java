@@ -54,7 +54,8 @@ class CertificateTest {
                     .setRetryPolicy(RetryPolicies.noRetry())
                     .setRaftGroup(RaftGroup.valueOf(GroupLog.idOf(0), peer))
                     .build()) {
-                assertThatThrownBy(() -> plaintextClient.getGroupManagementApi(RaftPeerId.valueOf("n1"))
+                assertThatThrownBy(() -> plaintextClient
+                                .getGroupManagementApi(RaftPeerId.valueOf("n1"))
                                 .list())
                         .hasMessageContaining("UNAVAILABLE");
             }

@@ -79,8 +79,9 @@ class DurabilityTest {
             // Old snapshots are deleted in the background, possibly while they are being listed.
             eventually()
                     .ignoreException(UncheckedIOException.class)
-                    .untilAsserted(() -> assertThat(snapshots(cluster.dataDir(1)).filter(file -> !file.endsWith(".md5")))
-                            .hasSizeBetween(1, 2));
+                    .untilAsserted(
+                            () -> assertThat(snapshots(cluster.dataDir(1)).filter(file -> !file.endsWith(".md5")))
+                                    .hasSizeBetween(1, 2));
             byte[] before = LogCluster.bytes(node, 0);
             cluster.kill(1);
 

@@ -141,7 +141,11 @@ final class LogCluster implements AutoCloseable {
     private Node create(Topology topology, LogProperties settings) {
         List<String> fatalErrors = new CopyOnWriteArrayList<>();
         RaftNode raft = new RaftNode(
-                topology, settings, (reason, cause) -> fatalErrors.add(reason), new SimpleMeterRegistry(), certificates);
+                topology,
+                settings,
+                (reason, cause) -> fatalErrors.add(reason),
+                new SimpleMeterRegistry(),
+                certificates);
         List<Recorder> recorders = new ArrayList<>();
         for (Log log : raft.hosted()) {
             Recorder recorder = new Recorder();
@@ -172,7 +176,8 @@ final class LogCluster implements AutoCloseable {
     }
 
     private Node remove(int n) {
-        List<LeaderPin> led = pins.values().stream().filter(pin -> pin.node() == n).toList();
+        List<LeaderPin> led =
+                pins.values().stream().filter(pin -> pin.node() == n).toList();
         led.forEach(LeaderPin::release);
         pins.values().removeAll(led);
         return nodes.remove(n);
@@ -227,7 +232,9 @@ final class LogCluster implements AutoCloseable {
 
     /** Starts a wait that ends soon after its condition holds, and allows for a slow machine. */
     static ConditionFactory eventually() {
-        return await().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(20)).atMost(MAX_WAIT);
+        return await().pollDelay(Duration.ZERO)
+                .pollInterval(Duration.ofMillis(20))
+                .atMost(MAX_WAIT);
     }
 
     static BatchId nextBatch() {
@@ -242,7 +249,9 @@ final class LogCluster implements AutoCloseable {
     }
 
     static Recorder.Event awaitResult(Recorder recorder, BatchId id) {
-        return recorder.first(id).orTimeout(MAX_WAIT.toSeconds(), TimeUnit.SECONDS).join();
+        return recorder.first(id)
+                .orTimeout(MAX_WAIT.toSeconds(), TimeUnit.SECONDS)
+                .join();
     }
 
     /** Appends a batch on the current leader, and retries until the batch is applied. */
@@ -254,8 +263,7 @@ final class LogCluster implements AutoCloseable {
     /** Waits until every running node has applied up to this index, and its state is the same everywhere. */
     void awaitSameState(int group, long index) {
         for (Node node : running()) {
-            eventually()
-                    .until(() -> node.log(group).appliedIndex() >= index);
+            eventually().until(() -> node.log(group).appliedIndex() >= index);
         }
         // An election advances the term of each replica at a different moment.
         eventually().untilAsserted(() -> {

@@ -120,7 +120,8 @@ class ReplicaChangeTest {
             Log.BatchId batch = LogCluster.nextBatch();
             long term = log.leadership().term();
             log.append(batch, term, List.of(new LogRecord.Placed(1, List.of("n1", "n2"))));
-            return (LogCluster.awaitResult(recorder, batch) instanceof Recorder.Applied applied && applied.term() == term)
+            return (LogCluster.awaitResult(recorder, batch) instanceof Recorder.Applied applied
+                            && applied.term() == term)
                     || copy.voters(0).isPresent();
         });
         await().atMost(MAX_WAIT).until(() -> {

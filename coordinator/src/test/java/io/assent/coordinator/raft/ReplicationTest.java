@@ -132,7 +132,11 @@ class ReplicationTest {
                 .getLast();
         // A transfer is best effort, so callers repeat the request until the leader has changed.
         eventually().until(() -> {
-            cluster.node(cluster.awaitLeader(2)).log(2).handOver(chosen::equals).toCompletableFuture().join();
+            cluster.node(cluster.awaitLeader(2))
+                    .log(2)
+                    .handOver(chosen::equals)
+                    .toCompletableFuture()
+                    .join();
             return chosen.equals(log.leadership().leader());
         });
     }
@@ -186,8 +190,7 @@ class ReplicationTest {
         Node leader = cluster.node(cluster.pinLeader(1));
         long end = leader.log(1).division().getRaftLog().getNextIndex();
 
-        RaftClientReply reply = ((RaftClientAsynchronousProtocol)
-                        leader.log(1).division())
+        RaftClientReply reply = ((RaftClientAsynchronousProtocol) leader.log(1).division())
                 .submitClientRequestAsync(RaftClientRequest.newBuilder()
                         .setClientId(ClientId.randomId())
                         .setServerId(leader.log(1).division().getId())
@@ -262,7 +265,9 @@ class ReplicationTest {
     void everyReplicaReportsBoundedStalenessAfterApplyingANewEntry() {
         cluster.pinLeader(0);
         // The estimate needs a sample from before the entry. A replica has taken one when it reports caughtUp.
-        eventually().until(() -> cluster.running().stream().allMatch(node -> node.log(0).status().caughtUp()));
+        eventually()
+                .until(() -> cluster.running().stream()
+                        .allMatch(node -> node.log(0).status().caughtUp()));
         Recorder.Applied applied = cluster.commit(0);
         for (Node node : cluster.running()) {
             eventually().until(() -> node.log(0).appliedIndex() >= applied.index());

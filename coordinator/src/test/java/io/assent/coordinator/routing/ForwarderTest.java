@@ -30,7 +30,8 @@ class ForwarderTest {
     @Test
     @Timeout(60)
     void stalledResponseBodyTimesOutAndReleasesTheConnectionAndPermit() throws Exception {
-        ClusterProperties onePermit = new Binder(new MapConfigurationPropertySource(Map.of("cluster.max-forwarded", "1", "cluster.connect-timeout", "30s")))
+        ClusterProperties onePermit = new Binder(new MapConfigurationPropertySource(
+                        Map.of("cluster.max-forwarded", "1", "cluster.connect-timeout", "30s")))
                 .bindOrCreate("cluster", ClusterProperties.class);
         Forwarder forwarder = new Forwarder(onePermit, Tls.jvmDefault("unused"));
         IncomingRequest request = new IncomingRequest("GET", "/v1/cluster", new TreeMap<>(), () -> new byte[0], false);
@@ -86,9 +87,7 @@ class ForwarderTest {
         String response = "HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: " + contentLength + "\r\n\r\n{";
         try (Socket connection = peer.accept()) {
             assertThat(connection.getInputStream().read()).isEqualTo('G');
-            connection
-                    .getOutputStream()
-                    .write(response.getBytes(StandardCharsets.US_ASCII));
+            connection.getOutputStream().write(response.getBytes(StandardCharsets.US_ASCII));
             return connection.getInputStream().readAllBytes();
         }
     }

@@ -160,7 +160,9 @@ class CallersTest {
         assertThat(callers.identify("Bearer " + SECRET)).isNull();
         Files.writeString(file, NEW + "\n" + NEW);
         nanos.addAndGet(RotatingSecret.RELOAD_INTERVAL.toNanos());
-        assertThat(callerName(callers, NEW)).as("a client may list the same secret twice").isEqualTo("a");
+        assertThat(callerName(callers, NEW))
+                .as("a client may list the same secret twice")
+                .isEqualTo("a");
     }
 
     @Test

@@ -94,7 +94,9 @@ class AssentHealthTest {
 
         Health healthy = health(client, A_DAY).health();
         assertThat(healthy.getStatus()).isEqualTo(Status.UP);
-        assertThat(healthy.getDetails()).containsEntry("coordinators", "available").containsKey("lastAnswer");
+        assertThat(healthy.getDetails())
+                .containsEntry("coordinators", "available")
+                .containsKey("lastAnswer");
 
         server.stubFor(any(anyUrl()).willReturn(aResponse().withStatus(503)));
         assertThatThrownBy(() -> begin(client)).isInstanceOf(CoordinatorUnavailableException.class);
@@ -128,12 +130,14 @@ class AssentHealthTest {
         stubLeader("null");
 
         assertThat(health.health().getDetails()).containsEntry("coordinators", "not contacted yet");
-        await().atMost(Duration.ofMinutes(1)).untilAsserted(() -> assertThat(health.health().getDetails().get("trouble"))
-                .asString()
-                .contains("no leader"));
+        await().atMost(Duration.ofMinutes(1))
+                .untilAsserted(() -> assertThat(health.health().getDetails().get("trouble"))
+                        .asString()
+                        .contains("no leader"));
 
         stubLeader("\"n1\"");
-        await().atMost(Duration.ofMinutes(1)).untilAsserted(() -> assertThat(health.health().getStatus()).isEqualTo(Status.UP));
+        await().atMost(Duration.ofMinutes(1))
+                .untilAsserted(() -> assertThat(health.health().getStatus()).isEqualTo(Status.UP));
     }
 
     @Test
@@ -153,13 +157,16 @@ class AssentHealthTest {
             assertThat(health.health().getDetails()).doesNotContainKey("configuration");
 
             server.stubFor(get("/v1/cluster").willReturn(aResponse().withStatus(502)));
-            await().atMost(Duration.ofMinutes(1)).untilAsserted(() -> assertThat(health.health().getDetails().get("configuration"))
-                    .asString()
-                    .contains("assent.coordinators=" + discovered));
+            await().atMost(Duration.ofMinutes(1))
+                    .untilAsserted(() -> assertThat(health.health().getDetails().get("configuration"))
+                            .asString()
+                            .contains("assent.coordinators=" + discovered));
             assertThat(health.health().getStatus()).isEqualTo(Status.UP);
 
             server.stubFor(get("/v1/cluster").willReturn(okJson(cluster)));
-            await().atMost(Duration.ofMinutes(1)).untilAsserted(() -> assertThat(health.health().getDetails()).doesNotContainKey("configuration"));
+            await().atMost(Duration.ofMinutes(1))
+                    .untilAsserted(
+                            () -> assertThat(health.health().getDetails()).doesNotContainKey("configuration"));
         }
     }
 

@@ -68,7 +68,11 @@ class InitiatorAutoConfigurationTest {
     }
 
     private ApplicationContextRunner configured() {
-        return bare.withPropertyValues("assent.coordinators=http://127.0.0.1:" + server.port(), "assent.initiator.connect-timeout=60s", "assent.initiator.request-timeout=60s", "test.timeout=7s")
+        return bare.withPropertyValues(
+                        "assent.coordinators=http://127.0.0.1:" + server.port(),
+                        "assent.initiator.connect-timeout=60s",
+                        "assent.initiator.request-timeout=60s",
+                        "test.timeout=7s")
                 .withBean(Transfers.class);
     }
 
@@ -166,7 +170,8 @@ class InitiatorAutoConfigurationTest {
         "true, java.lang.IllegalStateException, commit",
         "true, java.lang.IllegalArgumentException, abort"
     })
-    void exceptionCommitsOrAbortsAccordingToSpringsRollbackRules(boolean byRules, Class<? extends Exception> failure, String end) {
+    void exceptionCommitsOrAbortsAccordingToSpringsRollbackRules(
+            boolean byRules, Class<? extends Exception> failure, String end) {
         configured().run(context -> {
             Transfers transfers = context.getBean(Transfers.class);
             Exception thrown = failure.getConstructor().newInstance();

@@ -53,7 +53,9 @@ class BranchConnectionsTest {
                     await().atMost(Duration.ofMinutes(1))
                             .ignoreExceptions()
                             .until(() -> service.inBranch(() -> service.insert("a")) == 1);
-                    await().atMost(Duration.ofMinutes(1)).ignoreExceptions().until(() -> service.items().equals(List.of("a")));
+                    await().atMost(Duration.ofMinutes(1))
+                            .ignoreExceptions()
+                            .until(() -> service.items().equals(List.of("a")));
                 });
     }
 

@@ -127,7 +127,9 @@ class EachLibraryMissingTest {
                             "spring.datasource.password=" + DatabaseServer.PASSWORD,
                             "assent.coordinators=http://127.0.0.1:1",
                             "assent.participant.id=shop",
-                            "assent.initiator.timeout=60s", "assent.participant.database-timeout=60s", "assent.participant.drain=100ms")
+                            "assent.initiator.timeout=60s",
+                            "assent.participant.database-timeout=60s",
+                            "assent.participant.drain=100ms")
                     .applyTo(application);
             AnnotatedBeanDefinitionReader beans = new AnnotatedBeanDefinitionReader(application);
             beans.register(Service.class, InProcessCoordinator.class);

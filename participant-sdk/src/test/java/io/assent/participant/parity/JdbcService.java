@@ -60,7 +60,9 @@ class JdbcService {
                 .withPropertyValues(
                         "assent.coordinators=http://127.0.0.1:1",
                         "assent.participant.id=shop",
-                        "assent.initiator.timeout=60s", "assent.participant.database-timeout=60s", "assent.participant.drain=100ms");
+                        "assent.initiator.timeout=60s",
+                        "assent.participant.database-timeout=60s",
+                        "assent.participant.drain=100ms");
     }
 
     static WebApplicationContextRunner runner(String url) {

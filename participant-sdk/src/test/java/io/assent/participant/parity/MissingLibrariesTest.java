@@ -95,7 +95,8 @@ class MissingLibrariesTest {
 
     @ParameterizedTest
     @MethodSource("missing")
-    void serviceWithoutOptionalLibrariesWorksOrFailsStartupNamingTheDependency(String libraries, String expected) throws Exception {
+    void serviceWithoutOptionalLibrariesWorksOrFailsStartupNamingTheDependency(String libraries, String expected)
+            throws Exception {
         Pattern absent = Pattern.compile(libraries);
         List<URL> classPath = new ArrayList<>();
         for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {

@@ -81,7 +81,9 @@ abstract class ParityContract {
                         "resilience4j.retry.instances.parity.wait-duration=1ms",
                         "assent.coordinators=http://127.0.0.1:1",
                         "assent.participant.id=shop",
-                        "assent.initiator.timeout=60s", "assent.participant.database-timeout=60s", "assent.participant.drain=100ms")
+                        "assent.initiator.timeout=60s",
+                        "assent.participant.database-timeout=60s",
+                        "assent.participant.drain=100ms")
                 .run();
         shop = application.getBean(Shop.class);
         http = shop.bean(RestClient.Builder.class)

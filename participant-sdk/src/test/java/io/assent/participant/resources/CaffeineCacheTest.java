@@ -84,7 +84,8 @@ class CaffeineCacheTest extends CacheContract {
         List<Class<?>> caches = List.of(Caches.class);
 
         assertThat(RunningService.startupFailure(List.of(), NAMES)).hasMessageContaining("no cache manager has it");
-        assertThat(RunningService.startupFailure(caches, NAMES, "test.caches=items")).hasMessageContaining("items-versions");
+        assertThat(RunningService.startupFailure(caches, NAMES, "test.caches=items"))
+                .hasMessageContaining("items-versions");
         assertThat(RunningService.startupFailure(caches, NAMES, "test.spec=")).hasMessageContaining("never expire");
         assertThat(RunningService.startupFailure(List.of(Caches.class, NotSynchronized.class), NAMES))
                 .hasMessageContaining("NotSynchronized.find would never fill it");

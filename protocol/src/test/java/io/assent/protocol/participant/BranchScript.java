@@ -112,7 +112,11 @@ final class BranchScript {
     }
 
     static BranchScript aborted() {
-        return unknown().receive(abort()).completeEmptyRead().completeRollbackAndTombstone().expectActions(acknowledged());
+        return unknown()
+                .receive(abort())
+                .completeEmptyRead()
+                .completeRollbackAndTombstone()
+                .expectActions(acknowledged());
     }
 
     // Events and assertions

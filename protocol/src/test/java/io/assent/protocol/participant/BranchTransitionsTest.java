@@ -11,15 +11,15 @@ import static io.assent.protocol.participant.BranchScript.onePhase;
 import static io.assent.protocol.participant.BranchScript.outcome;
 import static io.assent.protocol.participant.BranchScript.prepare;
 import static io.assent.protocol.participant.BranchScript.prepared;
-import static io.assent.protocol.participant.BranchScript.workingReadOnly;
 import static io.assent.protocol.participant.BranchScript.recovered;
 import static io.assent.protocol.participant.BranchScript.runningReadOnly;
 import static io.assent.protocol.participant.BranchScript.state;
-import static io.assent.protocol.participant.BranchScript.votedNoButPrepared;
 import static io.assent.protocol.participant.BranchScript.unknown;
 import static io.assent.protocol.participant.BranchScript.voted;
 import static io.assent.protocol.participant.BranchScript.votedNo;
+import static io.assent.protocol.participant.BranchScript.votedNoButPrepared;
 import static io.assent.protocol.participant.BranchScript.working;
+import static io.assent.protocol.participant.BranchScript.workingReadOnly;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.protocol.HeuristicKind;
@@ -65,7 +65,11 @@ class BranchTransitionsTest {
 
         @Test
         void prepareOfAnUnknownBranchPersistsAnAbortBeforeVotingNo() {
-            unknown().receive(prepare()).completeEmptyRead().completeTombstone().expectActions(votedNo(AbortTexts.NO_LIVE_BRANCH));
+            unknown()
+                    .receive(prepare())
+                    .completeEmptyRead()
+                    .completeTombstone()
+                    .expectActions(votedNo(AbortTexts.NO_LIVE_BRANCH));
         }
 
         @Test
@@ -77,12 +81,18 @@ class BranchTransitionsTest {
                     .on(FactsRead.of(Facts.NONE))
                     .expectActions(new ReadFacts(true))
                     .on(FactsRead.of(Facts.NONE))
-                    .expectActions(heuristic(HeuristicKind.HAZARD), new BranchAction.ReportNotice(Notice.COMMIT_WITHOUT_FACTS));
+                    .expectActions(
+                            heuristic(HeuristicKind.HAZARD),
+                            new BranchAction.ReportNotice(Notice.COMMIT_WITHOUT_FACTS));
         }
 
         @Test
         void onePhaseCommitOfAnUnknownBranchPersistsAnAbortBeforeReplying() {
-            unknown().receive(onePhase()).completeEmptyRead().completeTombstone().expectActions(abortedInOnePhase(AbortTexts.NO_LIVE_BRANCH));
+            unknown()
+                    .receive(onePhase())
+                    .completeEmptyRead()
+                    .completeTombstone()
+                    .expectActions(abortedInOnePhase(AbortTexts.NO_LIVE_BRANCH));
         }
 
         @Test
@@ -101,7 +111,11 @@ class BranchTransitionsTest {
 
         @Test
         void fencingInquiryAboutAnUnknownBranchPersistsAnAbortBeforeReplying() {
-            unknown().receive(inquire(true)).completeEmptyRead().completeTombstone().expectActions(state(BranchState.ABORTED));
+            unknown()
+                    .receive(inquire(true))
+                    .completeEmptyRead()
+                    .completeTombstone()
+                    .expectActions(state(BranchState.ABORTED));
         }
 
         @Test
@@ -146,7 +160,10 @@ class BranchTransitionsTest {
                     .on(new PrepareEnded(PrepareResult.READ_ONLY))
                     .expectActions(voted(Vote.READ_ONLY));
             assertThat(script.branch().mayBeDropped()).isTrue();
-            script.receive(prepare()).completeEmptyRead().completeTombstone().expectActions(votedNo(AbortTexts.NO_LIVE_BRANCH));
+            script.receive(prepare())
+                    .completeEmptyRead()
+                    .completeTombstone()
+                    .expectActions(votedNo(AbortTexts.NO_LIVE_BRANCH));
         }
 
         @Test
@@ -201,7 +218,10 @@ class BranchTransitionsTest {
 
         @Test
         void liveBranchRollsBackAndPersistsAnAbortBeforeAcknowledging_P2() {
-            working().receive(BranchScript.abort()).completeRollbackAndTombstone().expectActions(acknowledged());
+            working()
+                    .receive(BranchScript.abort())
+                    .completeRollbackAndTombstone()
+                    .expectActions(acknowledged());
         }
 
         @Test
@@ -211,17 +231,27 @@ class BranchTransitionsTest {
 
         @Test
         void fencingInquiryRollsBackALiveBranchAndReturnsAborted() {
-            working().receive(inquire(true)).completeLiveRollbackAndTombstone().expectActions(state(BranchState.ABORTED));
+            working()
+                    .receive(inquire(true))
+                    .completeLiveRollbackAndTombstone()
+                    .expectActions(state(BranchState.ABORTED));
         }
 
         @Test
         void deadlineRollsBackALiveBranch() {
-            working().on(new DeadlinePassed()).completeLiveRollbackAndTombstone().expectNoActions();
+            working()
+                    .on(new DeadlinePassed())
+                    .completeLiveRollbackAndTombstone()
+                    .expectNoActions();
         }
 
         @Test
         void votesNoAfterARestartLosesTheLiveBranch() {
-            unknown().receive(prepare()).completeEmptyRead().completeTombstone().expectActions(votedNo(AbortTexts.NO_LIVE_BRANCH));
+            unknown()
+                    .receive(prepare())
+                    .completeEmptyRead()
+                    .completeTombstone()
+                    .expectActions(votedNo(AbortTexts.NO_LIVE_BRANCH));
         }
     }
 
@@ -235,7 +265,8 @@ class BranchTransitionsTest {
 
         @Test
         void votesNoButStaysPreparedWhenPrepareHasADifferentToken_L8() {
-            BranchScript script = prepared().receive(prepare("other", 1)).expectActions(votedNoButPrepared(OTHER_TOKEN));
+            BranchScript script =
+                    prepared().receive(prepare("other", 1)).expectActions(votedNoButPrepared(OTHER_TOKEN));
             assertThat(script.branch().isInDoubt()).isTrue();
         }
 
@@ -271,7 +302,10 @@ class BranchTransitionsTest {
 
         @Test
         void rollsBackWhenCommitDoesNotListTheBranchAsAMember_L2() {
-            prepared().receive(commit("bank-b", "bank-c")).completeRollbackAndTombstone().expectActions(acknowledged());
+            prepared()
+                    .receive(commit("bank-b", "bank-c"))
+                    .completeRollbackAndTombstone()
+                    .expectActions(acknowledged());
         }
 
         @Test
@@ -285,13 +319,19 @@ class BranchTransitionsTest {
 
         @Test
         void onePhaseCommitWithAWrongOrUnverifiableTokenRollsBackAPreparedBranch_L8() {
-            prepared().receive(onePhase("other", 1)).completeRollbackAndTombstone().expectActions(abortedInOnePhase(OTHER_TOKEN));
+            prepared()
+                    .receive(onePhase("other", 1))
+                    .completeRollbackAndTombstone()
+                    .expectActions(abortedInOnePhase(OTHER_TOKEN));
             recovered().receive(onePhase()).completeRollbackAndTombstone().expectActions(abortedInOnePhase(NOT_KNOWN));
         }
 
         @Test
         void preparedBranchRollsBackAndPersistsAnAbortBeforeAcknowledging_P2() {
-            prepared().receive(BranchScript.abort()).completeRollbackAndTombstone().expectActions(acknowledged());
+            prepared()
+                    .receive(BranchScript.abort())
+                    .completeRollbackAndTombstone()
+                    .expectActions(acknowledged());
         }
 
         @Test

@@ -101,12 +101,18 @@ class BranchWorkTest {
 
         @Test
         void votesNoWhenPrepareHasTheTokenOfALostBranch() {
-            working().receive(prepare("lost", 1)).completeLiveRollbackAndTombstone().expectActions(votedNo(OTHER_TOKEN));
+            working()
+                    .receive(prepare("lost", 1))
+                    .completeLiveRollbackAndTombstone()
+                    .expectActions(votedNo(OTHER_TOKEN));
         }
 
         @Test
         void branchWithATokenVotesNoWhenPrepareLacksTheTokenOrCallCount() {
-            working().receive(prepare(null, 1)).completeLiveRollbackAndTombstone().expectActions(votedNo(NO_TOKEN));
+            working()
+                    .receive(prepare(null, 1))
+                    .completeLiveRollbackAndTombstone()
+                    .expectActions(votedNo(NO_TOKEN));
             working()
                     .receive(prepare(BranchScript.TOKEN, null))
                     .completeLiveRollbackAndTombstone()
@@ -129,7 +135,10 @@ class BranchWorkTest {
                     .receive(prepare(null, 2))
                     .completeLiveRollbackAndTombstone()
                     .expectActions(votedNo("its call count is 3, but the initiator's response count is 2"));
-            durableWork().receive(prepare("k", 3)).completeLiveRollbackAndTombstone().expectActions(votedNo(OTHER_TOKEN));
+            durableWork()
+                    .receive(prepare("k", 3))
+                    .completeLiveRollbackAndTombstone()
+                    .expectActions(votedNo(OTHER_TOKEN));
         }
 
         @Test
@@ -314,7 +323,10 @@ class BranchWorkTest {
 
         @Test
         void failedUnitOfWorkRollsBackTheBranch_P10() {
-            running().on(new UnitEnded(false)).completeLiveRollbackAndTombstone().expectNoActions();
+            running()
+                    .on(new UnitEnded(false))
+                    .completeLiveRollbackAndTombstone()
+                    .expectNoActions();
         }
 
         @Test
@@ -355,7 +367,8 @@ class BranchWorkTest {
 
         @Test
         void rejectsWorkWhenTheResourceShowsTheTransactionExpired_P7() {
-            BranchScript script = workBlockedBy(Obstacle.FORGOTTEN).expectActions(new RefuseWork(Refusal.TRANSACTION_OVER));
+            BranchScript script =
+                    workBlockedBy(Obstacle.FORGOTTEN).expectActions(new RefuseWork(Refusal.TRANSACTION_OVER));
             assertThat(script.branch().belowHorizon()).isTrue();
             script.receive(prepare()).completeRead(Facts.FORGOTTEN).expectActions(expired());
         }
@@ -391,7 +404,9 @@ class BranchWorkTest {
             working().receive(prepare()).on(NEXT_CALL).expectActions(new RefuseWork(Refusal.BRANCH_PREPARED));
             committed().on(NEXT_CALL).expectActions(new RefuseWork(Refusal.TRANSACTION_OVER));
             BranchScript.aborted().on(NEXT_CALL).expectActions(new RefuseWork(Refusal.TRANSACTION_OVER));
-            belowHorizon().on(new WorkRequested(null, true, true)).expectActions(new RefuseWork(Refusal.TRANSACTION_OVER));
+            belowHorizon()
+                    .on(new WorkRequested(null, true, true))
+                    .expectActions(new RefuseWork(Refusal.TRANSACTION_OVER));
             unknown()
                     .on(new DeadlinePassed())
                     .on(new WorkRequested(null, true, true))

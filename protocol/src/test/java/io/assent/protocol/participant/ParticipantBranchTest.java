@@ -140,7 +140,8 @@ class ParticipantBranchTest {
                     .completeEmptyRead()
                     .on(new RollbackEnded())
                     .on(new TombstoneEnded(TombstoneResult.COMMITTED))
-                    .expectActions(heuristic(HeuristicKind.COMMIT), new BranchAction.ReportNotice(Notice.ABORT_AFTER_COMMIT));
+                    .expectActions(
+                            heuristic(HeuristicKind.COMMIT), new BranchAction.ReportNotice(Notice.ABORT_AFTER_COMMIT));
         }
 
         @Test
@@ -153,7 +154,9 @@ class ParticipantBranchTest {
         void retriesAFailedCommitWhileTheBranchIsStillPrepared_P4() {
             BranchScript script = prepared().receive(commit());
             for (int i = 0; i < 3; i++) {
-                script.expectActions(new CommitPrepared()).on(new CommitEnded(false)).completeRead(Facts.PREPARED);
+                script.expectActions(new CommitPrepared())
+                        .on(new CommitEnded(false))
+                        .completeRead(Facts.PREPARED);
             }
             script.expectNotice(Notice.UNANSWERED).receive(commit()).expectActions(new CommitPrepared());
         }
@@ -167,14 +170,22 @@ class ParticipantBranchTest {
                     .expectActions(new ReadFacts(true))
                     .on(FactsRead.of(Facts.NONE))
                     .on(FactsRead.of(Facts.NONE))
-                    .expectActions(heuristic(HeuristicKind.HAZARD), new BranchAction.ReportNotice(Notice.COMMIT_WITHOUT_FACTS));
+                    .expectActions(
+                            heuristic(HeuristicKind.HAZARD),
+                            new BranchAction.ReportNotice(Notice.COMMIT_WITHOUT_FACTS));
         }
 
         @Test
         void repliesFromStoredStateAfterAnUncertainCommitOrRollback_P4() {
             uncertainCommit().receive(prepare()).completeRead(Facts.PREPARED).expectActions(voted(Vote.YES));
-            uncertainCommit().receive(inquire(true)).completeRead(Facts.COMMITTED).expectActions(state(BranchState.COMMITTED));
-            uncertainRollback().receive(prepare()).completeRead(Facts.ABORTED).expectActions(votedNo(AbortTexts.COORDINATOR_ABORTED));
+            uncertainCommit()
+                    .receive(inquire(true))
+                    .completeRead(Facts.COMMITTED)
+                    .expectActions(state(BranchState.COMMITTED));
+            uncertainRollback()
+                    .receive(prepare())
+                    .completeRead(Facts.ABORTED)
+                    .expectActions(votedNo(AbortTexts.COORDINATOR_ABORTED));
         }
 
         @Test
@@ -236,7 +247,10 @@ class ParticipantBranchTest {
         }
 
         private BranchScript onePhaseUnknown() {
-            return working().receive(onePhase()).expectActions(new CommitOnePhase()).on(new CommitEnded(false));
+            return working()
+                    .receive(onePhase())
+                    .expectActions(new CommitOnePhase())
+                    .on(new CommitEnded(false));
         }
     }
 
@@ -368,8 +382,10 @@ class ParticipantBranchTest {
 
         @Test
         void preparedBranchRaisesAnAlertAndStaysInDoubtWhenTheTransactionExpires_P7() {
-            BranchScript script =
-                    prepared().on(new HorizonPassed()).completeRead(Facts.PREPARED).expectNotice(Notice.EXPIRED_IN_DOUBT);
+            BranchScript script = prepared()
+                    .on(new HorizonPassed())
+                    .completeRead(Facts.PREPARED)
+                    .expectNotice(Notice.EXPIRED_IN_DOUBT);
             assertThat(script.branch().isInDoubt()).isTrue();
             script.receive(commit()).on(new CommitEnded(true)).expectActions(acknowledged());
         }

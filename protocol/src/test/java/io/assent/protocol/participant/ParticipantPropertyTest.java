@@ -185,18 +185,22 @@ class ParticipantPropertyTest {
                 case BranchAction.BeginWork a -> begin(succeeds);
                 case BranchAction.EndAndPrepare a -> prepare(succeeds, responseArrives);
                 case BranchAction.CommitPrepared a -> new BranchEvent.CommitEnded(commit(succeeds) && responseArrives);
-                case BranchAction.CommitOnePhase a -> new BranchEvent.CommitEnded(commitOnePhase(succeeds) && responseArrives);
+                case BranchAction.CommitOnePhase a ->
+                    new BranchEvent.CommitEnded(commitOnePhase(succeeds) && responseArrives);
                 case BranchAction.RollBackLive a -> {
                     live = false;
                     yield new BranchEvent.RollbackEnded();
                 }
                 case BranchAction.RollBack a -> {
                     live = false;
-                    check(!prepared || abortReceived || onePhaseReceived, "a prepared branch is rolled back without a decision");
+                    check(
+                            !prepared || abortReceived || onePhaseReceived,
+                            "a prepared branch is rolled back without a decision");
                     prepared &= !succeeds;
                     yield new BranchEvent.RollbackEnded();
                 }
-                case BranchAction.WriteTombstone a -> new BranchEvent.TombstoneEnded(writeTombstone(succeeds, responseArrives));
+                case BranchAction.WriteTombstone a ->
+                    new BranchEvent.TombstoneEnded(writeTombstone(succeeds, responseArrives));
                 case BranchAction.WriteKnown a -> throw new AssertionError("not in two-phase commit: " + a);
                 case BranchAction.ReadFacts a -> BranchEvent.FactsRead.of(responseArrives ? facts() : Facts.UNREADABLE);
             };

@@ -115,12 +115,15 @@ class PaxosCommitBranchTest {
 
     @Test
     void ignoresAPeerInquiry_T1() {
-        working(true).receive(new Message.Inquire(T, BANK, TERM, false, "bank-b")).expectNotice(Notice.UNANSWERED);
+        working(true)
+                .receive(new Message.Inquire(T, BANK, TERM, false, "bank-b"))
+                .expectNotice(Notice.UNANSWERED);
     }
 
     @Test
     void ignoresAnOutcomeReportedByAPeer_T1() {
-        Reply.StateReported peerReply = new Reply.StateReported(T, "bank-b", BranchState.COMMITTED, List.of(BANK, "bank-b"));
+        Reply.StateReported peerReply =
+                new Reply.StateReported(T, "bank-b", BranchState.COMMITTED, List.of(BANK, "bank-b"));
         BranchScript prepared = prepared().on(new PeerReplied(TERM, peerReply)).expectNoActions();
         assertThat(prepared.branch().isInDoubt()).isTrue();
     }

@@ -73,8 +73,10 @@ class StoredBranchStateTest {
 
     @Test
     void expiredBranchWithoutStoredStateCanBeDropped() {
-        BranchScript script =
-                BranchScript.prepared().on(new HorizonPassed()).completeEmptyRead().expectNoActions();
+        BranchScript script = BranchScript.prepared()
+                .on(new HorizonPassed())
+                .completeEmptyRead()
+                .expectNoActions();
         assertThat(script.branch().mayBeDropped()).isTrue();
     }
 
@@ -93,8 +95,9 @@ class StoredBranchStateTest {
 
     @Test
     void repliesExpiredAfterAnUncertainCommitWhenStoredStateIsNoLongerRetained_P7() {
-        BranchScript script =
-                committing().completeRead(Facts.FORGOTTEN).expectActions(new BranchAction.Reply(new Reply.Expired(T, BANK)));
+        BranchScript script = committing()
+                .completeRead(Facts.FORGOTTEN)
+                .expectActions(new BranchAction.Reply(new Reply.Expired(T, BANK)));
         assertThat(script.branch().mayBeDropped()).isTrue();
     }
 

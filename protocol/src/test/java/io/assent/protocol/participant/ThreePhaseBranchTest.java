@@ -296,7 +296,10 @@ class ThreePhaseBranchTest {
 
         @Test
         void queriesNoPeersBeforeTheDeadlineWhileACoordinatorIsReachable() {
-            prepared().on(new OutcomeNotLearned(true)).completeRead(Facts.PREPARED).expectNoActions();
+            prepared()
+                    .on(new OutcomeNotLearned(true))
+                    .completeRead(Facts.PREPARED)
+                    .expectNoActions();
         }
 
         @Test
@@ -310,7 +313,10 @@ class ThreePhaseBranchTest {
 
         @Test
         void recoveredBranchQueriesNoPeersEvenIfALatePrepareListsMembers() {
-            recovered().on(new OutcomeNotLearned(false)).completeRead(Facts.PREPARED).expectNoActions();
+            recovered()
+                    .on(new OutcomeNotLearned(false))
+                    .completeRead(Facts.PREPARED)
+                    .expectNoActions();
             FactsRead durable = new FactsRead(Facts.PREPARED, TOKEN, 1, List.of());
             recovered()
                     .receive(PREPARE)
@@ -366,7 +372,9 @@ class ThreePhaseBranchTest {
             Message later = new Message.Prepare(T, BANK, TERM + 1, MEMBERS, 10_000, TOKEN, 1);
             BranchScript script = prepared().receive(later).expectActions(YES);
             script.on(peer(BranchState.ABORTED)).expectNoActions();
-            script.on(new OutcomeNotLearned(false)).completeRead(Facts.PREPARED).expectActions(new QueryPeers(PEERS, TERM + 1));
+            script.on(new OutcomeNotLearned(false))
+                    .completeRead(Facts.PREPARED)
+                    .expectActions(new QueryPeers(PEERS, TERM + 1));
         }
 
         @Test
@@ -390,7 +398,10 @@ class ThreePhaseBranchTest {
 
         @Test
         void rollsBackWhenAPeerReportsAborted() {
-            prepared().on(peer(BranchState.ABORTED)).completeRollbackAndTombstone().expectNoActions();
+            prepared()
+                    .on(peer(BranchState.ABORTED))
+                    .completeRollbackAndTombstone()
+                    .expectNoActions();
         }
 
         @Test
@@ -408,8 +419,15 @@ class ThreePhaseBranchTest {
 
         @Test
         void branchThatHasNotVotedPersistsAnAbortBeforeReplyingToAPeer() {
-            BranchScript.unknown(T).receive(PEER_INQUIRY).completeEmptyRead().completeTombstone().expectActions(state(BranchState.ABORTED));
-            working().receive(PEER_INQUIRY).completeLiveRollbackAndTombstone().expectActions(state(BranchState.ABORTED));
+            BranchScript.unknown(T)
+                    .receive(PEER_INQUIRY)
+                    .completeEmptyRead()
+                    .completeTombstone()
+                    .expectActions(state(BranchState.ABORTED));
+            working()
+                    .receive(PEER_INQUIRY)
+                    .completeLiveRollbackAndTombstone()
+                    .expectActions(state(BranchState.ABORTED));
         }
 
         @Test

@@ -82,7 +82,8 @@ final class AcceptorProcess {
 
     private void checkNotBelow(Ballot ballot) {
         if (highestPromiseSent.isAbove(ballot)) {
-            throw new InvariantChecker.Violation("I17", id + " accepts " + ballot + " after it promised " + highestPromiseSent);
+            throw new InvariantChecker.Violation(
+                    "I17", id + " accepts " + ballot + " after it promised " + highestPromiseSent);
         }
     }
 
@@ -133,7 +134,8 @@ final class AcceptorProcess {
         if (!deleted && highestPromiseSent.isAbove(acceptor.state(T).promised())) {
             throw new InvariantChecker.Violation(
                     "I17",
-                    id + " promised " + highestPromiseSent + " and knows " + acceptor.state(T).promised() + " after a restart");
+                    id + " promised " + highestPromiseSent + " and knows "
+                            + acceptor.state(T).promised() + " after a restart");
         }
     }
 }

@@ -43,7 +43,8 @@ class AcceptorStateTest {
     void acceptsVotesAndRecordsTheParticipantListWithTheFirstVote() {
         Acceptor acceptor = acceptor(A);
         assertThat(acceptor.on(A, votes("bank-a")))
-                .isEqualTo(new Acceptor.Step(new AcceptorRecord.Voted(T, PARTICIPANTS, List.of("bank-a")), accepted("bank-a")));
+                .isEqualTo(new Acceptor.Step(
+                        new AcceptorRecord.Voted(T, PARTICIPANTS, List.of("bank-a")), accepted("bank-a")));
         reply(acceptor, votes("bank-a"));
         assertThat(acceptor.on(A, votes("bank-a", "bank-b")))
                 .isEqualTo(new Acceptor.Step(

@@ -18,9 +18,9 @@ import static io.assent.protocol.paxoscommit.PaxosFixtures.votes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.protocol.AcceptorId;
-import io.assent.protocol.TestIds;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.Protocol;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.paxoscommit.AcceptorReply.Reason;
 import io.assent.protocol.state.Horizon;
@@ -130,8 +130,8 @@ class AcceptorTest {
     @Test
     void acceptsASealWithALowerBallotForADisjointRangeOfTerms() {
         Acceptor acceptor = acceptor(A, seal(30));
-        AcceptorRequest.Seal later =
-                new AcceptorRequest.Seal(TestIds.INCARNATION, 6, new Horizon(8, 1), PaxosFixtures.LEADER_TERM, ballot(4));
+        AcceptorRequest.Seal later = new AcceptorRequest.Seal(
+                TestIds.INCARNATION, 6, new Horizon(8, 1), PaxosFixtures.LEADER_TERM, ballot(4));
         assertThat(reply(acceptor, later)).isInstanceOf(AcceptorReply.Sealed.class);
     }
 
@@ -287,7 +287,8 @@ class AcceptorTest {
                 LEARNED,
                 new AcceptorRequest.Phase1a(other, ballot(4)),
                 forget(),
-                new AcceptorRequest.Seal(TestIds.INCARNATION, 6, new Horizon(6, 0), PaxosFixtures.LEADER_TERM, ballot(5)),
+                new AcceptorRequest.Seal(
+                        TestIds.INCARNATION, 6, new Horizon(6, 0), PaxosFixtures.LEADER_TERM, ballot(5)),
                 new AcceptorRequest.TakeRounds(1, 9));
         Acceptor copy = acceptor(A);
         acceptor.groupRecords().forEach(copy::apply);

@@ -11,13 +11,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.assent.protocol.AbortReason;
 import io.assent.protocol.AcceptorId;
 import io.assent.protocol.AcceptorList;
-import io.assent.protocol.TestIds;
 import io.assent.protocol.CommitMember;
 import io.assent.protocol.HeuristicKind;
 import io.assent.protocol.Member;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.RequestRefusal;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.Vote;
 import io.assent.protocol.coordinator.CoordinatorEvent;
 import io.assent.protocol.coordinator.IntentLog;
@@ -107,7 +107,10 @@ final class CoordinatorScript {
 
     /** Returns a transaction with two YES votes that no acceptor has received yet. */
     static CoordinatorScript voted() {
-        return preparing().receiveVote(BANK_A, Vote.YES).receiveVote(BANK_B, Vote.YES).expectPhase(Phase.PREPARING);
+        return preparing()
+                .receiveVote(BANK_A, Vote.YES)
+                .receiveVote(BANK_B, Vote.YES)
+                .expectPhase(Phase.PREPARING);
     }
 
     static CoordinatorScript committing() {
@@ -121,7 +124,11 @@ final class CoordinatorScript {
 
     /** Returns a transaction that has received a NO vote and is reserving a round for its abort ballot. */
     static CoordinatorScript reservingRound() {
-        return preparing().receiveVote(BANK_A, Vote.NO).expectNoActions().expectAcceptorRequests("reserve round 1").expectPhase(Phase.DECIDING);
+        return preparing()
+                .receiveVote(BANK_A, Vote.NO)
+                .expectNoActions()
+                .expectAcceptorRequests("reserve round 1")
+                .expectPhase(Phase.DECIDING);
     }
 
     static CoordinatorScript promising() {

@@ -83,7 +83,8 @@ final class ExhaustiveModel {
             for (int i = 0; i < promises.length; i++) {
                 promisesCopy[i] = promises[i].clone();
             }
-            return new ModelState(acceptors.clone(), promisesCopy, proposals.clone(), tally, tallyKey, reported, crashes);
+            return new ModelState(
+                    acceptors.clone(), promisesCopy, proposals.clone(), tally, tallyKey, reported, crashes);
         }
 
         ModelState withAcceptance(Tally next, String keyPart) {
@@ -117,7 +118,8 @@ final class ExhaustiveModel {
                 }
             }
             for (Proposal proposal : proposals) {
-                key.append(proposal == null ? "-" : valueKey(proposal.registrar())).append('=');
+                key.append(proposal == null ? "-" : valueKey(proposal.registrar()))
+                        .append('=');
                 if (proposal != null) {
                     proposal.branches().values().forEach(value -> key.append(value.code()));
                 }
@@ -175,7 +177,8 @@ final class ExhaustiveModel {
             committed += outcome == Outcome.COMMITTED ? 1 : 0;
             aborted += outcome == Outcome.ABORTED ? 1 : 0;
             if (current.reported != null && outcome != null && outcome != current.reported) {
-                throw new Disagreement(current.reported + " was reported, " + outcome + " is chosen: " + current.key(), null);
+                throw new Disagreement(
+                        current.reported + " was reported, " + outcome + " is chosen: " + current.key(), null);
             }
         } catch (IllegalStateException e) {
             throw new Disagreement("Two outcomes are chosen: " + current.key(), e);
@@ -211,8 +214,8 @@ final class ExhaustiveModel {
 
     private void vote(ModelState current, int acceptor, String participant, List<ModelState> to) {
         ModelState next = current.copy();
-        AcceptorReply reply =
-                deliver(next, acceptor, new AcceptorRequest.VoteBundle(PaxosFixtures.T, registered, List.of(participant)));
+        AcceptorReply reply = deliver(
+                next, acceptor, new AcceptorRequest.VoteBundle(PaxosFixtures.T, registered, List.of(participant)));
         if (reply instanceof AcceptorReply.VotesAccepted votes) {
             to.add(next.withAcceptance(count(next, acceptor, votes), acceptor + participant));
         }
@@ -224,7 +227,8 @@ final class ExhaustiveModel {
 
     private void promise(ModelState current, int acceptor, int ballot, List<ModelState> to) {
         ModelState next = current.copy();
-        AcceptorReply reply = deliver(next, acceptor, new AcceptorRequest.Phase1a(PaxosFixtures.T, ballots.get(ballot)));
+        AcceptorReply reply =
+                deliver(next, acceptor, new AcceptorRequest.Phase1a(PaxosFixtures.T, ballots.get(ballot)));
         if (reply instanceof AcceptorReply.Phase1b promise) {
             next.promises[ballot][acceptor] = promise;
             to.add(next);

@@ -10,8 +10,8 @@ import static io.assent.protocol.paxoscommit.CoordinatorScript.preparing;
 import static io.assent.protocol.paxoscommit.CoordinatorScript.promising;
 import static io.assent.protocol.paxoscommit.CoordinatorScript.proposing;
 import static io.assent.protocol.paxoscommit.CoordinatorScript.recovering;
-import static io.assent.protocol.paxoscommit.CoordinatorScript.takenOver;
 import static io.assent.protocol.paxoscommit.CoordinatorScript.reservingRound;
+import static io.assent.protocol.paxoscommit.CoordinatorScript.takenOver;
 import static io.assent.protocol.paxoscommit.CoordinatorScript.voted;
 import static io.assent.protocol.paxoscommit.PaxosFixtures.A;
 import static io.assent.protocol.paxoscommit.PaxosFixtures.B;
@@ -169,15 +169,30 @@ class PaxosCommitCoordinatorTest {
                 .applyNextRecord()
                 .expectPhase(Phase.ABORTED)
                 .expectRemovable();
-        aborting().applyNextRecord().receiveAck(BANK_B).expectPhase(Phase.ABORTED).expectRemovable();
+        aborting()
+                .applyNextRecord()
+                .receiveAck(BANK_B)
+                .expectPhase(Phase.ABORTED)
+                .expectRemovable();
         aborting()
                 .applyNextRecord()
                 .receive(new Reply.Expired(T, "bank-b"))
                 .expectPhase(Phase.ABORTED)
                 .expectRemovable();
-        preparing().abort().expectNoOutcome().expectAcceptorRequests("reserve round 1").expectAbortReason(AbortReason.Code.INITIATOR);
-        preparing().fireTimer().expectNoOutcome().expectAcceptorRequests("reserve round 1").expectAbortReason(AbortReason.Code.UNREACHABLE);
-        preparing().commit(BANK_A).expectAcceptorRequests("reserve round 1").expectAbortReason(AbortReason.Code.BRANCH_MISMATCH);
+        preparing()
+                .abort()
+                .expectNoOutcome()
+                .expectAcceptorRequests("reserve round 1")
+                .expectAbortReason(AbortReason.Code.INITIATOR);
+        preparing()
+                .fireTimer()
+                .expectNoOutcome()
+                .expectAcceptorRequests("reserve round 1")
+                .expectAbortReason(AbortReason.Code.UNREACHABLE);
+        preparing()
+                .commit(BANK_A)
+                .expectAcceptorRequests("reserve round 1")
+                .expectAbortReason(AbortReason.Code.BRANCH_MISMATCH);
     }
 
     @Test
@@ -281,7 +296,11 @@ class PaxosCommitCoordinatorTest {
             if (again) {
                 script.exchangeWith(A).expectAcceptorRequests("promise ballot 6");
             }
-            script.receiveHeldReplies(a).expectNoOutcome().receiveHeldReplies(b).expectPhase(Phase.ABORTING).expectOutcome(Outcome.ABORTED);
+            script.receiveHeldReplies(a)
+                    .expectNoOutcome()
+                    .receiveHeldReplies(b)
+                    .expectPhase(Phase.ABORTING)
+                    .expectOutcome(Outcome.ABORTED);
         }
     }
 
@@ -298,7 +317,11 @@ class PaxosCommitCoordinatorTest {
             if (again) {
                 script.exchangeWith(A).expectAcceptorRequests("promise ballot 6");
             }
-            script.receiveHeldReplies(a).expectNoOutcome().receiveHeldReplies(b).expectPhase(Phase.COMMITTING).expectOutcome(Outcome.COMMITTED);
+            script.receiveHeldReplies(a)
+                    .expectNoOutcome()
+                    .receiveHeldReplies(b)
+                    .expectPhase(Phase.COMMITTING)
+                    .expectOutcome(Outcome.COMMITTED);
         }
     }
 
@@ -322,15 +345,25 @@ class PaxosCommitCoordinatorTest {
         CoordinatorScript proposing =
                 recovering().exchangeWith(A).exchangeWith(A).exchangeWith(B).receiveAcceptorReply(C, FORGOTTEN);
         for (CoordinatorScript script : List.of(reservingRound, collectingPromises, proposing)) {
-            script.expectNoActions().expectPhase(Phase.EXPIRED).expectNoOutcome().expectRemovable();
+            script.expectNoActions()
+                    .expectPhase(Phase.EXPIRED)
+                    .expectNoOutcome()
+                    .expectRemovable();
         }
     }
 
     @Test
     void leaderIsDeposedWhenAnAcceptorNoLongerRetainsTheLeadersOwnTransaction_U2() {
-        reservingRound().receiveAcceptorReply(A, FORGOTTEN).expectNoActions().expectPhase(Phase.DEPOSED).expectNoOutcome();
+        reservingRound()
+                .receiveAcceptorReply(A, FORGOTTEN)
+                .expectNoActions()
+                .expectPhase(Phase.DEPOSED)
+                .expectNoOutcome();
         for (CoordinatorScript script : List.of(voted(), promising(), proposing())) {
-            script.receiveAcceptorReply(B, FORGOTTEN).expectNoActions().expectPhase(Phase.DEPOSED).expectNoOutcome();
+            script.receiveAcceptorReply(B, FORGOTTEN)
+                    .expectNoActions()
+                    .expectPhase(Phase.DEPOSED)
+                    .expectNoOutcome();
         }
     }
 

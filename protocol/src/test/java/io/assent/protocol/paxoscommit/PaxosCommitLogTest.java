@@ -106,7 +106,9 @@ class PaxosCommitLogTest {
             boolean committed = learned.outcome() == Outcome.COMMITTED;
             for (CoordinatorScript script : whileBallotsAreOpen()) {
                 if (committed) {
-                    script.applyExternalRecord(learned, TERM + 1).readLogStatus().expectPhase(Phase.COMMITTING);
+                    script.applyExternalRecord(learned, TERM + 1)
+                            .readLogStatus()
+                            .expectPhase(Phase.COMMITTING);
                 } else {
                     script.readLogStatus(new TransactionStatus.Finished(Outcome.ABORTED, List.of()))
                             .expectPhase(Phase.ABORTED)
@@ -125,15 +127,29 @@ class PaxosCommitLogTest {
             script.readLogStatus(committed).expectPhase(Phase.COMMITTED).expectRemovable();
         }
         committing().readLogStatus(committed).expectPhase(Phase.COMMITTED).expectRemovable();
-        committing().applyNextRecord().readLogStatus(committed).expectPhase(Phase.COMMITTED).expectRemovable();
+        committing()
+                .applyNextRecord()
+                .readLogStatus(committed)
+                .expectPhase(Phase.COMMITTED)
+                .expectRemovable();
         committing()
                 .applyNextRecord()
                 .readLogStatus(new TransactionStatus.Expired())
                 .expectPhase(Phase.COMMITTED)
                 .expectRemovable();
-        committing().readLogStatus(new TransactionStatus.Expired()).expectPhase(Phase.COMMITTED).expectRemovable();
-        committing().applyExternalRecord(COMMITTED, TERM + 1).readLogStatus().expectPhase(Phase.COMMITTING).expectNotRemovable();
-        begun().commit(NO_MEMBERS).readLogStatus(committed).expectPhase(Phase.COMMITTED).expectRemovable();
+        committing()
+                .readLogStatus(new TransactionStatus.Expired())
+                .expectPhase(Phase.COMMITTED)
+                .expectRemovable();
+        committing()
+                .applyExternalRecord(COMMITTED, TERM + 1)
+                .readLogStatus()
+                .expectPhase(Phase.COMMITTING)
+                .expectNotRemovable();
+        begun().commit(NO_MEMBERS)
+                .readLogStatus(committed)
+                .expectPhase(Phase.COMMITTED)
+                .expectRemovable();
         committing()
                 .receiveAck(BANK_A)
                 .receiveAck(BANK_B)
@@ -144,10 +160,16 @@ class PaxosCommitLogTest {
                 .readLogStatus(committed)
                 .expectRemovable();
         aborting().readLogStatus(aborted).expectPhase(Phase.ABORTED).expectRemovable();
-        aborting().applyNextRecord().readLogStatus(aborted).expectPhase(Phase.ABORTED).expectRemovable();
+        aborting()
+                .applyNextRecord()
+                .readLogStatus(aborted)
+                .expectPhase(Phase.ABORTED)
+                .expectRemovable();
         begun().enlist(BANK_A).readLogStatus(aborted).expectPhase(Phase.ABORTED);
         for (CoordinatorScript script : List.of(reservingRound(), promising(), proposing())) {
-            script.readLogStatus(new TransactionStatus.Expired()).expectPhase(Phase.EXPIRED).expectRemovable();
+            script.readLogStatus(new TransactionStatus.Expired())
+                    .expectPhase(Phase.EXPIRED)
+                    .expectRemovable();
         }
     }
 
@@ -184,7 +206,11 @@ class PaxosCommitLogTest {
 
     @Test
     void transactionExpiresWithoutAnOutcomeWhenTheLogNoLongerRetainsIt() {
-        begun("key").applyExternalRecord(FORGET, TERM).applyNextRecord().expectPhase(Phase.EXPIRED).expectNoOutcome();
+        begun("key")
+                .applyExternalRecord(FORGET, TERM)
+                .applyNextRecord()
+                .expectPhase(Phase.EXPIRED)
+                .expectNoOutcome();
         begun("key")
                 .enlist(BANK_A)
                 .fireTimer()
@@ -229,7 +255,11 @@ class PaxosCommitLogTest {
                 .expectPhase(Phase.DROPPED)
                 .expectRemovable();
         LogRecord other = new LogRecord.Enrolled(PaxosFixtures.born(TERM, 1), null, 0, 0, "key", "digest");
-        begun("key").applyExternalRecord(other, TERM).applyNextRecord().expectPhase(Phase.DROPPED).expectRemovable();
+        begun("key")
+                .applyExternalRecord(other, TERM)
+                .applyNextRecord()
+                .expectPhase(Phase.DROPPED)
+                .expectRemovable();
         begun("key").applyNextRecord().expectNoActions().expectPhase(Phase.ACTIVE);
     }
 

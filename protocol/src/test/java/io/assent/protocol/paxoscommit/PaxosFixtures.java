@@ -2,8 +2,8 @@ package io.assent.protocol.paxoscommit;
 
 import io.assent.protocol.AcceptorId;
 import io.assent.protocol.AcceptorList;
-import io.assent.protocol.TestIds;
 import io.assent.protocol.Protocol;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.paxoscommit.RegistrarValue.Address;
 import io.assent.protocol.paxoscommit.RegistrarValue.Registered;

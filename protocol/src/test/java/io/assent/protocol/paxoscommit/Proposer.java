@@ -4,8 +4,8 @@ import static io.assent.protocol.paxoscommit.PaxosFixtures.T;
 
 import io.assent.protocol.AcceptorId;
 import io.assent.protocol.AcceptorList;
-import io.assent.protocol.TestIds;
 import io.assent.protocol.Outcome;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.state.Horizon;
 import java.util.Map;
 import java.util.TreeMap;
@@ -118,7 +118,8 @@ final class Proposer {
                 reportOutcome(tally.outcome());
             }
             case AcceptorReply.Refused r -> above(r.promised());
-            case AcceptorReply.Rejected r when r.reason() == AcceptorReply.Reason.LEARNED -> reportOutcome(checker.outcome());
+            case AcceptorReply.Rejected r
+            when r.reason() == AcceptorReply.Reason.LEARNED -> reportOutcome(checker.outcome());
             case AcceptorReply.SealRefused r -> above(r.promised());
             default -> {}
         }

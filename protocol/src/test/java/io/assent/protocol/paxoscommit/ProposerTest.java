@@ -70,7 +70,8 @@ class ProposerTest {
         assertThatThrownBy(() -> Ballot.of(THREE_ACCEPTORS, 1, UNLISTED_ACCEPTOR))
                 .hasMessageContaining("One of those acceptors must propose");
         assertThatThrownBy(() -> Ballot.of(THREE_ACCEPTORS, 0, A)).hasMessageContaining("A round must be at least 1");
-        assertThatThrownBy(() -> Ballot.of(THREE_ACCEPTORS, Long.MAX_VALUE / 2, A)).isInstanceOf(ArithmeticException.class);
+        assertThatThrownBy(() -> Ballot.of(THREE_ACCEPTORS, Long.MAX_VALUE / 2, A))
+                .isInstanceOf(ArithmeticException.class);
     }
 
     @Test
@@ -104,7 +105,8 @@ class ProposerTest {
         assertThat(Recovery.propose(THREE_ACCEPTORS, Map.of(A, promise(4), B, promise(4))))
                 .isEqualTo(Proposal.ABORT);
         assertThat(Recovery.propose(
-                        THREE_ACCEPTORS, Map.of(A, promise(7, votes("bank-a")), B, promise(7, phase2a(3, Proposal.ABORT)))))
+                        THREE_ACCEPTORS,
+                        Map.of(A, promise(7, votes("bank-a")), B, promise(7, phase2a(3, Proposal.ABORT)))))
                 .isEqualTo(Proposal.ABORT);
     }
 
@@ -112,7 +114,8 @@ class ProposerTest {
     void proposesTheLatestAcceptedValuesAndAbortForBranchesWithoutAVote() {
         assertThat(Recovery.propose(THREE_ACCEPTORS, Map.of(A, promise(4, votes("bank-a")), B, promise(4))))
                 .isEqualTo(proposal(PREPARED, ABORTED));
-        assertThat(Recovery.propose(THREE_ACCEPTORS, Map.of(A, promise(4, votes("bank-a")), B, promise(4, votes("bank-b")))))
+        assertThat(Recovery.propose(
+                        THREE_ACCEPTORS, Map.of(A, promise(4, votes("bank-a")), B, promise(4, votes("bank-b")))))
                 .isEqualTo(proposal(PREPARED, PREPARED));
         assertThat(Recovery.propose(
                         THREE_ACCEPTORS,
@@ -141,7 +144,8 @@ class ProposerTest {
         assertThat(tally.outcome()).isNull();
         assertThat(tally.registered()).isNull();
         assertThat(tally.with(A, accepted("bank-a", "bank-b")).outcome()).isNull();
-        assertThat(tally.with(UNLISTED_ACCEPTOR, accepted("bank-a", "bank-b")).outcome()).isNull();
+        assertThat(tally.with(UNLISTED_ACCEPTOR, accepted("bank-a", "bank-b")).outcome())
+                .isNull();
         tally = tally.with(B, accepted("bank-a"));
         assertThat(tally.registered()).isEqualTo(PARTICIPANTS);
         assertThat(tally.outcome()).isNull();

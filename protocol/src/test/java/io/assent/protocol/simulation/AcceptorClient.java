@@ -159,7 +159,10 @@ final class AcceptorClient {
         int place = world.placeOf(acceptor);
         if (PaxosTraceFormatter.isTraced(request)) {
             world.trace()
-                    .line(node.name(), () -> "-> " + PaxosTraceFormatter.acceptor(place) + " " + PaxosTraceFormatter.of(world, request));
+                    .line(
+                            node.name(),
+                            () -> "-> " + PaxosTraceFormatter.acceptor(place) + " "
+                                    + PaxosTraceFormatter.of(world, request));
         }
         world.network()
                 .send(

@@ -66,7 +66,8 @@ final class BranchEnlister {
                 return;
             }
             CoordinatorNode node = world.leaderOrAny();
-            Consumer<Response> back = response -> world.network().send(node.id(), place, "enlisted", () -> heard(response));
+            Consumer<Response> back =
+                    response -> world.network().send(node.id(), place, "enlisted", () -> heard(response));
             world.network()
                     .send(
                             place,

@@ -1,7 +1,7 @@
 package io.assent.protocol.simulation;
 
-import io.assent.protocol.TestIds;
 import io.assent.protocol.Protocol;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.state.Catalog;
 import io.assent.protocol.state.GroupState;

@@ -64,7 +64,8 @@ final class ClusterSimulation {
         scheduler = new Scheduler(seed);
         operator = new ClusterOperator(this);
         double loss = pick(List.of(0.0, 0.03, 0.15));
-        network = new Network(scheduler, new RunConfig.NetworkConfig(loss, 0.05, 0.03, 1, scheduler.between(3, 30)), MAX_NODES);
+        network = new Network(
+                scheduler, new RunConfig.NetworkConfig(loss, 0.05, 0.03, 1, scheduler.between(3, 30)), MAX_NODES);
         zones = scheduler.chance(0.3);
         List<ClusterNode> nodes = IntStream.range(0, pick(List.of(1, 1, 3, 4)))
                 .mapToObj(this::nodeAt)

@@ -277,8 +277,9 @@ final class DatabaseDriver {
             return;
         }
         soon(command, "tombstone", () -> {
-            TombstoneResult result =
-                    world.hooks().writesTombstones() ? database.writeTombstone(command.transaction()) : TombstoneResult.STANDS;
+            TombstoneResult result = world.hooks().writesTombstones()
+                    ? database.writeTombstone(command.transaction())
+                    : TombstoneResult.STANDS;
             line(command, "tombstone = " + result);
             if (result == TombstoneResult.KEY_HELD) {
                 world.trace().moment("tombstone found its key held");
@@ -321,7 +322,8 @@ final class DatabaseDriver {
                 }
                 boolean unreadable = scheduler.chance(world.databaseError());
                 List<Member> members = known == null ? List.of() : known;
-                reportLater(report, new BranchEvent.FactsRead(unreadable ? Facts.UNREADABLE : facts, null, null, members));
+                reportLater(
+                        report, new BranchEvent.FactsRead(unreadable ? Facts.UNREADABLE : facts, null, null, members));
             });
         });
     }

@@ -40,7 +40,9 @@ final class DirectVotes {
                 new AcceptorRequest.VoteBundle(prepare.transaction(), registered, List.of(prepare.branch()));
         int place = world.placeOf(acceptor.id());
         world.trace()
-                .line(prepare.branch(), () -> "-> " + PaxosTraceFormatter.acceptor(place) + " " + PaxosTraceFormatter.of(world, vote));
+                .line(
+                        prepare.branch(),
+                        () -> "-> " + PaxosTraceFormatter.acceptor(place) + " " + PaxosTraceFormatter.of(world, vote));
         world.network()
                 .send(
                         from,

@@ -37,7 +37,10 @@ final class InDoubtResolver {
         if (slot.branch.condition() instanceof BranchCondition.PreCommitted && !slot.patient) {
             slot.patient = true;
             int since = process.life();
-            scheduler.after(world.clock(process.place()).lasts(PRE_COMMIT_TIMEOUT), "patience", () -> onPreCommitTimeout(slot, since));
+            scheduler.after(
+                    world.clock(process.place()).lasts(PRE_COMMIT_TIMEOUT),
+                    "patience",
+                    () -> onPreCommitTimeout(slot, since));
         }
         if (slot.branch.isInDoubt() && !slot.lookingUp) {
             slot.lookingUp = true;

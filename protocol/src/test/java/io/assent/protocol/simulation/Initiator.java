@@ -280,7 +280,8 @@ final class Initiator {
         Call.Response response = received.response();
         if (!response.good()) {
             world.trace()
-                    .moment("call refused or failed: " + (response.refusal() == null ? response.vote() : response.refusal()));
+                    .moment("call refused or failed: "
+                            + (response.refusal() == null ? response.vote() : response.refusal()));
         } else {
             received.done().forEach(this::succeeded);
         }

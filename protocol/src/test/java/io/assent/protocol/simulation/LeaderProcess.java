@@ -451,7 +451,8 @@ final class LeaderProcess implements LeaderTable {
                             node.id(),
                             process.place(),
                             "message",
-                            () -> process.receive(message, node.horizon(), reply -> sendReply(process, message, reply)));
+                            () -> process.receive(
+                                    message, node.horizon(), reply -> sendReply(process, message, reply)));
         }
         scheduler.after(backoff(attempt), "send again", () -> repeat(message, attempt + 1));
     }

@@ -39,9 +39,10 @@ class MutantTest {
         assertThat(statistics.failures())
                 .as("%s: %s", mutant, mutant.drops())
                 .anyMatch(outcome -> outcome.failure() instanceof Violation);
-        System.out.println("| " + mutant + " | " + mutant.rule() + " | " + mutant.drops() + " | " + statistics.caughtBy()
-                + " | " + statistics.failures().get(0).seed() + " | "
-                + statistics.failures().size() + " of " + statistics.seeds()
-                + " |");
+        System.out.println(
+                "| " + mutant + " | " + mutant.rule() + " | " + mutant.drops() + " | " + statistics.caughtBy()
+                        + " | " + statistics.failures().get(0).seed() + " | "
+                        + statistics.failures().size() + " of " + statistics.seeds()
+                        + " |");
     }
 }

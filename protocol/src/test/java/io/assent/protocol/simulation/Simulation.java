@@ -127,7 +127,8 @@ final class Simulation {
         for (int i = 0; i < config.transactions(); i++) {
             Initiator initiator = addInitiator();
             initiator.plan();
-            scheduler.after(FIRST_CALLS + scheduler.between(0, config.transactions() * 120L), "start", initiator::start);
+            scheduler.after(
+                    FIRST_CALLS + scheduler.between(0, config.transactions() * 120L), "start", initiator::start);
         }
         injector.start();
         readOften();

@@ -10,8 +10,8 @@ import static io.assent.protocol.state.GroupFixtures.heuristic;
 import static io.assent.protocol.state.GroupFixtures.resolved;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.assent.protocol.TestIds;
 import io.assent.protocol.Protocol;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.state.OutcomeReader.Status;
 import java.util.ArrayList;
@@ -72,7 +72,10 @@ class ConcurrentOutcomeReadTest {
         long[] incarnation = {TestIds.INCARNATION};
         runWithConcurrentReaders(15_000, (id, term) -> {
             TransactionId own = TransactionId.issue(
-                    new TransactionId.Birth(TestIds.GROUP, incarnation[0], term, 0), Protocol.TWO_PHASE, 0, TestIds.KEY);
+                    new TransactionId.Birth(TestIds.GROUP, incarnation[0], term, 0),
+                    Protocol.TWO_PHASE,
+                    0,
+                    TestIds.KEY);
             current.set(own);
             state.apply(decide(own), term);
             state.advance(term + 1);
@@ -86,7 +89,8 @@ class ConcurrentOutcomeReadTest {
     }
 
     /** Runs each transaction in its own term while the readers poll its outcome. */
-    private void runWithConcurrentReaders(int transactions, Lifecycle lifecycle) throws InterruptedException, ExecutionException {
+    private void runWithConcurrentReaders(int transactions, Lifecycle lifecycle)
+            throws InterruptedException, ExecutionException {
         current.set(TestIds.born(2, 0));
         ExecutorService executor = Executors.newFixedThreadPool(READERS);
         try {

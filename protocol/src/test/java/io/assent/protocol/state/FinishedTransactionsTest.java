@@ -7,8 +7,8 @@ import static io.assent.protocol.state.GroupFixtures.decide;
 import static io.assent.protocol.state.GroupFixtures.founded;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.assent.protocol.TestIds;
 import io.assent.protocol.Outcome;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.Vote;
 import java.io.ByteArrayInputStream;

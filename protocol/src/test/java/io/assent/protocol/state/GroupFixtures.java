@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.protocol.AcceptorId;
 import io.assent.protocol.AcceptorList;
-import io.assent.protocol.TestIds;
 import io.assent.protocol.HeuristicKind;
 import io.assent.protocol.IncarnationKey;
 import io.assent.protocol.Member;
 import io.assent.protocol.Outcome;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.Vote;
 import java.io.ByteArrayInputStream;

@@ -18,8 +18,8 @@ import static io.assent.protocol.state.GroupFixtures.onePhaseResult;
 import static io.assent.protocol.state.GroupFixtures.resolved;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.assent.protocol.TestIds;
 import io.assent.protocol.Outcome;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.TransactionId;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -60,13 +60,17 @@ class GroupModelTest {
         all.put("enrolled under a key", List.of(at(BIRTH, enrollWithKey("k", "d", T))));
         all.put(
                 "rejected for a used key",
-                List.of(at(BIRTH, enrollWithKey("k", "d", TestIds.born(BIRTH, 4))), at(BIRTH, enrollWithKey("k", "d", T))));
+                List.of(
+                        at(BIRTH, enrollWithKey("k", "d", TestIds.born(BIRTH, 4))),
+                        at(BIRTH, enrollWithKey("k", "d", T))));
         all.put("key taken", List.of(at(BIRTH, enrollWithKey("k", "d", TestIds.born(BIRTH, 4)))));
         all.put("enrolled", List.of(at(BIRTH, enroll(T, A))));
         all.put("adopted", List.of(at(BIRTH, enroll(T, A)), at(BIRTH + 1, adopt(T))));
         all.put("adopted without members", List.of(at(BIRTH, enrollWithoutMembers(T)), at(BIRTH + 2, adopt(T))));
         all.put("one-phase", List.of(at(BIRTH, onePhase(T))));
-        all.put("committed, unacknowledged", List.of(at(BIRTH, decide(T, A, B, READER)), at(BIRTH, acknowledged(T, "b"))));
+        all.put(
+                "committed, unacknowledged",
+                List.of(at(BIRTH, decide(T, A, B, READER)), at(BIRTH, acknowledged(T, "b"))));
         all.put(
                 "committed after adoption",
                 List.of(at(BIRTH, enroll(T, A)), at(BIRTH + 1, adopt(T)), at(BIRTH + 1, decide(T, A))));

@@ -21,8 +21,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatException;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
-import io.assent.protocol.TestIds;
 import io.assent.protocol.Outcome;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.state.ApplyResult.Known;
 import java.util.ArrayList;
@@ -141,7 +141,8 @@ class GroupStateCodecTest {
         for (LogRecord record : more) {
             assertThat(copy.apply(record, 7)).as("%s", record).isEqualTo(state.apply(record, 7));
         }
-        assertThat(copy.apply(enrollWithKey("k", "other", TestIds.born(7, 0)), 7)).isEqualTo(Known.APPLIED);
+        assertThat(copy.apply(enrollWithKey("k", "other", TestIds.born(7, 0)), 7))
+                .isEqualTo(Known.APPLIED);
         assertThat(snapshot(copy)).isEqualTo(snapshot(state));
     }
 

@@ -12,8 +12,8 @@ import static io.assent.protocol.state.GroupFixtures.open;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
-import io.assent.protocol.TestIds;
 import io.assent.protocol.Outcome;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.state.ApplyResult.Known;
 import io.assent.protocol.state.GroupState.KeyedBegin;

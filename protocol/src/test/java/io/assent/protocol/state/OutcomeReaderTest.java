@@ -16,9 +16,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.protocol.AbortReason;
 import io.assent.protocol.AbortReason.Code;
-import io.assent.protocol.TestIds;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.Protocol;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.state.OutcomeReader.BirthTable;
 import io.assent.protocol.state.OutcomeReader.Result;
@@ -222,7 +222,8 @@ class OutcomeReaderTest {
         state.apply(decide(unacknowledged, A), 5);
         state.apply(abort(aborted), 5);
         state.apply(heuristic(hazard, "a"), 5);
-        for (Table table : new Table[] {null, table(5, 20), table(5, 20, T, unacknowledged, aborted, hazard), table(9, 0)}) {
+        for (Table table :
+                new Table[] {null, table(5, 20), table(5, 20, T, unacknowledged, aborted, hazard), table(9, 0)}) {
             assertThat(status(table, T)).isEqualTo(Status.COMMITTED);
             assertThat(status(table, unacknowledged)).isEqualTo(Status.COMMITTED);
             assertThat(status(table, aborted)).isEqualTo(Status.ABORTED);

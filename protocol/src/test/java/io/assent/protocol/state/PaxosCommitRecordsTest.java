@@ -10,10 +10,10 @@ import static io.assent.protocol.state.GroupFixtures.founded;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.assent.protocol.TestIds;
 import io.assent.protocol.Member;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.Protocol;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.state.ApplyResult.Known;
 import java.util.List;
@@ -109,7 +109,9 @@ class PaxosCommitRecordsTest {
         state.apply(GroupFixtures.acceptors(1, 2, 3), 5);
         state.apply(GroupFixtures.acceptors(1, 2, 4), 6);
         state.apply(forget(5, 900), 6);
-        assertThat(state.acceptors().all()).as("term 5 may have later transactions").containsOnlyKeys(5L, 6L);
+        assertThat(state.acceptors().all())
+                .as("term 5 may have later transactions")
+                .containsOnlyKeys(5L, 6L);
         state.apply(forget(6, 0), 6);
         assertThat(state.acceptors().all()).containsOnlyKeys(6L);
         state.advance(9);

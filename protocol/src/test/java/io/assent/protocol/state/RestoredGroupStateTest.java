@@ -19,10 +19,10 @@ import static io.assent.protocol.state.GroupFixtures.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
-import io.assent.protocol.TestIds;
 import io.assent.protocol.IncarnationKey;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.Protocol;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.state.ApplyResult.Known;
 import io.assent.protocol.state.OutcomeReader.Status;
@@ -117,7 +117,9 @@ class RestoredGroupStateTest {
             assertThat(state.apply(abort(id), 9)).isEqualTo(Known.EXPIRED);
             assertThat(state.apply(decide(id, A), term)).isEqualTo(Known.EXPIRED);
         }
-        assertThat(state.acceptors().all()).as("acceptor lists after the restore").isEmpty();
+        assertThat(state.acceptors().all())
+                .as("acceptor lists after the restore")
+                .isEmpty();
     }
 
     @Test

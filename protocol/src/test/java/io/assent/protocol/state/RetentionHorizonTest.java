@@ -15,8 +15,8 @@ import static io.assent.protocol.state.GroupFixtures.onePhase;
 import static io.assent.protocol.state.GroupFixtures.resolved;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.assent.protocol.TestIds;
 import io.assent.protocol.Outcome;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.Vote;
 import io.assent.protocol.state.ApplyResult.Known;

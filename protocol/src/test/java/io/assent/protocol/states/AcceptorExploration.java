@@ -3,8 +3,8 @@ package io.assent.protocol.states;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.protocol.AcceptorId;
-import io.assent.protocol.TestIds;
 import io.assent.protocol.Protocol;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.paxoscommit.Acceptor;
 import io.assent.protocol.paxoscommit.AcceptorReply;

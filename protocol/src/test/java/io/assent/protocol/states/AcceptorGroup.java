@@ -37,7 +37,11 @@ import org.jspecify.annotations.Nullable;
  * @param simple whether to omit the competing proposer and second ballots, which other worlds cover
  */
 record AcceptorGroup(
-        @Nullable Registered registered, List<AcceptorHistory> acceptors, Rival rival, boolean forgotten, boolean simple) {
+        @Nullable Registered registered,
+        List<AcceptorHistory> acceptors,
+        Rival rival,
+        boolean forgotten,
+        boolean simple) {
 
     static final AcceptorList LIST = new AcceptorList(List.of(
             new AcceptorList.Entry(new AcceptorId("n1", 1), "http://n1"),
@@ -123,7 +127,8 @@ record AcceptorGroup(
     }
 
     static AcceptorGroup unknown(TransactionId id, boolean simple) {
-        return new AcceptorGroup(null, List.of(AcceptorHistory.unknown(id), AcceptorHistory.unknown(id)), Rival.NONE, false, simple);
+        return new AcceptorGroup(
+                null, List.of(AcceptorHistory.unknown(id), AcceptorHistory.unknown(id)), Rival.NONE, false, simple);
     }
 
     /** Fixes the member set J, unless it is already fixed. */

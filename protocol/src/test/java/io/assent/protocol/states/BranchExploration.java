@@ -1,9 +1,9 @@
 package io.assent.protocol.states;
 
-import io.assent.protocol.TestIds;
 import io.assent.protocol.Member;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.Protocol;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.message.BranchState;
 import io.assent.protocol.message.Message;
@@ -60,7 +60,9 @@ final class BranchExploration extends Exploration<BranchWorld> {
         world.resource()
                 .elsewhere(protocol == Protocol.THREE_PHASE, world.verdict())
                 .forEach(now -> reach(world.with(now)));
-        messages().forEach(message -> fireIfPossible(world, world.verdictOf(message), new BranchEvent.MessageReceived(message)));
+        messages()
+                .forEach(message ->
+                        fireIfPossible(world, world.verdictOf(message), new BranchEvent.MessageReceived(message)));
         fire(world, new BranchEvent.DeadlinePassed());
         fire(world, new BranchEvent.HorizonPassed());
         if (world.busy() != null) {

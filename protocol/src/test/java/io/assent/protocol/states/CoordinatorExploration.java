@@ -1,12 +1,12 @@
 package io.assent.protocol.states;
 
 import io.assent.protocol.AbortReason;
-import io.assent.protocol.TestIds;
 import io.assent.protocol.CommitMember;
 import io.assent.protocol.HeuristicKind;
 import io.assent.protocol.Member;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.Protocol;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.Vote;
 import io.assent.protocol.coordinator.CoordinatorEvent;

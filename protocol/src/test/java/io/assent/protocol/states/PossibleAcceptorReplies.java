@@ -116,7 +116,8 @@ final class PossibleAcceptorReplies {
         AcceptorGroup.AcceptorHistory one = group.acceptors().get(index);
         AcceptorState.Step step = one.state().on(request);
         AcceptorGroup.AcceptorHistory next = one.after(request, step, true);
-        AcceptorGroup.AcceptorHistory known = step.reply() instanceof AcceptorReply.Phase2b r ? next.heard(r.ballot()) : next;
+        AcceptorGroup.AcceptorHistory known =
+                step.reply() instanceof AcceptorReply.Phase2b r ? next.heard(r.ballot()) : next;
         return new PossibleReply(
                 group.with(index, known),
                 new CoordinatorEvent.ReplicaReplied(call, step.reply()),

@@ -122,6 +122,8 @@ enum Role {
         if (accepts()) {
             return new AcceptorExploration().transitions();
         }
-        return coordinates() ? new CoordinatorExploration(protocol).transitions() : new BranchExploration(protocol).transitions();
+        return coordinates()
+                ? new CoordinatorExploration(protocol).transitions()
+                : new BranchExploration(protocol).transitions();
     }
 }

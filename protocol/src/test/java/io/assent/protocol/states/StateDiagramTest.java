@@ -55,7 +55,8 @@ class StateDiagramTest {
             EXISTING.put(role, Collections.unmodifiableSortedSet(role.explore()));
         }
         byTests = Visits.during(StateDiagramTest::testsOfRoles);
-        bySimulator = Visits.during(() -> assertThat(CoverageHooks.run(1, SEEDS)).isEmpty());
+        bySimulator =
+                Visits.during(() -> assertThat(CoverageHooks.run(1, SEEDS)).isEmpty());
     }
 
     private static void testsOfRoles() {

@@ -136,7 +136,8 @@ final class StatePage {
     private static Map<List<String>, List<Transition>> rows(SortedSet<Transition> some, boolean changing) {
         return some.stream()
                 .filter(transition -> transition.changes() == changing)
-                .collect(groupingBy(transition -> List.of(transition.from(), transition.to()), LinkedHashMap::new, toList()));
+                .collect(groupingBy(
+                        transition -> List.of(transition.from(), transition.to()), LinkedHashMap::new, toList()));
     }
 
     /** Lists each event once, with its details in parentheses. */

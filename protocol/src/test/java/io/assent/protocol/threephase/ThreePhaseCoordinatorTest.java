@@ -89,8 +89,8 @@ class ThreePhaseCoordinatorTest {
         Message sent = role.pendingMessages().stream()
                 .filter(message -> name(message).equals(type + " " + participant))
                 .findFirst()
-                .orElseThrow(
-                        () -> new AssertionError(type + " is not pending for " + participant + ": " + pendingMessages()));
+                .orElseThrow(() ->
+                        new AssertionError(type + " is not pending for " + participant + ": " + pendingMessages()));
         return on(new CoordinatorEvent.Replied(sent, reply));
     }
 
@@ -221,7 +221,9 @@ class ThreePhaseCoordinatorTest {
     void operatorResolutionEndsTheWaitForAMembersPreCommit() {
         for (Outcome resolution : Outcome.values()) {
             role = begin();
-            preCommitting().receiveAck("PRE_COMMIT", "a").on(new CoordinatorEvent.Resolved("b", resolution, "operator"));
+            preCommitting()
+                    .receiveAck("PRE_COMMIT", "a")
+                    .on(new CoordinatorEvent.Resolved("b", resolution, "operator"));
             assertThat(sent()).containsExactly("COMMIT a");
             receiveAck("COMMIT", "a");
             assertThat(role.outcome()).isEqualTo(Outcome.COMMITTED);

@@ -2,12 +2,12 @@ package io.assent.protocol.twophase;
 
 import static io.assent.protocol.twophase.CoordinatorScript.A;
 import static io.assent.protocol.twophase.CoordinatorScript.B;
-import static io.assent.protocol.twophase.CoordinatorScript.withEndpoint;
 import static io.assent.protocol.twophase.CoordinatorScript.begun;
+import static io.assent.protocol.twophase.CoordinatorScript.byName;
 import static io.assent.protocol.twophase.CoordinatorScript.committing;
 import static io.assent.protocol.twophase.CoordinatorScript.deciding;
-import static io.assent.protocol.twophase.CoordinatorScript.byName;
 import static io.assent.protocol.twophase.CoordinatorScript.preparing;
+import static io.assent.protocol.twophase.CoordinatorScript.withEndpoint;
 
 import io.assent.protocol.AbortReason.Code;
 import io.assent.protocol.CommitMember;
@@ -77,7 +77,10 @@ class CommitRequestTest {
 
     @Test
     void abortsWhenTheRequestListsAnUnknownBranchWithoutAnEndpoint() {
-        begun().enlist(A).commit(byName("a"), byName("b")).expectActions("send ABORT a").expectAbortReason(Code.BRANCH_MISMATCH);
+        begun().enlist(A)
+                .commit(byName("a"), byName("b"))
+                .expectActions("send ABORT a")
+                .expectAbortReason(Code.BRANCH_MISMATCH);
     }
 
     @Test
@@ -205,14 +208,19 @@ class CommitRequestTest {
 
     @Test
     void retryWithDifferentBranchesAbortsBeforeTheDecision() {
-        preparing().commit(byName("a")).expectActions("send ABORT a", "send ABORT b").expectAbortReason(Code.BRANCH_MISMATCH);
+        preparing()
+                .commit(byName("a"))
+                .expectActions("send ABORT a", "send ABORT b")
+                .expectAbortReason(Code.BRANCH_MISMATCH);
         preparing().commit(byName("a"), byName("b"), withEndpoint(C)).expectAbortReason(Code.BRANCH_MISMATCH);
         preparing().commit(byName("a"), withEndpoint(C)).expectAbortReason(Code.BRANCH_MISMATCH);
     }
 
     @Test
     void retryWithADifferentEndpointOrTokenAbortsBeforeTheDecision() {
-        preparing().commit(byName("a"), withEndpoint(Member.of("b", "http://other"))).expectAbortReason(Code.BRANCH_MISMATCH);
+        preparing()
+                .commit(byName("a"), withEndpoint(Member.of("b", "http://other")))
+                .expectAbortReason(Code.BRANCH_MISMATCH);
         begun().enlist(A.withWork("t1", 1))
                 .commit()
                 .commit(branch("a", "t2", 1, null))
@@ -230,21 +238,37 @@ class CommitRequestTest {
 
     @Test
     void retryWithDifferentBranchesIsRejectedAfterTheDecision() {
-        deciding().commit(byName("a")).expectRejected(RequestRefusal.BRANCH_MISMATCH).expectPhase(Phase.DECIDING);
+        deciding()
+                .commit(byName("a"))
+                .expectRejected(RequestRefusal.BRANCH_MISMATCH)
+                .expectPhase(Phase.DECIDING);
         committing().commit(byName("a"), byName("b"), withEndpoint(C)).expectRejected(RequestRefusal.BRANCH_MISMATCH);
         committing().receiveAck("a").receiveAck("b").commit(byName("c")).expectRejected(RequestRefusal.BRANCH_MISMATCH);
     }
 
     @Test
     void retryWithTheSameBranchesIsAcceptedAfterTheDecision() {
-        deciding().commit(byName("b"), byName("a")).expectAccepted().expectNoActions().expectNoOutcome();
-        committing().commit(byName("b"), byName("a")).expectAccepted().expectNoActions().expectOutcome(Outcome.COMMITTED);
+        deciding()
+                .commit(byName("b"), byName("a"))
+                .expectAccepted()
+                .expectNoActions()
+                .expectNoOutcome();
+        committing()
+                .commit(byName("b"), byName("a"))
+                .expectAccepted()
+                .expectNoActions()
+                .expectOutcome(Outcome.COMMITTED);
         committing().commit().expectAccepted().expectNoActions();
     }
 
     @Test
     void anyCommitRequestAfterAnAbortReturnsAborted() {
-        preparing().abort().commit(byName("c")).expectAccepted().expectNoActions().expectOutcome(Outcome.ABORTED);
+        preparing()
+                .abort()
+                .commit(byName("c"))
+                .expectAccepted()
+                .expectNoActions()
+                .expectOutcome(Outcome.ABORTED);
         begun().abort().commit().expectAccepted().expectNoActions().expectOutcome(Outcome.ABORTED);
     }
 }

@@ -11,9 +11,9 @@ import static io.assent.protocol.twophase.CoordinatorScript.deciding;
 import static io.assent.protocol.twophase.CoordinatorScript.preparing;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.assent.protocol.TestIds;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.RequestRefusal;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.Vote;
 import io.assent.protocol.coordinator.CoordinatorEvent;
 import io.assent.protocol.coordinator.Phase;
@@ -46,13 +46,22 @@ class CommitTransitionsTest {
 
     @Test
     void ignoresAnAbortRequestWhileTheDecisionIsBeingLogged_L4() {
-        deciding().abort().expectAccepted().expectNoActions().expectPhase(Phase.DECIDING).expectNoOutcome();
+        deciding()
+                .abort()
+                .expectAccepted()
+                .expectNoActions()
+                .expectPhase(Phase.DECIDING)
+                .expectNoOutcome();
         assertThat(deciding().abort().role().reason()).isNull();
     }
 
     @Test
     void ignoresALateNoVoteWhileTheDecisionIsBeingLogged_L4() {
-        deciding().receiveVote("a", Vote.NO).expectNoActions().expectPhase(Phase.DECIDING).expectMembers(A.withVote(Vote.YES), B.withVote(Vote.YES));
+        deciding()
+                .receiveVote("a", Vote.NO)
+                .expectNoActions()
+                .expectPhase(Phase.DECIDING)
+                .expectMembers(A.withVote(Vote.YES), B.withVote(Vote.YES));
     }
 
     @Test
@@ -62,8 +71,10 @@ class CommitTransitionsTest {
 
     @Test
     void sendsCommitWithTheFullMemberListOnlyToYesVoters() {
-        CoordinatorScript script =
-                preparing().receiveVote("a", Vote.YES).receiveVote("b", Vote.READ_ONLY).applyNextRecord();
+        CoordinatorScript script = preparing()
+                .receiveVote("a", Vote.YES)
+                .receiveVote("b", Vote.READ_ONLY)
+                .applyNextRecord();
         script.expectActions("send COMMIT a").expectPhase(Phase.COMMITTING).expectOutcome(Outcome.COMMITTED);
         assertThat(script.messageTo("a"))
                 .isEqualTo(new Message.Commit(
@@ -157,7 +168,10 @@ class CommitTransitionsTest {
     @Test
     void ignoresAnAcknowledgementMeantForAnEarlierLeader() {
         Message older = new Message.Commit(T, "a", BIRTH_TERM - 1, List.of());
-        committing().receive(older, new Reply.Acknowledged(T, "a")).expectNoActions().expectPendingMessages("COMMIT a", "COMMIT b");
+        committing()
+                .receive(older, new Reply.Acknowledged(T, "a"))
+                .expectNoActions()
+                .expectPendingMessages("COMMIT a", "COMMIT b");
     }
 
     @Test

@@ -254,8 +254,11 @@ class CoordinatorPropertyTest {
                         .isTrue();
             }
             if (reportedOutcome == Outcome.ABORTED) {
-                boolean abortConfirmed = outcome == Known.ABORTED || outcome == Known.DEAD || seen.contains("OnePhaseResult");
-                assertThat(abortConfirmed || !everDispatchedBefore()).as("M26 %s", when).isTrue();
+                boolean abortConfirmed =
+                        outcome == Known.ABORTED || outcome == Known.DEAD || seen.contains("OnePhaseResult");
+                assertThat(abortConfirmed || !everDispatchedBefore())
+                        .as("M26 %s", when)
+                        .isTrue();
             }
             if (role.settled() && everDispatchedBefore()) {
                 boolean noOutcome = role.outcome() == null;

@@ -3,12 +3,12 @@ package io.assent.protocol.twophase;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.protocol.AbortReason;
-import io.assent.protocol.TestIds;
 import io.assent.protocol.CommitMember;
 import io.assent.protocol.HeuristicKind;
 import io.assent.protocol.Member;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.RequestRefusal;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.Vote;
 import io.assent.protocol.coordinator.CoordinatorEvent;
@@ -101,7 +101,10 @@ final class CoordinatorScript {
     }
 
     static CoordinatorScript committing() {
-        return deciding().applyNextRecord().expectActions("send COMMIT a", "send COMMIT b").expectPhase(Phase.COMMITTING);
+        return deciding()
+                .applyNextRecord()
+                .expectActions("send COMMIT a", "send COMMIT b")
+                .expectPhase(Phase.COMMITTING);
     }
 
     /** Applies the records in the birth term, then lets the leader of the given term take over. */

@@ -138,6 +138,10 @@ class FinishedByAnotherLeaderTest {
         begun().enlist(A).readLogStatus().expectNoActions().expectPhase(Phase.ACTIVE);
         preparing().readLogStatus().expectNoActions().expectPhase(Phase.PREPARING);
         deciding().readLogStatus().expectNoActions().expectPhase(Phase.DECIDING);
-        takenOverDelegated().readLogStatus().expectNoActions().expectPhase(Phase.DELEGATED).expectNotRemovable();
+        takenOverDelegated()
+                .readLogStatus()
+                .expectNoActions()
+                .expectPhase(Phase.DELEGATED)
+                .expectNotRemovable();
     }
 }

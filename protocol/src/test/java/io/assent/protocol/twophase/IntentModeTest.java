@@ -9,10 +9,10 @@ import static io.assent.protocol.twophase.CoordinatorScript.begun;
 import static io.assent.protocol.twophase.CoordinatorScript.begunWithKey;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.assent.protocol.TestIds;
 import io.assent.protocol.Member;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.RequestRefusal;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.Vote;
 import io.assent.protocol.coordinator.CoordinatorEvent;
 import io.assent.protocol.coordinator.IntentLog;
@@ -53,15 +53,24 @@ class IntentModeTest {
 
     @Test
     void offModeDoesNotLogAnAbortBeforeTheDecision() {
-        begun(IntentLog.OFF).enlist(A).commit().abort().expectActions("send ABORT a").expectOutcome(Outcome.ABORTED);
+        begun(IntentLog.OFF)
+                .enlist(A)
+                .commit()
+                .abort()
+                .expectActions("send ABORT a")
+                .expectOutcome(Outcome.ABORTED);
     }
 
     // PREPARE
 
     @Test
     void prepareModeLogsTheMembersWithoutDelayingPrepare() {
-        CoordinatorScript script =
-                begun(IntentLog.PREPARE).expectNoActions().enlist(A).expectNoActions().enlist(B).commit();
+        CoordinatorScript script = begun(IntentLog.PREPARE)
+                .expectNoActions()
+                .enlist(A)
+                .expectNoActions()
+                .enlist(B)
+                .commit();
         script.expectActions("log ENROLL with members", "send PREPARE a", "send PREPARE b");
         assertThat(script.record()).isEqualTo(new LogRecord.Enrolled(T, List.of(A, B), 1_000, DEADLINE, null, null));
         script.receiveVote("a", Vote.YES).receiveVote("b", Vote.YES).expectActions("log DECIDE");
@@ -83,7 +92,12 @@ class IntentModeTest {
 
     @Test
     void prepareModeLogsAnAbortAfterPrepareBeforeReportingTheOutcome() {
-        begun(IntentLog.PREPARE).enlist(A).commit().abort().expectActions("log ABORTED").expectNoOutcome();
+        begun(IntentLog.PREPARE)
+                .enlist(A)
+                .commit()
+                .abort()
+                .expectActions("log ABORTED")
+                .expectNoOutcome();
     }
 
     @Test
@@ -103,7 +117,8 @@ class IntentModeTest {
 
     @Test
     void beginModeLogsTheTransactionAtBeginAndItsMembersAtPrepare() {
-        CoordinatorScript script = begun(IntentLog.BEGIN).expectActions("log ENROLL").expectPhase(Phase.ACTIVE);
+        CoordinatorScript script =
+                begun(IntentLog.BEGIN).expectActions("log ENROLL").expectPhase(Phase.ACTIVE);
         assertThat(script.record()).isEqualTo(new LogRecord.Enrolled(T, null, 1_000, DEADLINE, null, null));
         script.applyNextRecord()
                 .expectNoActions()
@@ -118,12 +133,19 @@ class IntentModeTest {
     @Test
     void beginModeLogsASelfEnlistedBranchWithAProvisionalNoVote() {
         Member itself = A.withWork("k1", 0);
-        CoordinatorScript script =
-                begun(IntentLog.BEGIN).applyNextRecord().enlist(itself).expectAccepted().expectActions("log ENROLL with members");
+        CoordinatorScript script = begun(IntentLog.BEGIN)
+                .applyNextRecord()
+                .enlist(itself)
+                .expectAccepted()
+                .expectActions("log ENROLL with members");
         assertThat(script.record())
                 .isEqualTo(new LogRecord.Enrolled(
                         T, List.of(A.withWork("none", 0).withVote(Vote.NO)), 1_000, DEADLINE, null, null));
-        script.applyNextRecord().expectNoActions().expectMembers(itself).commit().expectActions("log ENROLL with members", "send PREPARE a");
+        script.applyNextRecord()
+                .expectNoActions()
+                .expectMembers(itself)
+                .commit()
+                .expectActions("log ENROLL with members", "send PREPARE a");
     }
 
     @Test
@@ -145,7 +167,11 @@ class IntentModeTest {
 
     @Test
     void beginModeLogsATimeoutAbortBeforeNotifyingMembers() {
-        begun(IntentLog.BEGIN).enlist(A).fireTimer().expectActions("log ABORTED").expectPhase(Phase.ABORT_DISPATCHED);
+        begun(IntentLog.BEGIN)
+                .enlist(A)
+                .fireTimer()
+                .expectActions("log ABORTED")
+                .expectPhase(Phase.ABORT_DISPATCHED);
     }
 
     // With an idempotency key

@@ -5,16 +5,16 @@ import static io.assent.protocol.twophase.CoordinatorScript.B;
 import static io.assent.protocol.twophase.CoordinatorScript.BIRTH_TERM;
 import static io.assent.protocol.twophase.CoordinatorScript.T;
 import static io.assent.protocol.twophase.CoordinatorScript.begun;
-import static io.assent.protocol.twophase.CoordinatorScript.committing;
 import static io.assent.protocol.twophase.CoordinatorScript.begunWithKey;
 import static io.assent.protocol.twophase.CoordinatorScript.byName;
+import static io.assent.protocol.twophase.CoordinatorScript.committing;
 import static io.assent.protocol.twophase.CoordinatorScript.preparing;
 
 import io.assent.protocol.AbortReason.Code;
-import io.assent.protocol.TestIds;
 import io.assent.protocol.HeuristicKind;
 import io.assent.protocol.Member;
 import io.assent.protocol.Outcome;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.Vote;
 import io.assent.protocol.coordinator.IntentLog;
 import io.assent.protocol.coordinator.Phase;
@@ -66,11 +66,16 @@ class LateLogResultsTest {
     }
 
     private static CoordinatorScript withKeyTaken(CoordinatorScript script) {
-        return script.applyExternalRecord(new LogRecord.Enrolled(TestIds.born(5, 1), null, 1, 2, KEY, "digest"), BIRTH_TERM);
+        return script.applyExternalRecord(
+                new LogRecord.Enrolled(TestIds.born(5, 1), null, 1, 2, KEY, "digest"), BIRTH_TERM);
     }
 
     private static void assertDropped(CoordinatorScript script) {
-        script.expectNoActions().expectPhase(Phase.DROPPED).expectNoOutcome().expectNoPendingMessages().expectRemovable();
+        script.expectNoActions()
+                .expectPhase(Phase.DROPPED)
+                .expectNoOutcome()
+                .expectNoPendingMessages()
+                .expectRemovable();
     }
 
     @ParameterizedTest
@@ -230,6 +235,7 @@ class LateLogResultsTest {
                 .expectActions("log ONE_PHASE_RESULT ABORTED")
                 .applyExternalRecord(new LogRecord.OnePhaseResult(T, Outcome.ABORTED, 1), BIRTH_TERM);
         assertDropped(withKeyTaken(recorded).applyNextRecord());
-        assertDropped(delegatedBeforeEnrolled().receiveOutcome("a", Outcome.ABORTED).receiveLogResult(Known.SLOT_ELSEWHERE));
+        assertDropped(
+                delegatedBeforeEnrolled().receiveOutcome("a", Outcome.ABORTED).receiveLogResult(Known.SLOT_ELSEWHERE));
     }
 }

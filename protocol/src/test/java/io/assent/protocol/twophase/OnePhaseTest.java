@@ -45,7 +45,10 @@ class OnePhaseTest {
     }
 
     private static CoordinatorScript delegated() {
-        return delegating().applyNextRecord().expectActions("send COMMIT_ONE_PHASE a").expectPhase(Phase.DELEGATED);
+        return delegating()
+                .applyNextRecord()
+                .expectActions("send COMMIT_ONE_PHASE a")
+                .expectPhase(Phase.DELEGATED);
     }
 
     // Choosing one-phase commit
@@ -86,14 +89,25 @@ class OnePhaseTest {
         for (CoordinatorScript script : new CoordinatorScript[] {delegating(), delegated()}) {
             Phase phase = script.role().phase();
             assertThat(script.role().timer()).isEqualTo(Timer.NONE);
-            script.fireTimer().expectNoActions().expectPhase(phase).abort().expectAccepted().expectNoActions().expectPhase(phase).expectNoOutcome();
+            script.fireTimer()
+                    .expectNoActions()
+                    .expectPhase(phase)
+                    .abort()
+                    .expectAccepted()
+                    .expectNoActions()
+                    .expectPhase(phase)
+                    .expectNoOutcome();
             assertThat(script.role().reason()).isNull();
         }
     }
 
     @Test
     void retriesAfterALostReplyInsteadOfPresumingAbort_M14() {
-        delegated().fireTimer().expectPendingMessages("COMMIT_ONE_PHASE a").expectNoOutcome().expectNotRemovable();
+        delegated()
+                .fireTimer()
+                .expectPendingMessages("COMMIT_ONE_PHASE a")
+                .expectNoOutcome()
+                .expectNotRemovable();
     }
 
     @Test
@@ -105,7 +119,10 @@ class OnePhaseTest {
                 .expectNoPendingMessages()
                 .expectNotRemovable();
         assertThat(script.record()).isEqualTo(new LogRecord.OnePhaseResult(T, Outcome.COMMITTED, NOW));
-        script.applyNextRecord().expectPhase(Phase.COMMITTED).expectOutcome(Outcome.COMMITTED).expectRemovable();
+        script.applyNextRecord()
+                .expectPhase(Phase.COMMITTED)
+                .expectOutcome(Outcome.COMMITTED)
+                .expectRemovable();
         assertThat(OutcomeReader.read(script.log(), null, T).forBranch("a")).isEqualTo(OutcomeReader.Status.COMMITTED);
     }
 
@@ -168,14 +185,21 @@ class OnePhaseTest {
     @Test
     void rejectsAnAbortRequestOnlyIfTheMemberCommitted() {
         delegated().receiveOutcome("a", Outcome.COMMITTED).abort().expectRejected(RequestRefusal.ALREADY_COMMITTED);
-        delegated().receiveOutcome("a", Outcome.ABORTED).abort().expectAccepted().expectNoActions();
+        delegated()
+                .receiveOutcome("a", Outcome.ABORTED)
+                .abort()
+                .expectAccepted()
+                .expectNoActions();
     }
 
     // Other log results
 
     @Test
     void abortsWhenTheOnePhaseRecordReachesTheLogInALaterTerm() {
-        delegating().applyNextRecordInTerm(BIRTH_TERM + 1).expectActions("send ABORT a").expectOutcome(Outcome.ABORTED);
+        delegating()
+                .applyNextRecordInTerm(BIRTH_TERM + 1)
+                .expectActions("send ABORT a")
+                .expectOutcome(Outcome.ABORTED);
     }
 
     @Test

@@ -5,9 +5,9 @@ import static io.assent.protocol.twophase.CoordinatorScript.B;
 import static io.assent.protocol.twophase.CoordinatorScript.BIRTH_TERM;
 import static io.assent.protocol.twophase.CoordinatorScript.DEADLINE;
 import static io.assent.protocol.twophase.CoordinatorScript.T;
-import static io.assent.protocol.twophase.CoordinatorScript.withEndpoint;
 import static io.assent.protocol.twophase.CoordinatorScript.byName;
 import static io.assent.protocol.twophase.CoordinatorScript.takenOver;
+import static io.assent.protocol.twophase.CoordinatorScript.withEndpoint;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.protocol.AbortReason.Code;
@@ -95,7 +95,9 @@ class TakeOverTest {
 
     private static CoordinatorScript onePhase() {
         CoordinatorScript script = takenOver(NEW_TERM, new LogRecord.OnePhase(T, A.withWork("t", 2), 1, 2));
-        return script.expectActions("send INQUIRE with fence a").expectPhase(Phase.DELEGATED).expectNoOutcome();
+        return script.expectActions("send INQUIRE with fence a")
+                .expectPhase(Phase.DELEGATED)
+                .expectNoOutcome();
     }
 
     @Test
@@ -130,20 +132,33 @@ class TakeOverTest {
         CoordinatorScript script = onePhase().receiveState("a", BranchState.PREPARED);
         script.expectActions("send COMMIT_ONE_PHASE a");
         assertThat(script.messageTo("a")).isEqualTo(new Message.CommitOnePhase(T, "a", NEW_TERM, "t", 2));
-        script.expectPendingMessages("COMMIT_ONE_PHASE a").receiveOutcome("a", Outcome.COMMITTED).expectActions("log ONE_PHASE_RESULT COMMITTED");
+        script.expectPendingMessages("COMMIT_ONE_PHASE a")
+                .receiveOutcome("a", Outcome.COMMITTED)
+                .expectActions("log ONE_PHASE_RESULT COMMITTED");
     }
 
     @Test
     void retriesTheInquiryWhenTheOnePhaseMemberReportsAnInconclusiveState() {
         for (BranchState state :
                 new BranchState[] {BranchState.UNKNOWN, BranchState.NOT_VOTED, BranchState.PRE_COMMITTED}) {
-            onePhase().receiveState("a", state).expectNoActions().expectNoOutcome().expectPendingMessages("INQUIRE with fence a");
+            onePhase()
+                    .receiveState("a", state)
+                    .expectNoActions()
+                    .expectNoOutcome()
+                    .expectPendingMessages("INQUIRE with fence a");
         }
     }
 
     @Test
     void pendingOnePhaseCommitStaysUndecidedAfterATimeoutOrAnAbortRequest_M14() {
-        onePhase().fireTimer().expectNoActions().abort().expectAccepted().expectNoActions().expectNoOutcome().expectNotRemovable();
+        onePhase()
+                .fireTimer()
+                .expectNoActions()
+                .abort()
+                .expectAccepted()
+                .expectNoActions()
+                .expectNoOutcome()
+                .expectNotRemovable();
         assertThat(onePhase().role().timer()).isEqualTo(Timer.NONE);
     }
 
@@ -370,6 +385,10 @@ class TakeOverTest {
     @Test
     void soleMemberCanCommitInOnePhaseAfterEnlistmentsAreLost() {
         Member sole = new Member("a", "http://a", null, Member.DEFAULT_PROTOCOLS, true, null, null, null);
-        enlistmentsLost().commit(withEndpoint(sole)).expectActions("log ONE_PHASE").applyNextRecord().expectActions("send COMMIT_ONE_PHASE a");
+        enlistmentsLost()
+                .commit(withEndpoint(sole))
+                .expectActions("log ONE_PHASE")
+                .applyNextRecord()
+                .expectActions("send COMMIT_ONE_PHASE a");
     }
 }

@@ -6,9 +6,9 @@ import static io.assent.protocol.twophase.CoordinatorScript.BIRTH_TERM;
 import static io.assent.protocol.twophase.CoordinatorScript.DEADLINE;
 import static io.assent.protocol.twophase.CoordinatorScript.NOW;
 import static io.assent.protocol.twophase.CoordinatorScript.T;
-import static io.assent.protocol.twophase.CoordinatorScript.withEndpoint;
 import static io.assent.protocol.twophase.CoordinatorScript.begun;
 import static io.assent.protocol.twophase.CoordinatorScript.preparing;
+import static io.assent.protocol.twophase.CoordinatorScript.withEndpoint;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.protocol.AbortReason.Code;
@@ -35,13 +35,23 @@ class VotingTransitionsTest {
 
     @Test
     void beginCreatesAnActiveTransactionAndLogsNothing() {
-        begun().expectNoActions().expectPhase(Phase.ACTIVE).expectNoOutcome().expectNoPendingMessages().expectNotRemovable();
+        begun().expectNoActions()
+                .expectPhase(Phase.ACTIVE)
+                .expectNoOutcome()
+                .expectNoPendingMessages()
+                .expectNotRemovable();
         assertThat(begun().role().timer()).isEqualTo(Timer.DEADLINE);
     }
 
     @Test
     void enlistingAddsAMemberToAnActiveTransaction() {
-        begun().enlist(A).expectAccepted().expectNoActions().enlist(B).expectNoActions().expectMembers(A, B).expectPhase(Phase.ACTIVE);
+        begun().enlist(A)
+                .expectAccepted()
+                .expectNoActions()
+                .enlist(B)
+                .expectNoActions()
+                .expectMembers(A, B)
+                .expectPhase(Phase.ACTIVE);
     }
 
     @Test
@@ -62,7 +72,9 @@ class VotingTransitionsTest {
     @Test
     void rejectsEnlistmentOfAParticipantWithoutTwoPhaseSupport() {
         Member other = new Member("x", "http://x", null, List.of(Protocol.THREE_PHASE), false, null, null, null);
-        begun().enlist(other).expectRejected(RequestRefusal.UNSUPPORTED_PROTOCOL).expectPhase(Phase.ACTIVE);
+        begun().enlist(other)
+                .expectRejected(RequestRefusal.UNSUPPORTED_PROTOCOL)
+                .expectPhase(Phase.ACTIVE);
     }
 
     @Test
@@ -112,18 +124,29 @@ class VotingTransitionsTest {
                 .expectPhase(Phase.ABORTING)
                 .expectAbortReason(Code.VOTE_NO)
                 .expectOutcome(Outcome.ABORTED);
-        assertThat(begun().commit(withEndpoint(B.withVote(Vote.NO))).role().reason().branch())
+        assertThat(begun().commit(withEndpoint(B.withVote(Vote.NO)))
+                        .role()
+                        .reason()
+                        .branch())
                 .isEqualTo("b");
     }
 
     @Test
     void deadlineAbortsAnActiveTransaction() {
-        begun().enlist(A).fireTimer().expectActions("send ABORT a").expectPhase(Phase.ABORTING).expectAbortReason(Code.TIMEOUT);
+        begun().enlist(A)
+                .fireTimer()
+                .expectActions("send ABORT a")
+                .expectPhase(Phase.ABORTING)
+                .expectAbortReason(Code.TIMEOUT);
     }
 
     @Test
     void abortRequestAbortsAnActiveTransaction() {
-        begun().enlist(A).abort().expectActions("send ABORT a").expectPhase(Phase.ABORTING).expectAbortReason(Code.INITIATOR);
+        begun().enlist(A)
+                .abort()
+                .expectActions("send ABORT a")
+                .expectPhase(Phase.ABORTING)
+                .expectAbortReason(Code.INITIATOR);
     }
 
     @Test
@@ -165,7 +188,9 @@ class VotingTransitionsTest {
     void ignoresAVoteFromANonMember() {
         CoordinatorScript script = preparing();
         Message toA = new Message.Prepare(T, "a", BIRTH_TERM, List.of(A, B), DEADLINE, null, null);
-        script.receive(toA, new Reply.Voted(T, "stranger", Vote.NO, null)).expectNoActions().expectPhase(Phase.PREPARING);
+        script.receive(toA, new Reply.Voted(T, "stranger", Vote.NO, null))
+                .expectNoActions()
+                .expectPhase(Phase.PREPARING);
     }
 
     @Test
@@ -177,7 +202,8 @@ class VotingTransitionsTest {
                 .expectPhase(Phase.ABORTING)
                 .expectAbortReason(Code.VOTE_NO)
                 .expectOutcome(Outcome.ABORTED);
-        assertThat(preparing().receiveVote("b", Vote.NO).role().reason().message()).isEqualTo("no money");
+        assertThat(preparing().receiveVote("b", Vote.NO).role().reason().message())
+                .isEqualTo("no money");
     }
 
     @Test
@@ -203,7 +229,10 @@ class VotingTransitionsTest {
 
     @Test
     void retriesPrepareOnlyForMembersThatHaveNotVoted() {
-        preparing().expectPendingMessages("PREPARE a", "PREPARE b").receiveVote("a", Vote.YES).expectPendingMessages("PREPARE b");
+        preparing()
+                .expectPendingMessages("PREPARE a", "PREPARE b")
+                .receiveVote("a", Vote.YES)
+                .expectPendingMessages("PREPARE b");
     }
 
     @Test
@@ -211,7 +240,9 @@ class VotingTransitionsTest {
         CoordinatorScript script = preparing();
         for (long other : new long[] {BIRTH_TERM - 1, BIRTH_TERM + 1}) {
             Message older = new Message.Prepare(T, "a", other, List.of(A, B), DEADLINE, null, null);
-            script.receive(older, new Reply.Voted(T, "a", Vote.YES, null)).expectNoActions().expectMembers(A, B);
+            script.receive(older, new Reply.Voted(T, "a", Vote.YES, null))
+                    .expectNoActions()
+                    .expectMembers(A, B);
         }
     }
 

@@ -113,8 +113,7 @@ class ReleasedBankIT {
 
     private void killBetweenVoteAndCommit(Server coordinator, Server payer, Server payee) {
         ScriptedTransfers transfers = new ScriptedTransfers(
-                new RestCoordinatorClient(
-                        List.of(coordinator.url()), null, Timeouts.REQUEST, Timeouts.REQUEST),
+                new RestCoordinatorClient(List.of(coordinator.url()), null, Timeouts.REQUEST, Timeouts.REQUEST),
                 Protocol.TWO_PHASE);
         for (Server victim : List.of(payer, payee)) {
             transfers.execute(List.of(transfers.debit(payer, "1", true), transfers.credit(payee, "1", true), id -> {

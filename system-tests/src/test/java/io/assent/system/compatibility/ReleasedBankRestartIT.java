@@ -19,10 +19,13 @@ class ReleasedBankRestartIT {
 
     @ParameterizedTest
     @MethodSource("io.assent.system.compatibility.Release#all")
-    void aRollingRestartOfTheCoordinatorsAbortsNoTransfer(Release release, @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory)
-            throws IOException {
+    void aRollingRestartOfTheCoordinatorsAbortsNoTransfer(
+            Release release, @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory) throws IOException {
         try (LocalCluster cluster = new LocalCluster(
-                Timeouts.withSlowElections(TestJars.coordinator().program()), release.bank().program(), directory, Databases.EMBEDDED)) {
+                Timeouts.withSlowElections(TestJars.coordinator().program()),
+                release.bank().program(),
+                directory,
+                Databases.EMBEDDED)) {
             RollingRestarts.run(cluster, cluster.coordinators().size());
         }
     }

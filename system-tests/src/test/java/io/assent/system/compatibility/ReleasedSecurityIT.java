@@ -80,7 +80,8 @@ class ReleasedSecurityIT {
         transfer(signed, secondShared, Protocol.TWO_PHASE);
         Pattern remedy =
                 Pattern.compile(secondShared.url() + ".*list its host in assent.security.participant-secret-hosts");
-        Polling.within(Timeouts.CONDITION, () -> remedy.matcher(coordinatorLog()).find());
+        Polling.within(
+                Timeouts.CONDITION, () -> remedy.matcher(coordinatorLog()).find());
         assertThat(coordinatorLog()).containsPattern(remedy);
     }
 

@@ -61,7 +61,9 @@ class MovedHostIT {
     private List<String> program() throws IOException {
         Path services = directory.resolve("names/META-INF/services");
         Files.createDirectories(services);
-        Files.writeString(services.resolve("java.net.spi.InetAddressResolverProvider"), HostsFileResolverProvider.class.getName());
+        Files.writeString(
+                services.resolve("java.net.spi.InetAddressResolverProvider"),
+                HostsFileResolverProvider.class.getName());
         return TestJars.coordinator()
                 .programWith(
                         List.of(

@@ -59,7 +59,10 @@ class PausedLeaderIT {
             properties.add("--assent.node.id=n" + i);
             properties.add("--assent.node.data-dir=" + directory.resolve("data-n" + i));
             nodes.add(servers.start(
-                    "n" + i, URI.create(urls.get(i)), Timeouts.withSlowElections(TestJars.coordinator().program()), properties));
+                    "n" + i,
+                    URI.create(urls.get(i)),
+                    Timeouts.withSlowElections(TestJars.coordinator().program()),
+                    properties));
         }
         servers.awaitReady();
     }
@@ -73,7 +76,8 @@ class PausedLeaderIT {
         int newLeader = awaitLeaderOtherThan(oldLeader, witness);
 
         String committed = begin(urls.get(witness));
-        assertThat(commit(urls.get(newLeader), committed, Timeouts.REQUEST).statusCode()).isEqualTo(200);
+        assertThat(commit(urls.get(newLeader), committed, Timeouts.REQUEST).statusCode())
+                .isEqualTo(200);
         assertThat(stringField(
                         "code", read(urls.get(witness), open, "linearizable").body()))
                 .isEqualTo("COORDINATOR_LOST");
@@ -161,7 +165,8 @@ class PausedLeaderIT {
     }
 
     private HttpResponse<String> commit(String url, String id, Duration wait) throws IOException {
-        return PlainHttp.post(url + "/v1/transactions/" + id + "/commit", "{\"branches\":[],\"wait\":\"" + wait + "\"}");
+        return PlainHttp.post(
+                url + "/v1/transactions/" + id + "/commit", "{\"branches\":[],\"wait\":\"" + wait + "\"}");
     }
 
     private HttpResponse<String> read(String url, String id, String consistency) throws IOException {

@@ -47,14 +47,16 @@ class SuspendedEmbeddedNodeIT {
             host.awaitReady(Timeouts.CONDITION, () -> Files.exists(directory.resolve("url")));
             String url = Files.readString(directory.resolve("url"));
             host.awaitReady(Timeouts.CONDITION, () -> PlainHttp.status(url + "/actuator/health/readiness") == 200);
-            String begun = PlainHttp.post(url + "/v1/transactions", "{\"timeout\":\"10m\"}").body();
+            String begun = PlainHttp.post(url + "/v1/transactions", "{\"timeout\":\"10m\"}")
+                    .body();
             String id = JsonMapper.shared().readTree(begun).required("id").asString();
 
             host.signal("STOP");
             Polling.pause(Duration.ofSeconds(4)); // Twice the pause after which a leader steps down by default.
             host.signal("CONT");
 
-            HttpResponse<String> commit = PlainHttp.post(url + "/v1/transactions/" + id + "/commit", "{\"branches\":[]}");
+            HttpResponse<String> commit =
+                    PlainHttp.post(url + "/v1/transactions/" + id + "/commit", "{\"branches\":[]}");
             assertThat(commit.body()).contains("\"outcome\":\"COMMITTED\"");
         }
     }

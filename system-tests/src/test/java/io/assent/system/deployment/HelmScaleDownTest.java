@@ -53,8 +53,8 @@ class HelmScaleDownTest {
             shop | 0=ACTIVE 1=ACTIVE 2=ACTIVE | 3 | true  | lower "replicas"
             test | 0=ACTIVE 1=ACTIVE          | 1 | true  | does not belong to the release tx in the namespace shop
             """)
-    void changesNothingIfTheClusterIsUnsettledNeedsTheNodesOrBelongsToAnotherRelease(String namespace, String nodes, int replicas, boolean settled, String message)
-            throws IOException {
+    void changesNothingIfTheClusterIsUnsettledNeedsTheNodesOrBelongsToAnotherRelease(
+            String namespace, String nodes, int replicas, boolean settled, String message) throws IOException {
         Command.Result result = step(layout(namespace, nodes, replicas, settled), 202);
 
         assertThat(result.output()).contains(message);

@@ -91,7 +91,8 @@ class HelmScalingTest {
             false | 5 | 3@7 | nodes=3 initialNodes=3
             true  | 3 |     | nodes=3
             """)
-    void acceptsAnUpgradeThatKeepsInitialNodesAndRemovesOnlyDrainedNodes(boolean earlierChart, int pods, String permit, String values) throws IOException {
+    void acceptsAnUpgradeThatKeepsInitialNodesAndRemovesOnlyDrainedNodes(
+            boolean earlierChart, int pods, String permit, String values) throws IOException {
         JsonNode upgraded =
                 upgrade(installed(earlierChart, pods, permit), values).statefulSet();
 
@@ -108,7 +109,8 @@ class HelmScalingTest {
             false | 5 | 3@6 | nodes=3 initialNodes=3 | deploy/helm/scale-down shop tx 3
             true  | 3 |     | nodes=5 initialNodes=3 | First upgrade with nodes=3
             """)
-    void rejectsAnUpgradeThatChangesInitialNodesOrScalesWithoutPreparation(boolean earlierChart, int pods, String permit, String values, String message) {
+    void rejectsAnUpgradeThatChangesInitialNodesOrScalesWithoutPreparation(
+            boolean earlierChart, int pods, String permit, String values, String message) {
         assertThatThrownBy(() -> upgrade(installed(earlierChart, pods, permit), values))
                 .hasMessageContaining(message);
     }

@@ -85,7 +85,10 @@ class ClusterPageIT {
                 .map(argument -> localize(argument, node))
                 .toList();
         return new Server(
-                node.id(), node.url(), Jvm.command(Timeouts.withSlowElections(TestJars.coordinator().program()), arguments), directory);
+                node.id(),
+                node.url(),
+                Jvm.command(Timeouts.withSlowElections(TestJars.coordinator().program()), arguments),
+                directory);
     }
 
     private static boolean hasFormed(String response) {

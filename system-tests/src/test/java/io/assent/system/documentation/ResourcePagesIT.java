@@ -54,7 +54,10 @@ class ResourcePagesIT {
         all.add("--assent.coordinators=" + coordinator.url());
         all.add("--spring.datasource.url=" + database(page));
         shop = servers.start(
-                page, Ports.freeUrl(), Timeouts.withLongServiceTimeouts(PageExample.compile(page + ".md", sample, libraries, directory)), all);
+                page,
+                Ports.freeUrl(),
+                Timeouts.withLongServiceTimeouts(PageExample.compile(page + ".md", sample, libraries, directory)),
+                all);
         shop.awaitReady(Timeouts.CONDITION, () -> PlainHttp.status(shop.url() + "/") == 404);
     }
 

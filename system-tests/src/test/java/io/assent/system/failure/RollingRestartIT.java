@@ -38,7 +38,10 @@ class RollingRestartIT {
 
     private void createCluster(String... options) {
         cluster = new LocalCluster(
-                Timeouts.withSlowElections(TestJars.coordinator().program(options)), TestJars.bank().program(), directory, Databases.EMBEDDED);
+                Timeouts.withSlowElections(TestJars.coordinator().program(options)),
+                TestJars.bank().program(),
+                directory,
+                Databases.EMBEDDED);
     }
 
     private void verifyLogs() throws IOException {

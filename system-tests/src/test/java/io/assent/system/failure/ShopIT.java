@@ -40,7 +40,8 @@ class ShopIT {
         CheckoutCluster.Programs programs = new CheckoutCluster.Programs(
                 Timeouts.withSlowElections(TestJars.coordinator().program()),
                 Timeouts.withLongServiceTimeouts(TestJars.bank().program()),
-                Timeouts.withLongServiceTimeouts(ExtractedJar.extract(TestJars.CHECKOUT, directory.resolve("jar")).program()));
+                Timeouts.withLongServiceTimeouts(ExtractedJar.extract(TestJars.CHECKOUT, directory.resolve("jar"))
+                        .program()));
         cluster = new CheckoutCluster(programs, directory, Databases.EMBEDDED, List.of());
         cluster.start();
         ShopClient shop = new ShopClient(cluster);

@@ -76,7 +76,8 @@ final class SecuredCluster implements AutoCloseable {
             coordinators.add(start(node, coordinatorProgram(), coordinatorArguments(node, NODES)));
         }
         for (String bank : List.of("bank-a", "bank-b")) {
-            banks.add(start(bank, Timeouts.withLongServiceTimeouts(TestJars.bank().program()), bankArguments(bank)));
+            banks.add(
+                    start(bank, Timeouts.withLongServiceTimeouts(TestJars.bank().program()), bankArguments(bank)));
         }
         for (Server server : all()) {
             server.awaitReady(Timeouts.CONDITION, () -> isReady(server));

@@ -8,8 +8,8 @@ import io.assent.coordinator.routing.ClusterProperties;
 import io.assent.coordinator.security.Credentials;
 import io.assent.protocol.AcceptorId;
 import io.assent.protocol.AcceptorList;
-import io.assent.protocol.TestIds;
 import io.assent.protocol.Protocol;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.paxoscommit.Acceptance;
 import io.assent.protocol.paxoscommit.AcceptorReply;
@@ -145,7 +145,8 @@ class AcceptorWireTest {
 
     @Test
     void encodesPhase2aRequestsAndDecodesAcceptances() throws Exception {
-        Proposal proposal = new Proposal(MEMBERS, new TreeMap<>(Map.of("a", BranchValue.PREPARED, "b", BranchValue.ABORTED)));
+        Proposal proposal =
+                new Proposal(MEMBERS, new TreeMap<>(Map.of("a", BranchValue.PREPARED, "b", BranchValue.ABORTED)));
 
         assertThat(send(new AcceptorRequest.Phase2a(ID, new Ballot(7), proposal), "{'type':'ACCEPTED'}"))
                 .isEqualTo(new AcceptorReply.Phase2b(ID, new Ballot(7)));

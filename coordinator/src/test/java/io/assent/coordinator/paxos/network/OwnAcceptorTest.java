@@ -7,8 +7,8 @@ import io.assent.coordinator.node.StartupRefusedException;
 import io.assent.coordinator.paxos.storage.AcceptorStoreSettings;
 import io.assent.protocol.AcceptorId;
 import io.assent.protocol.AcceptorList;
-import io.assent.protocol.TestIds;
 import io.assent.protocol.Protocol;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.paxoscommit.AcceptorRequest;
 import io.assent.protocol.paxoscommit.Ballot;
 import io.assent.protocol.state.LogRecord;
@@ -102,7 +102,11 @@ class OwnAcceptorTest {
         acceptor.openOrVerify();
 
         assertThat(acceptor.self()).isNull();
-        assertThat(fatalErrors).singleElement().asString().contains(OTHER.toString()).contains("assent.cluster.join");
+        assertThat(fatalErrors)
+                .singleElement()
+                .asString()
+                .contains(OTHER.toString())
+                .contains("assent.cluster.join");
     }
 
     @Test
@@ -144,7 +148,11 @@ class OwnAcceptorTest {
 
         acceptor.openOrVerify();
 
-        assertThat(fatalErrors).singleElement().asString().contains(OTHER.toString()).contains(self.toString());
+        assertThat(fatalErrors)
+                .singleElement()
+                .asString()
+                .contains(OTHER.toString())
+                .contains(self.toString());
     }
 
     @Test

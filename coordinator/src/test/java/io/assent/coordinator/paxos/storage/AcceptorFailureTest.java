@@ -14,8 +14,8 @@ import static org.assertj.core.api.Assumptions.assumeThat;
 import static org.awaitility.Awaitility.await;
 
 import io.assent.coordinator.node.StartupRefusedException;
-import io.assent.protocol.TestIds;
 import io.assent.protocol.SystemTest;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.paxoscommit.AcceptorReply;
 import java.io.IOException;
 import java.nio.ByteBuffer;

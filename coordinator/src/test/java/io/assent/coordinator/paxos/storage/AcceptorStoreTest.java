@@ -49,13 +49,16 @@ class AcceptorStoreTest {
             self = store.self();
             assertThat(send(store, vote(1))).isInstanceOf(AcceptorReply.VotesAccepted.class);
             assertThat(send(store, promise(2, 7))).isInstanceOf(AcceptorReply.Phase1b.class);
-            assertThat(send(store, new AcceptorRequest.TakeRounds(1, 5))).isEqualTo(new AcceptorReply.RoundsTaken(1, 5));
+            assertThat(send(store, new AcceptorRequest.TakeRounds(1, 5)))
+                    .isEqualTo(new AcceptorReply.RoundsTaken(1, 5));
         }
         try (AcceptorStore store = open(directory, self)) {
             assertThat(store.self()).isEqualTo(self);
             assertThat(hasVote(store, 1)).isTrue();
-            assertThat(send(store, vote(2))).isEqualTo(new AcceptorReply.Refused(Stores.transactionId(2), new Ballot(7)));
-            assertThat(send(store, new AcceptorRequest.TakeRounds(1, 1))).isEqualTo(new AcceptorReply.RoundsTaken(6, 6));
+            assertThat(send(store, vote(2)))
+                    .isEqualTo(new AcceptorReply.Refused(Stores.transactionId(2), new Ballot(7)));
+            assertThat(send(store, new AcceptorRequest.TakeRounds(1, 1)))
+                    .isEqualTo(new AcceptorReply.RoundsTaken(6, 6));
         }
     }
 

@@ -1,8 +1,8 @@
 package io.assent.coordinator.paxos.storage;
 
 import io.assent.protocol.AcceptorId;
-import io.assent.protocol.TestIds;
 import io.assent.protocol.Protocol;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.paxoscommit.AcceptorReply;
 import io.assent.protocol.paxoscommit.AcceptorRequest;

@@ -67,29 +67,25 @@ class DataAccessFrameworksTest {
 
     @Test
     void jdbcJpaAndMyBatisCommitOrRollBackTogetherOnH2() throws SQLException {
-        assertFrameworksShareOneBranch(
-                DatabaseServer.h2().newDatabase());
+        assertFrameworksShareOneBranch(DatabaseServer.h2().newDatabase());
     }
 
     @Test
     @SystemTest
     void jdbcJpaAndMyBatisCommitOrRollBackTogetherOnPostgres() throws SQLException {
-        assertFrameworksShareOneBranch(
-                DatabaseServer.postgres().newDatabase());
+        assertFrameworksShareOneBranch(DatabaseServer.postgres().newDatabase());
     }
 
     @Test
     @SystemTest
     void jdbcJpaAndMyBatisCommitOrRollBackTogetherOnMariaDb() throws SQLException {
-        assertFrameworksShareOneBranch(
-                DatabaseServer.mariaDb().newDatabase());
+        assertFrameworksShareOneBranch(DatabaseServer.mariaDb().newDatabase());
     }
 
     @Test
     @SystemTest
     void jdbcJpaAndMyBatisCommitOrRollBackTogetherOnMariaDbWithTheMySqlDriver() throws SQLException {
-        assertFrameworksShareOneBranch(
-                DatabaseServer.mariaDb().newDatabase().replace("jdbc:mariadb:", "jdbc:mysql:"));
+        assertFrameworksShareOneBranch(DatabaseServer.mariaDb().newDatabase().replace("jdbc:mariadb:", "jdbc:mysql:"));
     }
 
     private void assertFrameworksShareOneBranch(String url) throws SQLException {

@@ -203,7 +203,8 @@ final class FakeCoordinator implements AutoCloseable {
     Batch send(String endpoint, List<String> horizons, Message... messages) {
         List<MessageForm> forms =
                 Arrays.stream(messages).map(m -> MessageForm.of(m, 0)).toList();
-        HttpResponse<String> response = post(endpoint, JSON.writeValueAsString(new MessageBatch(forms, horizons)), null);
+        HttpResponse<String> response =
+                post(endpoint, JSON.writeValueAsString(new MessageBatch(forms, horizons)), null);
         if (response.statusCode() != 200) {
             throw new AssertionError("status " + response.statusCode() + ": " + response.body());
         }

@@ -39,8 +39,7 @@ class FunctionOutsideBranchTest {
                         + " BEGIN INSERT INTO account (id, balance) VALUES (name, 0); RETURN 1; END");
     }
 
-    private void assertWritingQueryIsRejected(String url, String function)
-            throws Exception {
+    private void assertWritingQueryIsRejected(String url, String function) throws Exception {
         try (FakeCoordinator coordinator = new FakeCoordinator(191);
                 Bank bank = Bank.start(
                         coordinator,

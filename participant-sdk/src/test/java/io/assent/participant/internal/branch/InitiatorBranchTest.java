@@ -64,7 +64,8 @@ class InitiatorBranchTest {
                     .isTrue();
             return bank.work().branch(() -> insert("-3"));
         });
-        JsonNode handedOver = coordinator.commitRequest(transaction).get("branches").get(0);
+        JsonNode handedOver =
+                coordinator.commitRequest(transaction).get("branches").get(0);
         assertThat(handedOver.get("participant").asString()).isEqualTo(Bank.ID);
         assertThat(handedOver.get("endpoint").asString()).isEqualTo(bank.endpoint());
         assertThat(handedOver.get("vote").asString()).isEqualTo("YES");

@@ -51,7 +51,8 @@ class ParticipantHealthTest {
         coordinator.server().stop();
 
         // The outcome lookup of the in-doubt branch detects the outage.
-        await().atMost(Duration.ofSeconds(60)).until(() -> get("/actuator/health/transfers").statusCode() == 503);
+        await().atMost(Duration.ofSeconds(60))
+                .until(() -> get("/actuator/health/transfers").statusCode() == 503);
 
         JsonNode health = healthy("/actuator/health");
         assertThat(health.path("status").asString()).isEqualTo("UP");

@@ -111,6 +111,7 @@ class ParticipantStartupTest {
 
     @Test
     void startupFailsIfTheH2UrlSetsAWriteDelay() {
-        assertRejected("before they are durable", "spring.datasource.url=" + Bank.database(folder) + ";write_delay=500");
+        assertRejected(
+                "before they are durable", "spring.datasource.url=" + Bank.database(folder) + ";write_delay=500");
     }
 }

@@ -1,8 +1,5 @@
 package io.assent.participant.internal.branch;
 
-import org.springframework.transaction.support.TransactionSynchronizationManager;
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.params.ParameterizedTest;
 import static io.assent.participant.internal.branch.FakeCoordinator.commit;
 import static io.assent.participant.internal.branch.FakeCoordinator.prepare;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -23,6 +20,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.boot.SpringBootConfiguration;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
@@ -33,6 +32,7 @@ import org.springframework.core.env.Environment;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
  * Tests a data source that routes to a database for each tenant. Only one of the databases belongs to the participant.
@@ -154,7 +154,8 @@ class RoutingDataSourceTest {
         TENANT.set("two");
         try {
             assertThatThrownBy(() -> bank.work()
-                            .distributed(() -> bank.work().required(() -> executes ? bank.accounts().insert(account) : 0)))
+                            .distributed(() -> bank.work()
+                                    .required(() -> executes ? bank.accounts().insert(account) : 0)))
                     .isInstanceOf(WorkOutsideBranchException.class)
                     .hasMessageContaining("\"two\"");
         } finally {

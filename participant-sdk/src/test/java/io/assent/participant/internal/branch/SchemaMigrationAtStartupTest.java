@@ -72,14 +72,12 @@ class SchemaMigrationAtStartupTest {
 
     @Test
     void inDoubtBranchIsRecoveredBeforeHibernateRecreatesTablesOnPostgres() throws Exception {
-        assertHibernateRecreatesTablesAfterRecovery(
-                DatabaseServer.postgres().newDatabase());
+        assertHibernateRecreatesTablesAfterRecovery(DatabaseServer.postgres().newDatabase());
     }
 
     @Test
     void inDoubtBranchIsRecoveredBeforeHibernateRecreatesTablesOnMariaDb() throws Exception {
-        assertHibernateRecreatesTablesAfterRecovery(
-                DatabaseServer.mariaDb().newDatabase());
+        assertHibernateRecreatesTablesAfterRecovery(DatabaseServer.mariaDb().newDatabase());
     }
 
     private void assertFlywayMigratesAfterRecovery(String url, String runningMigrations) throws Exception {

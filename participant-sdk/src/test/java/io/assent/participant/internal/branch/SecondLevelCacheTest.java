@@ -82,7 +82,9 @@ class SecondLevelCacheTest {
     void evictModeDoesNotExposeChangesOfARolledBackBranch() throws Exception {
         try (Bank bank = Bank.start(coordinator, folder, cached(EVICT))) {
             bank.work().required(() -> bank.accounts().persist("a"));
-            assertThat(isCached(bank, "a")).as("an entity saved outside a branch is cached").isTrue();
+            assertThat(isCached(bank, "a"))
+                    .as("an entity saved outside a branch is cached")
+                    .isTrue();
             bank.call(
                     transaction,
                     () -> bank.work().branch(() -> {

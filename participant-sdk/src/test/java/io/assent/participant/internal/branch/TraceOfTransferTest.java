@@ -146,7 +146,8 @@ class TraceOfTransferTest {
         }
 
         // A response may arrive before the server's span has ended.
-        await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> assertChildOf("http post /accounts/{id}", "http post"));
+        await().atMost(Duration.ofSeconds(60))
+                .untilAsserted(() -> assertChildOf("http post /accounts/{id}", "http post"));
         assertChildOf("http post", "transaction Work.distributed");
         assertChildOf("commit", "transaction Work.distributed");
         assertChildOf("prepare " + Bank.ID, "transaction Work.distributed");

@@ -169,7 +169,9 @@ class AcceptorClientTest {
         URI silent = access.votesUrl(two.entry().url()).orElseThrow();
         try (JsonPoster shortTimeout = new JsonPoster(security.tls(), LONG, SHORT)) {
             JsonPoster poster = spy(new JsonPoster(security.tls(), LONG, LONG));
-            doAnswer(call -> shortTimeout.send(silent, Map.of(), call.getArgument(2), Object.class)).when(poster).send(eq(silent), any(), any(), any());
+            doAnswer(call -> shortTimeout.send(silent, Map.of(), call.getArgument(2), Object.class))
+                    .when(poster)
+                    .send(eq(silent), any(), any(), any());
             replaceClient(new AcceptorClient(security, access, poster));
             two.respondWith(this::whenReleased);
             client.cast(prepare(1));

@@ -175,7 +175,9 @@ class BatchSenderTest {
             assertThat(beginMany().stream().map(CompletableFuture::join)).isEqualTo(names());
         }
         assertThat(batchedRequests() + singleRequests.get()).isEqualTo(5 * CALLERS);
-        assertThat(batches.size()).as("requests for %s begins", batchedRequests()).isLessThan(batchedRequests());
+        assertThat(batches.size())
+                .as("requests for %s begins", batchedRequests())
+                .isLessThan(batchedRequests());
     }
 
     @Test

@@ -111,8 +111,8 @@ class BeginRetryTest extends TwoCoordinatorsFixture {
         Coordinators known = new Coordinators(List.of(URI.create("http://gone"), URI.create("http://electing")));
         int[] rounds = new int[1];
 
-        String answer =
-                CoordinatorRetry.call(known, 0, new CoordinatorRetry.Limits(longDeadline(), Duration.ZERO), coordinator -> {
+        String answer = CoordinatorRetry.call(
+                known, 0, new CoordinatorRetry.Limits(longDeadline(), Duration.ZERO), coordinator -> {
                     if (coordinator.getHost().equals("gone")) {
                         throw new NoResponseException("gone", Duration.ZERO, new ConnectException());
                     }
@@ -149,8 +149,7 @@ class BeginRetryTest extends TwoCoordinatorsFixture {
     @Test
     void sendsTheSecretAsBearerToken() {
         String secret = "0123456789abcdef0123456789abcdef";
-        RestCoordinatorClient secured = new RestCoordinatorClient(
-                List.of(coordinator.url()), secret, TIMEOUT, TIMEOUT);
+        RestCoordinatorClient secured = new RestCoordinatorClient(List.of(coordinator.url()), secret, TIMEOUT, TIMEOUT);
 
         secured.begin(BEGIN, longDeadline());
 

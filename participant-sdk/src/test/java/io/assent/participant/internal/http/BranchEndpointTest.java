@@ -5,8 +5,8 @@ import static org.mockito.Mockito.mock;
 
 import io.assent.participant.CoordinatorClient;
 import io.assent.participant.internal.branch.ParticipantMessages;
-import io.assent.protocol.TestIds;
 import io.assent.protocol.Protocol;
+import io.assent.protocol.TestIds;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.message.ReplyBatch;
 import io.assent.transport.RotatingSecret;
@@ -123,7 +123,8 @@ class BranchEndpointTest {
         assertThat(postAsPeer("{\"messages\":[" + peerMessage("INQUIRE") + "],\"horizons\":[]}")
                         .getStatus())
                 .isEqualTo(200);
-        assertProblem(postAsPeer("{\"messages\":[" + peerMessage("INQUIRE") + "]," + horizons + "}"), ProblemType.FORBIDDEN);
+        assertProblem(
+                postAsPeer("{\"messages\":[" + peerMessage("INQUIRE") + "]," + horizons + "}"), ProblemType.FORBIDDEN);
         assertProblem(postAsPeer("{\"messages\":[]," + horizons + "}"), ProblemType.FORBIDDEN);
     }
 

@@ -43,7 +43,11 @@ class CoordinatorKeysTest {
     private final KeyPair pair = newPair();
     private final CoordinatorClient coordinators = mock(CoordinatorClient.class);
     private final CoordinatorKeys keys = new CoordinatorKeys(
-            "bank-a", () -> List.of(OWN, FALLBACK), coordinators, InstantSource.fixed(Instant.ofEpochSecond(NOW)), Duration.ofDays(1));
+            "bank-a",
+            () -> List.of(OWN, FALLBACK),
+            coordinators,
+            InstantSource.fixed(Instant.ofEpochSecond(NOW)),
+            Duration.ofDays(1));
 
     private static KeyPair newPair() {
         try {

@@ -56,7 +56,12 @@ class FeignAndWebClientTest extends InitiatorFixture {
                         WebClientAutoConfiguration.class,
                         InitiatorAutoConfiguration.class,
                         InitiatorHttpClientsAutoConfiguration.class))
-                .withPropertyValues("assent.initiator.connect-timeout=60s", "assent.initiator.request-timeout=60s", "spring.http.clients.read-timeout=60s", "assent.coordinators=" + coordinator.url(), "bank.url=" + bankA.url());
+                .withPropertyValues(
+                        "assent.initiator.connect-timeout=60s",
+                        "assent.initiator.request-timeout=60s",
+                        "spring.http.clients.read-timeout=60s",
+                        "assent.coordinators=" + coordinator.url(),
+                        "bank.url=" + bankA.url());
     }
 
     private void with(String client, BiConsumer<DistributedTransactionTemplate, IntSupplier> test) {

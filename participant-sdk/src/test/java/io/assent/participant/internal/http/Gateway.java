@@ -25,7 +25,8 @@ public final class Gateway implements AutoCloseable {
     private static final Set<String> CONNECTION_HEADERS = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
 
     static {
-        CONNECTION_HEADERS.addAll(List.of("Host", "Connection", "Content-Length", "Transfer-Encoding", "Upgrade", "HTTP2-Settings"));
+        CONNECTION_HEADERS.addAll(
+                List.of("Host", "Connection", "Content-Length", "Transfer-Encoding", "Upgrade", "HTTP2-Settings"));
     }
 
     private final HttpClient http = HttpClient.newBuilder()

@@ -45,7 +45,11 @@ class HttpClientsTest {
                         InitiatorAutoConfiguration.class,
                         InitiatorHttpClientsAutoConfiguration.class))
                 .withPropertyValues(
-                        "assent.initiator.connect-timeout=60s", "assent.initiator.request-timeout=60s", "spring.http.clients.read-timeout=60s", "assent.coordinators=" + coordinator.url(), "spring.http.clients.imperative.factory=" + client)
+                        "assent.initiator.connect-timeout=60s",
+                        "assent.initiator.request-timeout=60s",
+                        "spring.http.clients.read-timeout=60s",
+                        "assent.coordinators=" + coordinator.url(),
+                        "spring.http.clients.imperative.factory=" + client)
                 .run(context -> use.accept(new Caller(
                         context.getBean(RestClient.Builder.class).build(),
                         context.getBean(DistributedTransactionTemplate.class))));

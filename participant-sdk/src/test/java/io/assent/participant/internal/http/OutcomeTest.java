@@ -57,7 +57,8 @@ class OutcomeTest extends TwoCoordinatorsFixture {
                             .whenScenarioStateIs("again")
                             .willReturn(json(200, view("COMMITTED", "COMMITTED"))));
 
-            assertThat(both.commit(TRANSACTION, NO_BRANCHES, longDeadline()).outcome()).isEqualTo("COMMITTED");
+            assertThat(both.commit(TRANSACTION, NO_BRANCHES, longDeadline()).outcome())
+                    .isEqualTo("COMMITTED");
             assertThat(coordinator.requests()).isNotEmpty().containsOnly("commit");
         }
 
@@ -77,7 +78,8 @@ class OutcomeTest extends TwoCoordinatorsFixture {
                             .whenScenarioStateIs("decided")
                             .willReturn(json(200, view("COMMITTING", "COMMITTED"))));
 
-            assertThat(client.commit(TRANSACTION, NO_BRANCHES, longDeadline()).state()).isEqualTo("COMMITTING");
+            assertThat(client.commit(TRANSACTION, NO_BRANCHES, longDeadline()).state())
+                    .isEqualTo("COMMITTING");
             assertThat(coordinator.requests()).containsExactly("commit", "commit");
         }
 
@@ -109,7 +111,9 @@ class OutcomeTest extends TwoCoordinatorsFixture {
             coordinator.onCommit(json(200, view("COMMITTED", "COMMITTED")).withHeader("Assent-Leader", url(second)));
             client.commit(TRANSACTION, NO_BRANCHES, longDeadline());
             client.commit(TRANSACTION, NO_BRANCHES, longDeadline());
-            assertThat(second.requests()).as("requests to a node that the cluster has not listed").isEmpty();
+            assertThat(second.requests())
+                    .as("requests to a node that the cluster has not listed")
+                    .isEmpty();
 
             ClusterView.Node node = new ClusterView.Node("n2", url(second), "UP", null);
             coordinator.onAnything(json(200, new ClusterView(List.of(node), List.of(), "accept")));
@@ -194,7 +198,8 @@ class OutcomeTest extends TwoCoordinatorsFixture {
 
         @Test
         void abortRequestIncludesTheReason() {
-            assertThat(client.abort(TRANSACTION, "changed my mind", longDeadline())).isEqualTo(Outcome.ABORTED);
+            assertThat(client.abort(TRANSACTION, "changed my mind", longDeadline()))
+                    .isEqualTo(Outcome.ABORTED);
 
             assertThat(coordinator.abortBody().path("message").asString()).isEqualTo("changed my mind");
         }
@@ -208,7 +213,8 @@ class OutcomeTest extends TwoCoordinatorsFixture {
                             .willReturn(problem(ProblemType.INVALID_REQUEST)));
 
             List<Member> branches = List.of(Member.of("bank-a", "http://127.0.0.1:1/a"));
-            assertThat(client.abort(TRANSACTION, "no", branches, longDeadline())).isEqualTo(Outcome.ABORTED);
+            assertThat(client.abort(TRANSACTION, "no", branches, longDeadline()))
+                    .isEqualTo(Outcome.ABORTED);
 
             assertThat(coordinator.requests()).containsExactly("abort", "abort");
         }
@@ -221,7 +227,8 @@ class OutcomeTest extends TwoCoordinatorsFixture {
                 new LookupAnswer(
                         List.of(new LookupAnswer.Item(TRANSACTION.toString(), "bank-a", "PENDING")), List.of())));
 
-        LookupAnswer answer = client.lookup(List.of(new LookupRequest.Item(TRANSACTION.toString(), "bank-a")), longDeadline());
+        LookupAnswer answer =
+                client.lookup(List.of(new LookupRequest.Item(TRANSACTION.toString(), "bank-a")), longDeadline());
 
         assertThat(answer.outcomes().getFirst().outcome()).isEqualTo("PENDING");
         JsonNode request = StubCoordinator.JSON.readTree(
@@ -244,7 +251,8 @@ class OutcomeTest extends TwoCoordinatorsFixture {
         coordinator.onAnything(problem(ProblemType.NO_QUORUM));
         Thread.currentThread().interrupt();
         try {
-            assertThatThrownBy(() -> client.begin(BEGIN, longDeadline())).isInstanceOf(CoordinatorUnavailableException.class);
+            assertThatThrownBy(() -> client.begin(BEGIN, longDeadline()))
+                    .isInstanceOf(CoordinatorUnavailableException.class);
         } finally {
             assertThat(Thread.interrupted()).isTrue();
         }

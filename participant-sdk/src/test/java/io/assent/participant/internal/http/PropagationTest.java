@@ -341,7 +341,10 @@ class PropagationTest extends InitiatorFixture {
 
             try (silent) {
                 assertThatThrownBy(() -> template()
-                                .execute(transaction -> retrying.post().uri(bankA.url()).retrieve().body(String.class)))
+                                .execute(transaction -> retrying.post()
+                                        .uri(bankA.url())
+                                        .retrieve()
+                                        .body(String.class)))
                         .isInstanceOf(TransactionAbortedException.class)
                         .hasMessageContaining("without a response");
             }

@@ -356,7 +356,8 @@ abstract class BranchContract {
     @EnumSource(
             value = Isolation.class,
             names = {"DEFAULT", "REPEATABLE_READ", "SERIALIZABLE"})
-    void transactionExpiredByAnotherInstanceIsRejectedAtEveryIsolationLevel_P7(Isolation isolation) throws SQLException {
+    void transactionExpiredByAnotherInstanceIsRejectedAtEveryIsolationLevel_P7(Isolation isolation)
+            throws SQLException {
         TransactionId transaction = transaction();
         long sequence = SEQUENCE.get();
         ResourceBranch early = elsewhere(transaction);

@@ -205,7 +205,8 @@ class CrashImageTest {
             image.before().forEach((number, stage) -> {
                 Stage then = image.after().getOrDefault(number, stage);
                 boolean present = one.contains(number);
-                if (present != other.contains(number) || !isConsistent(stage, then, inDoubt.contains(number), present)) {
+                if (present != other.contains(number)
+                        || !isConsistent(stage, then, inDoubt.contains(number), present)) {
                     faults.add("Branch " + number + " was " + stage + " before and " + then + " after " + image.file()
                             + ": in doubt " + inDoubt.contains(number) + ", rows " + present + " and "
                             + other.contains(number));

@@ -93,8 +93,9 @@ class PostgresBranchTest extends BranchContract {
             ledger.open();
             ResourceBranch branch = own.database().branch(transaction());
             var begun = CompletableFuture.supplyAsync(() -> branch.begin(writing()));
-            await().atMost(Duration.ofMinutes(1)).until(() -> text(gate, "SELECT COUNT(*) FROM pg_locks WHERE locktype = 'advisory' AND NOT granted")
-                    .equals("1"));
+            await().atMost(Duration.ofMinutes(1))
+                    .until(() -> text(gate, "SELECT COUNT(*) FROM pg_locks WHERE locktype = 'advisory' AND NOT granted")
+                            .equals("1"));
 
             assertThat(ledger.advance(TransactionId.upperBound(birth(Integer.MAX_VALUE))))
                     .isTrue();

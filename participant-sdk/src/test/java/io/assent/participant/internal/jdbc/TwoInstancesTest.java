@@ -29,7 +29,8 @@ class TwoInstancesTest {
 
     private final JdbcDataSource database = new JdbcDataSource();
     private final H2Dialect dialect = new H2Dialect();
-    private final DatabaseLedger firstLedger = new DatabaseLedger(PARTICIPANT, database, dialect, DatabaseTraits.standard(""));
+    private final DatabaseLedger firstLedger =
+            new DatabaseLedger(PARTICIPANT, database, dialect, DatabaseTraits.standard(""));
     private final FactStore firstStore = new FactStore(PARTICIPANT, database, dialect, DatabaseTraits.standard(""));
     private final DatabaseLedger secondLedger =
             new DatabaseLedger(PARTICIPANT, database, dialect, DatabaseTraits.standard(""));
@@ -78,7 +79,9 @@ class TwoInstancesTest {
     void abortIsNotRecordedForATransactionExpiredByAnotherInstance_P7() throws SQLException {
         TransactionId committed = transaction(1);
         commitAndForget(committed, TransactionId.upperBound(birth(1)));
-        assertThat(secondLedger.isForgotten(committed)).as("expired in the second ledger").isFalse();
+        assertThat(secondLedger.isForgotten(committed))
+                .as("expired in the second ledger")
+                .isFalse();
 
         assertThat(secondStore.writeTombstone(committed)).isEqualTo(TombstoneResult.UNKNOWN);
 
