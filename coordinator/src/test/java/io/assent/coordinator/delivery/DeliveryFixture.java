@@ -14,7 +14,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -127,9 +129,9 @@ final class DeliveryFixture implements AutoCloseable {
         }
 
         @Override
-        public ScheduledFuture<?> schedule(Runnable task, long delay, TimeUnit unit) {
+        public <V> ScheduledFuture<V> schedule(Callable<V> task, long delay, TimeUnit unit) {
             if (unit.toMillis(delay) == REQUEST_TIMEOUT.toMillis()) {
-                requestTimeouts.add(task);
+                requestTimeouts.add(new FutureTask<>(task));
             }
             return super.schedule(task, delay, unit);
         }

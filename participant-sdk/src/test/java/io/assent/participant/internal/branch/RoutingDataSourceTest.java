@@ -151,6 +151,8 @@ class RoutingDataSourceTest {
     @ParameterizedTest(name = "executes a statement: {0}")
     @ValueSource(booleans = {true, false})
     void localTransactionCommitsOnAThreadWhoseInitiatorWasRoutedToAnotherDatabase(boolean executes) throws Exception {
+        coordinator.stubBegin(transaction);
+        coordinator.stubAborts();
         TENANT.set("two");
         try {
             assertThatThrownBy(() -> bank.work()
