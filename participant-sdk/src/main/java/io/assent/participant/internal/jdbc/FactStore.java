@@ -6,12 +6,13 @@ import io.assent.protocol.TransactionId;
 import io.assent.protocol.participant.BranchEvent.Obstacle;
 import io.assent.protocol.participant.BranchEvent.TombstoneResult;
 import java.sql.Connection;
+import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
-import java.util.stream.Stream;
+import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -306,18 +307,24 @@ final class FactStore {
     }
 
     /**
-     * Deletes one batch of rows by primary key. A range delete on MariaDB would also wait for the first row after the
-     * range, which may belong to an in-doubt branch.
+     * Deletes one batch of rows, each by its primary key. On MariaDB, a range delete also locks the first row after the
+     * range, and a list of keys may become a table scan. Both would wait for the row of an in-doubt branch.
      */
     private int deleteBatch(Connection connection, String table, String first, String last) throws SQLException {
-        String own = " FROM " + table + " WHERE participant = ? AND transaction_id ";
-        String select = "SELECT transaction_id" + own + ">= ? AND transaction_id <= ?";
+        String select = "SELECT transaction_id FROM " + table
+                + " WHERE participant = ? AND transaction_id >= ? AND transaction_id <= ?";
         List<String> ids = Sql.column(connection, DELETE_BATCH_SIZE, select, participant, first, last);
-        if (ids.isEmpty()) {
-            return 0;
+        try (PreparedStatement delete = connection.prepareStatement("DELETE FROM " + table + BY_KEY)) {
+            for (String id : ids) {
+                delete.setString(1, id);
+                delete.setString(2, participant);
+                delete.addBatch();
+            }
+            // A driver may report SUCCESS_NO_INFO instead of a count.
+            return (int) IntStream.of(delete.executeBatch())
+                    .filter(count -> count != 0)
+                    .count();
         }
-        String[] values = Stream.concat(Stream.of(participant), ids.stream()).toArray(String[]::new);
-        return Sql.execute(connection, "DELETE" + own + "IN (?" + ", ?".repeat(ids.size() - 1) + ")", values);
     }
 
     private void insert(Connection connection, TransactionId transaction, String fact, Duration lockTimeout)

@@ -380,6 +380,10 @@ abstract class BranchContract {
 
     @Test
     void expiredBranchRowsAreDeletedWhileAnotherBranchIsPrepared_P7() throws SQLException {
+        // Most of the table expires, so that a single statement for all of these rows would scan it.
+        for (int i = 0; i < 20; i++) {
+            assertThat(begun(transaction()).commitOnePhase()).isTrue();
+        }
         TransactionId old = transaction();
         long sequence = SEQUENCE.get();
         assertThat(begun(old).commitOnePhase()).isTrue();
