@@ -6,6 +6,7 @@ import io.assent.launcher.Command;
 import io.assent.launcher.Jvm;
 import io.assent.protocol.SystemTest;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -38,6 +39,7 @@ class JvmHeapTest {
 
         private static final int BLOCK_BYTES = 4_096;
         private static final List<byte[]> LIVE = new ArrayList<>();
+        private static final byte[][] GARBAGE = new byte[7][];
 
         private Scenario() {}
 
@@ -62,9 +64,15 @@ class JvmHeapTest {
             System.out.println("idle=" + guard.check());
         }
 
+        /**
+         * Allocates live data together with garbage, as a node does. The guard sees only data that has survived a
+         * collection. With the garbage, live data takes at most an eighth of the free space between two collections,
+         * however far a concurrent collector falls behind.
+         */
         private static boolean allocateUntilShort(HeapGuard guard, long maxBytes) {
             for (long block = 0; block < maxBytes / BLOCK_BYTES; block++) {
                 LIVE.add(new byte[BLOCK_BYTES]);
+                Arrays.setAll(GARBAGE, index -> new byte[BLOCK_BYTES]);
                 if (block % 256 == 0 && guard.check()) {
                     return true;
                 }
