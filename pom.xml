@@ -75,6 +75,7 @@
         <ratis.version>3.3.0</ratis.version>
         <resilience4j.version>2.4.0</resilience4j.version>
         <rocksdb.version>10.10.1.1</rocksdb.version>
+        <shedlock.version>6.9.2</shedlock.version>
         <spring-cloud.version>5.0.4</spring-cloud.version>
         <spring-modulith.version>2.1.1</spring-modulith.version>
         <spring-retry.version>2.0.13</spring-retry.version>
@@ -297,10 +298,21 @@
                 </exclusions>
             </dependency>
             <dependency>
+                <groupId>net.javacrumbs.shedlock</groupId>
+                <artifactId>shedlock-provider-jdbc</artifactId>
+                <version>${shedlock.version}</version>
+                <scope>test</scope>
+            </dependency>
+            <dependency>
+                <groupId>net.javacrumbs.shedlock</groupId>
+                <artifactId>shedlock-provider-jdbc-template</artifactId>
+                <version>${shedlock.version}</version>
+                <scope>test</scope>
+            </dependency>
+            <dependency>
                 <groupId>org.mybatis</groupId>
                 <artifactId>mybatis</artifactId>
                 <version>${mybatis.version}</version>
-                <scope>test</scope>
             </dependency>
             <dependency>
                 <groupId>org.mybatis</groupId>
