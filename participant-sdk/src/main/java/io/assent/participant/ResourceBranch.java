@@ -14,7 +14,8 @@ import org.springframework.transaction.annotation.Isolation;
  * Performs the operations on one branch in its resource, as decided by the participant's protocol role.
  *
  * <p>Failures and uncertain results are reported through return values, not exceptions. Only one thread calls an
- * instance at a time. While a unit of work runs, only {@link #connection} and {@link #isIntact} are called.
+ * instance at a time. While a unit of work runs, only {@link #connection}, {@link #isIntact} and {@link #restart} are
+ * called.
  */
 public interface ResourceBranch {
 
@@ -45,6 +46,18 @@ public interface ResourceBranch {
 
     /** Returns whether all work of the branch is intact; false if an error has undone more than one statement. */
     boolean isIntact();
+
+    /**
+     * Discards the branch's work and its snapshot, and starts it again on the same connection.
+     *
+     * @param until the deadline of the work that follows
+     * @return false if the resource does not support this, in which case the branch is unchanged
+     * @throws org.springframework.transaction.CannotCreateTransactionException if the branch could not be started
+     *     again, and must be rolled back
+     */
+    default boolean restart(Deadline until) {
+        return false;
+    }
 
     /** Ends and prepares the branch. Keeps the connection until the decision if the engine requires it (P8). */
     PrepareResult prepare();

@@ -22,6 +22,7 @@ import org.springframework.context.ApplicationContext;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.util.ClassUtils;
+import org.springframework.util.function.ThrowingFunction;
 
 /** A small JDBC service without a web server, for tests that vary its configuration. */
 class JdbcService {
@@ -107,6 +108,21 @@ class JdbcService {
     @Branch
     public <T> T inBranch(Callable<T> work) throws Exception {
         return work.call();
+    }
+
+    @DistributedTransactional
+    @Transactional
+    public <T> T distributedAndLocal(Callable<T> work) throws Exception {
+        return work.call();
+    }
+
+    /** Runs the steps in a transaction that fails after the last one. */
+    static void abortAfter(ThrowingFunction<Callable<?>, ?> transaction, Callable<?>... steps) {
+        assertThatThrownBy(() -> transaction.applyWithException(() -> {
+                    Scenario.steps(steps);
+                    throw new IllegalStateException("withdrawn");
+                }))
+                .hasMessage("withdrawn");
     }
 
     /** Checks that one branch commits, and that another branch and a local transaction roll back. */

@@ -17,12 +17,17 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.NestedExceptionUtils;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.UnexpectedRollbackException;
+import org.springframework.transaction.support.TransactionTemplate;
 import org.springframework.web.client.RestClient;
 
 /**
@@ -109,6 +114,22 @@ abstract class ParityContract {
                 .flatMap(scenario -> Stream.of(Mode.BRANCH, Mode.INITIATOR)
                         .map(mode -> DynamicTest.dynamicTest(
                                 scenario.name() + " [" + mode + "]", () -> compare(scenario, mode))));
+    }
+
+    @ParameterizedTest(name = "with a template: {0}")
+    @ValueSource(booleans = {true, false})
+    void requiresNewOutsideABranchDoesNotCommitTheEntitiesOfTheRequest(boolean template) {
+        TransactionTemplate independent = new TransactionTemplate(shop.bean(PlatformTransactionManager.class));
+        independent.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
+        Scenario.Request request = (service, transaction) -> {
+            service.bean(ShopApplication.Items.class).findById("a").orElseThrow().quantity = 0;
+            return template ? independent.execute(status -> "done") : service.requiresNew(() -> "done");
+        };
+
+        Run run = run(List.of(request), Mode.BRANCH, true);
+
+        assertThat(run.outcomes()).containsExactly(template ? "WorkOutsideBranchException" : "done");
+        assertThat(state().getFirst()).isEqualTo("a=10");
     }
 
     private void compare(Scenario scenario, Mode mode) {

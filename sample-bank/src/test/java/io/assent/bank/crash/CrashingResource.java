@@ -1,6 +1,7 @@
 package io.assent.bank.crash;
 
 import io.assent.participant.BranchResource;
+import io.assent.participant.Deadline;
 import io.assent.participant.ResourceBranch;
 import io.assent.protocol.Member;
 import io.assent.protocol.TransactionId;
@@ -64,6 +65,11 @@ final class CrashingResource implements BranchResource {
         @Override
         public Connection connection() {
             return branch.connection();
+        }
+
+        @Override
+        public boolean restart(Deadline until) {
+            return branch.restart(until);
         }
 
         @Override

@@ -65,8 +65,9 @@ public final class DistributedTransactionInterceptor implements MethodIntercepto
         return transactions.get().run(method.settings(), key, work);
     }
 
-    private AnnotatedMethod read(Method method, Class<?> type) {
-        Method specific = AopUtils.getMostSpecificMethod(method, type);
+    private AnnotatedMethod read(MethodInvocation invocation) {
+        Class<?> type = SpringTransactions.targetClass(invocation);
+        Method specific = AopUtils.getMostSpecificMethod(invocation.getMethod(), type);
         DistributedTransactional annotation =
                 AnnotatedElementUtils.findMergedAnnotation(specific, DistributedTransactional.class);
         if (annotation == null) {
@@ -81,7 +82,7 @@ public final class DistributedTransactionInterceptor implements MethodIntercepto
                     + " cannot work: the method returns before its work is done; return the result itself");
         }
         Predicate<Throwable> rollbackOn =
-                spring.rollbackOn(specific, type, annotation.rollbackFor(), annotation.noRollbackFor());
+                spring.rollbackOn(invocation, annotation.rollbackFor(), annotation.noRollbackFor());
         TransactionSettings settings = new TransactionSettings(
                 annotation.name().isEmpty() ? name : annotation.name(),
                 annotation.protocol(),
@@ -94,7 +95,10 @@ public final class DistributedTransactionInterceptor implements MethodIntercepto
                 annotation.idempotencyKey().isEmpty()
                         ? null
                         : new IdempotencyKeyExpression(annotation.idempotencyKey(), specific),
-                spring.invoker(new RollbackOnlyBridge(name), TransactionDefinition.withDefaults(), rollbackOn));
+                spring.invoker(
+                        new RollbackOnlyBridge(name, ClassUtils.getQualifiedMethodName(specific, type)),
+                        TransactionDefinition.withDefaults(),
+                        rollbackOn));
     }
 
     /** Aborts the transaction, regardless of the rollback rules, if the result represents unfinished work. */

@@ -1,9 +1,8 @@
 package io.assent.participant.internal.advice;
 
-import java.lang.reflect.Method;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.BiFunction;
+import java.util.function.Function;
 import org.aopalliance.intercept.MethodInvocation;
 import org.springframework.core.MethodClassKey;
 
@@ -11,10 +10,10 @@ import org.springframework.core.MethodClassKey;
 public final class MethodCache<T> {
 
     private final Map<MethodClassKey, T> entries = new ConcurrentHashMap<>();
-    private final BiFunction<Method, Class<?>, T> reader;
+    private final Function<MethodInvocation, T> reader;
 
     /** Creates a cache that calls the reader for each new combination of method and target class. */
-    public MethodCache(BiFunction<Method, Class<?>, T> reader) {
+    public MethodCache(Function<MethodInvocation, T> reader) {
         this.reader = reader;
     }
 
@@ -25,7 +24,7 @@ public final class MethodCache<T> {
         T entry = entries.get(key);
         if (entry == null) {
             // Not computeIfAbsent: the reader may create beans that call other advised methods.
-            entry = reader.apply(invocation.getMethod(), type);
+            entry = reader.apply(invocation);
             entries.put(key, entry);
         }
         return entry;

@@ -13,15 +13,32 @@ import org.springframework.transaction.support.SimpleTransactionStatus;
  */
 final class RollbackOnlyBridge implements PlatformTransactionManager {
 
-    private final String method;
+    /** The status of an initiating method. It has the name that Spring gives to the method's own transactions. */
+    static final class Status extends SimpleTransactionStatus {
 
-    RollbackOnlyBridge(String method) {
+        private final String name;
+
+        private Status(String name) {
+            this.name = name;
+        }
+
+        @Override
+        public String getTransactionName() {
+            return name;
+        }
+    }
+
+    private final String method;
+    private final String qualifiedMethod;
+
+    RollbackOnlyBridge(String method, String qualifiedMethod) {
+        this.qualifiedMethod = qualifiedMethod;
         this.method = method;
     }
 
     @Override
     public TransactionStatus getTransaction(@Nullable TransactionDefinition definition) {
-        return new SimpleTransactionStatus();
+        return new Status(qualifiedMethod);
     }
 
     @Override

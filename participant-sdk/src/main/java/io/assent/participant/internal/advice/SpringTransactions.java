@@ -10,11 +10,16 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
+import org.springframework.aop.Advisor;
+import org.springframework.aop.PointcutAdvisor;
+import org.springframework.aop.ProxyMethodInvocation;
+import org.springframework.aop.framework.Advised;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.NoSuchBeanDefinitionException;
 import org.springframework.beans.factory.annotation.BeanFactoryAnnotationUtils;
 import org.springframework.context.ApplicationContext;
+import org.springframework.transaction.NoTransactionException;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionManager;
@@ -26,6 +31,7 @@ import org.springframework.transaction.interceptor.DefaultTransactionAttribute;
 import org.springframework.transaction.interceptor.NoRollbackRuleAttribute;
 import org.springframework.transaction.interceptor.RollbackRuleAttribute;
 import org.springframework.transaction.interceptor.RuleBasedTransactionAttribute;
+import org.springframework.transaction.interceptor.TransactionAspectSupport;
 import org.springframework.transaction.interceptor.TransactionAttribute;
 import org.springframework.transaction.interceptor.TransactionAttributeSource;
 import org.springframework.util.ClassUtils;
@@ -72,18 +78,46 @@ public final class SpringTransactions {
                 .orElse(Isolation.DEFAULT);
     }
 
-    /** Returns the attributes of {@code @Transactional} on the method or its class, or null. */
-    public @Nullable TransactionAttribute declared(Method method, Class<?> type) {
-        return attributes.get().getTransactionAttribute(method, type);
+    /**
+     * Returns the transaction attributes of the invoked method, or null. They come from {@code @Transactional} or from
+     * other transaction advice on the bean, such as rules by method name.
+     */
+    public @Nullable TransactionAttribute declared(MethodInvocation invocation) {
+        Class<?> type = targetClass(invocation);
+        Method method = invocation.getMethod();
+        Object proxy = invocation instanceof ProxyMethodInvocation proxied ? proxied.getProxy() : null;
+        Stream<TransactionAttributeSource> advice = Stream.concat(advisorsOf(proxy), advisorsOf(invocation.getThis()))
+                .filter(advisor -> !(advisor instanceof PointcutAdvisor selective)
+                        || selective.getPointcut().getMethodMatcher().matches(method, type))
+                .flatMap(advisor -> advisor.getAdvice() instanceof TransactionAspectSupport transactions
+                        ? Stream.ofNullable(transactions.getTransactionAttributeSource())
+                        : Stream.empty());
+        return Stream.concat(Stream.of(attributes.get()), advice)
+                .flatMap(source -> Stream.ofNullable(source.getTransactionAttribute(method, type)))
+                .findFirst()
+                .orElse(null);
+    }
+
+    private static Stream<Advisor> advisorsOf(@Nullable Object bean) {
+        return bean instanceof Advised advised ? Arrays.stream(advised.getAdvisors()) : Stream.empty();
+    }
+
+    /** Returns whether the transaction is declared on the {@code @DistributedTransactional} method being entered. */
+    public static boolean isOfInitiatingMethod(TransactionDefinition definition) {
+        try {
+            return TransactionAspectSupport.currentTransactionStatus() instanceof RollbackOnlyBridge.Status status
+                    && status.getTransactionName().equals(definition.getName());
+        } catch (NoTransactionException e) {
+            return false;
+        }
     }
 
     /** Combines the rules of an SDK annotation with those that Spring would apply to the method. */
     public Predicate<Throwable> rollbackOn(
-            Method method,
-            Class<?> type,
+            MethodInvocation invocation,
             Class<? extends Throwable>[] rollbackFor,
             Class<? extends Throwable>[] noRollbackFor) {
-        TransactionAttribute spring = Objects.requireNonNullElseGet(declared(method, type), this::defaults);
+        TransactionAttribute spring = Objects.requireNonNullElseGet(declared(invocation), this::defaults);
         List<RollbackRuleAttribute> own = Stream.concat(
                         Arrays.stream(rollbackFor).map(RollbackRuleAttribute::new),
                         Arrays.stream(noRollbackFor).map(NoRollbackRuleAttribute::new))
@@ -100,7 +134,9 @@ public final class SpringTransactions {
 
     private TransactionAttribute defaults() {
         return Objects.requireNonNullElseGet(
-                declared(ClassUtils.getMethod(Defaults.class, "method"), Defaults.class),
+                attributes
+                        .get()
+                        .getTransactionAttribute(ClassUtils.getMethod(Defaults.class, "method"), Defaults.class),
                 DefaultTransactionAttribute::new);
     }
 
@@ -109,13 +145,13 @@ public final class SpringTransactions {
      *
      * @param qualifier the name or qualifier given in an SDK annotation, or empty
      */
-    public PlatformTransactionManager manager(String qualifier, Method method, Class<?> type) {
-        TransactionAttribute declared = declared(method, type);
+    public PlatformTransactionManager manager(String qualifier, MethodInvocation invocation) {
+        TransactionAttribute declared = declared(invocation);
         String named = qualifier.isEmpty() && declared != null ? declared.getQualifier() : qualifier;
         if (StringUtils.hasText(named)) {
             return qualified(named);
         }
-        String ofClass = BeanFactoryAnnotationUtils.getQualifierValue(type);
+        String ofClass = BeanFactoryAnnotationUtils.getQualifierValue(targetClass(invocation));
         try {
             return StringUtils.hasText(ofClass) ? qualified(ofClass) : requireDefaultManager();
         } catch (NoSuchBeanDefinitionException e) {

@@ -28,6 +28,9 @@ public interface BranchAccess {
      */
     void requireIsolation(int level);
 
+    /** Returns whether all reads of the branch use one snapshot, as they do at REPEATABLE READ and above. */
+    boolean readsFromSnapshot();
+
     /** Announces that the transaction manager is about to commit. Any earlier commit is the application's. */
     void expectCommit();
 

@@ -7,6 +7,7 @@ import io.assent.participant.WorkOutsideBranchException;
 import io.assent.participant.internal.advice.MethodCache;
 import io.assent.participant.internal.advice.SpringTransactions;
 import io.assent.protocol.api.ProblemType;
+import java.util.Optional;
 import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
@@ -31,7 +32,7 @@ public final class BranchInterceptor implements MethodInterceptor {
      */
     public BranchInterceptor(@Nullable UnitsOfWork units, SpringTransactions spring, Supplier<OrmSupport> orm) {
         this.units = units;
-        this.methods = new MethodCache<>((method, type) -> BranchMethod.of(method, type, spring));
+        this.methods = new MethodCache<>(invocation -> BranchMethod.of(invocation, spring));
         this.orm = orm;
     }
 
@@ -70,9 +71,10 @@ public final class BranchInterceptor implements MethodInterceptor {
                     ProblemType.TRANSACTION_REQUIRED,
                     null,
                     method.name()
-                            + " requires a distributed transaction, but the request has no Assent-Transaction"
-                            + " header. Call it from a @DistributedTransactional method, with an HTTP client"
-                            + " that the SDK has configured.");
+                            + " requires a distributed transaction, but this thread has none. If the request has no"
+                            + " Assent-Transaction header, send it from a @DistributedTransactional method, with an"
+                            + " HTTP client that the SDK has configured. Otherwise call the method on the thread that"
+                            + " handles the request, not in an executor or on a coroutine dispatcher.");
         }
     }
 
@@ -81,7 +83,8 @@ public final class BranchInterceptor implements MethodInterceptor {
         if (!units.mayWork(context)) {
             throw new WorkOutsideBranchException(method.name()
                     + " was called on another thread. The transaction is propagated to other threads, but its"
-                    + " branch is not. Call the method on the thread that handles the request.");
+                    + " branch is not. Call the method on the thread that handles the request, and in a coroutine"
+                    + " before it first suspends or changes its dispatcher.");
         }
         boolean inOtherBranch = units.isInUnit() && units.unitOf(branchWork).isEmpty();
         if (!inOtherBranch
@@ -97,7 +100,7 @@ public final class BranchInterceptor implements MethodInterceptor {
             throws Throwable {
         // In an initiator, a failed method marks the whole transaction rollback-only, as it does in Spring.
         boolean retried = method.retried() && !context.isInitiated();
-        branchWork.recordRetry(context, invocation);
+        Optional<FailedAttempt> previous = branchWork.takeRetriedAttempt(context, invocation);
         UnitOfWork unit =
                 branchWork.begin(context, method.manager(), method.annotation().readOnly(), method.isolation());
         unit.markAdvised();
@@ -105,6 +108,7 @@ public final class BranchInterceptor implements MethodInterceptor {
         Object result;
         try {
             if (retried) {
+                previous.ifPresent(unit::prepareRetry);
                 unit.access().beginAttempt();
             }
             result = method.invoke(invocation, () -> {

@@ -1,12 +1,14 @@
 package io.assent.participant.internal.branch;
 
 import io.assent.participant.TransactionContext;
+import io.assent.participant.TransactionContext.Scope;
 import io.assent.participant.WorkOutsideBranchException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
+import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.support.AbstractPlatformTransactionManager;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -63,7 +65,14 @@ public final class BranchListener implements TransactionExecutionListener {
             beforeBeginWith(unit, transaction);
             return false;
         }
-        return TransactionContext.current() != null;
+        return needsDefinition();
+    }
+
+    /** Returns whether a transaction that begins now becomes a unit, is independent or is rejected. */
+    boolean needsDefinition() {
+        return TransactionContext.current() != null
+                && !units.isInIndependentScope()
+                && (units.current().isEmpty() || isDirectlyInsideOtherParticipant());
     }
 
     /** Returns whether the innermost unit belongs to another participant and still has its connection on this thread. */
@@ -86,7 +95,7 @@ public final class BranchListener implements TransactionExecutionListener {
         boolean nested = units.current().isPresent();
         BranchWork participant = units.participants().of(manager).orElse(null);
         if (participant == null || !(nested || units.isImplicit(context))) {
-            rejectIfWriting(transaction);
+            rejectIfWriting(transaction.isReadOnly());
             return;
         }
         boolean suspended = units.unitOf(participant).isPresent();
@@ -106,9 +115,38 @@ public final class BranchListener implements TransactionExecutionListener {
                 .startAs(transaction, name);
     }
 
+    /**
+     * Marks the thread's work as independent until the scope is closed. The request's persistence context gives its
+     * connection back at both ends, because it must change between the branch's connection and the pool's.
+     */
+    Scope beginIndependentWork() {
+        Runnable release = () -> units.participants()
+                .of(manager)
+                .ifPresent(participant -> participant.releaseRequestConnection(manager));
+        release.run();
+        Scope independent = units.enterIndependentScope();
+        return () -> {
+            independent.close();
+            release.run();
+        };
+    }
+
+    /** Rejects an independent transaction that would also commit the entities of Open Session in View. */
+    void rejectSharedChanges() {
+        if (units.isInIndependentScope()
+                && units.current().isEmpty()
+                && units.participants()
+                        .of(manager)
+                        .filter(own -> own.hasUnflushedEntities(manager))
+                        .isPresent()) {
+            throw new WorkOutsideBranchException("An independent transaction of \"" + name + "\" would also commit the"
+                    + " entities that this request has modified. Modify them in a @Branch method.");
+        }
+    }
+
     /** Rejects a transaction outside the branch, unless it only reads or initializes a bean. */
-    private void rejectIfWriting(TransactionExecution transaction) {
-        if (transaction.isReadOnly() || BeanCreation.isInProgress()) {
+    void rejectIfWriting(boolean readOnly) {
+        if (readOnly || BeanCreation.isInProgress()) {
             return;
         }
         throw new WorkOutsideBranchException(
@@ -123,10 +161,12 @@ public final class BranchListener implements TransactionExecutionListener {
     }
 
     private void beforeBeginWith(UnitOfWork unit, TransactionExecution transaction) {
-        if (unit.manager() != manager && !transaction.isReadOnly()) {
+        boolean independent = unit.isSuspendedByPropagation()
+                && units.participants().of(manager).orElse(null) == unit.owner();
+        if (unit.manager() != manager && !transaction.isReadOnly() && !independent) {
             throw foreignTransaction();
         }
-        if (!unit.hasStarted() && !unit.isSuspended()) {
+        if (!unit.hasStarted()) {
             requireSynchronization();
             unit.startAs(transaction, name);
         }
@@ -150,11 +190,15 @@ public final class BranchListener implements TransactionExecutionListener {
 
     @Override
     public void afterBegin(TransactionExecution transaction, @Nullable Throwable failure) {
+        if (failure == null && !transaction.isNested() && transaction instanceof TransactionStatus status) {
+            units.track(manager, status);
+        }
         UnitOfWork unit = unitOf(transaction);
         if (unit == null) {
             return;
         }
         if (failure == null) {
+            unit.recordBoundResource();
             TransactionSynchronizationManager.registerSynchronization(new UnitSynchronization(unit));
             if (!unit.isAdvised()) {
                 fetchConnection(unit);
@@ -218,7 +262,7 @@ public final class BranchListener implements TransactionExecutionListener {
 
         @Override
         public void suspend() {
-            unit.setSuspended(true);
+            unit.suspend();
         }
 
         @Override
@@ -227,7 +271,7 @@ public final class BranchListener implements TransactionExecutionListener {
                     .filter(inner -> inner != unit && inner.isCompleted())
                     .ifPresent(inner -> inner.owner().releaseRequestConnection(inner.manager()));
             units.endCompletedUnit();
-            unit.setSuspended(false);
+            unit.resume();
         }
 
         @Override

@@ -48,8 +48,9 @@ record BranchMethod(
             "org.springframework.retry.annotation.Retryable",
             "io.github.resilience4j.retry.annotation.Retry");
 
-    static BranchMethod of(Method invoked, Class<?> type, SpringTransactions spring) {
-        Method method = AopUtils.getMostSpecificMethod(invoked, type);
+    static BranchMethod of(MethodInvocation invocation, SpringTransactions spring) {
+        Class<?> type = SpringTransactions.targetClass(invocation);
+        Method method = AopUtils.getMostSpecificMethod(invocation.getMethod(), type);
         String name = type.getSimpleName() + "." + method.getName();
         Branch own = AnnotatedElementUtils.findMergedAnnotation(method, Branch.class);
         Branch branch = own != null ? own : AnnotatedElementUtils.findMergedAnnotation(type, Branch.class);
@@ -57,7 +58,7 @@ record BranchMethod(
             throw new IllegalStateException("No @Branch annotation found on " + method);
         }
         TransactionDefinition declared =
-                Objects.requireNonNullElseGet(spring.declared(method, type), DefaultTransactionAttribute::new);
+                Objects.requireNonNullElseGet(spring.declared(invocation), DefaultTransactionAttribute::new);
         if (own != null) {
             rejectIndependent(name, declared);
         }
@@ -69,8 +70,8 @@ record BranchMethod(
         definition.setTimeout(declared.getTimeout());
         DefaultTransactionDefinition local = new DefaultTransactionDefinition(definition);
         local.setIsolationLevel(isolation.value());
-        Predicate<Throwable> rollbackOn = spring.rollbackOn(method, type, branch.rollbackFor(), branch.noRollbackFor());
-        PlatformTransactionManager manager = spring.manager(branch.transactionManager(), method, type);
+        Predicate<Throwable> rollbackOn = spring.rollbackOn(invocation, branch.rollbackFor(), branch.noRollbackFor());
+        PlatformTransactionManager manager = spring.manager(branch.transactionManager(), invocation);
         return new BranchMethod(
                 name,
                 branch,
@@ -85,7 +86,7 @@ record BranchMethod(
         int propagation = declared.getPropagationBehavior();
         if (propagation == TransactionDefinition.PROPAGATION_REQUIRES_NEW
                 || propagation == TransactionDefinition.PROPAGATION_NOT_SUPPORTED) {
-            throw new IllegalTransactionStateException(name + " is annotated with @Branch, but its @Transactional"
+            throw new IllegalTransactionStateException(name + " is annotated with @Branch, but its transaction"
                     + " propagation (REQUIRES_NEW or NOT_SUPPORTED) would commit all of its work outside the branch."
                     + " Remove the propagation or @Branch.");
         }

@@ -104,6 +104,14 @@ public final class BranchWork {
         return context.idIfBegun().flatMap(branches::find).flatMap(LiveBranch::work);
     }
 
+    /** Returns whether this or another instance is known to hold a branch of the transaction. */
+    boolean hasBranch(TransactionContext context) {
+        return workIn(context).isPresent()
+                || context.receivedCall()
+                        .flatMap(call -> call.live(participant()))
+                        .isPresent();
+    }
+
     /** Returns whether this instance holds a branch that may have changed data in the transaction. */
     boolean hasChanges(TransactionContext context) {
         return workIn(context).filter(Work::writing).isPresent();
@@ -170,6 +178,12 @@ public final class BranchWork {
     /** Makes the request's persistence context give its connection back, before and after a nested unit uses it. */
     void releaseRequestConnection(PlatformTransactionManager manager) {
         RequestResources.release(manager, binding.orm().get());
+    }
+
+    /** Returns whether the request's persistence context has changes that the manager's next transaction would flush. */
+    boolean hasUnflushedEntities(PlatformTransactionManager manager) {
+        Object resource = RequestResources.find(manager);
+        return resource != null && binding.orm().get().isDirty(resource);
     }
 
     private void checkCanBegin(TransactionContext context, TransactionId transaction, Optional<BranchMember> previous) {
@@ -302,9 +316,10 @@ public final class BranchWork {
         context.beforeAnswer(() -> failUnretriedAttempt(context));
     }
 
-    /** Discards the failed attempt that this invocation retries, if there is one. */
-    void recordRetry(TransactionContext context, MethodInvocation invocation) {
-        failedAttempts.computeIfPresent(context, (key, failed) -> failed.isRetriedBy(invocation) ? null : failed);
+    /** Removes and returns the failed attempt that this invocation retries, if there is one. */
+    Optional<FailedAttempt> takeRetriedAttempt(TransactionContext context, MethodInvocation invocation) {
+        return Optional.ofNullable(failedAttempts.get(context))
+                .filter(failed -> failed.isRetriedBy(invocation) && failedAttempts.remove(context, failed));
     }
 
     private void failUnretriedAttempt(TransactionContext context) {

@@ -1,10 +1,13 @@
 package io.assent.participant.internal.branch;
 
 import java.lang.reflect.Method;
+import java.sql.SQLException;
 import java.util.Arrays;
 import java.util.List;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
+import org.springframework.core.NestedExceptionUtils;
+import org.springframework.dao.OptimisticLockingFailureException;
 
 /**
  * Records a failed call of a retryable {@code @Branch} method whose work has been undone, so that its retry can be
@@ -13,11 +16,28 @@ import org.jspecify.annotations.Nullable;
  * @param method the method
  * @param arguments its arguments, which retry libraries pass unchanged to the next attempt
  * @param failure the exception, for messages
+ * @param needsNewSnapshot whether the attempt failed because another transaction has changed what it read
  */
-record FailedAttempt(Method method, List<@Nullable Object> arguments, String failure) {
+record FailedAttempt(Method method, List<@Nullable Object> arguments, String failure, boolean needsNewSnapshot) {
+
+    /** MySQL's driver reports this error as a serialization failure, although a retry can succeed. */
+    private static final int MYSQL_LOCK_WAIT_TIMEOUT = 1205;
 
     static FailedAttempt of(MethodInvocation invocation, Throwable failure) {
-        return new FailedAttempt(invocation.getMethod(), Arrays.asList(invocation.getArguments()), failure.toString());
+        return new FailedAttempt(
+                invocation.getMethod(),
+                Arrays.asList(invocation.getArguments()),
+                failure.toString(),
+                isStaleRead(failure));
+    }
+
+    /** JPA's exception is matched by name, because JPA is optional. SQL state 40001 is a serialization failure. */
+    private static boolean isStaleRead(Throwable failure) {
+        return failure instanceof OptimisticLockingFailureException
+                || failure.getClass().getName().equals("jakarta.persistence.OptimisticLockException")
+                || (NestedExceptionUtils.getMostSpecificCause(failure) instanceof SQLException cause
+                        && "40001".equals(cause.getSQLState())
+                        && cause.getErrorCode() != MYSQL_LOCK_WAIT_TIMEOUT);
     }
 
     /** Returns whether this invocation is a retry of the failed one. */

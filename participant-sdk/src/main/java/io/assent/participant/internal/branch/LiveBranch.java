@@ -68,6 +68,7 @@ final class LiveBranch {
     private Isolation isolation = Isolation.DEFAULT;
     private boolean dropped;
     private volatile boolean knownToInitiator;
+    private volatile boolean completedWork;
 
     /** The time after which no coordinator can still be waiting for other members to pre-commit. */
     private volatile @Nullable Deadline preCommitDeadline;
@@ -150,6 +151,15 @@ final class LiveBranch {
     /** Returns whether the branch has unprepared work of which the initiator may know nothing. */
     boolean mayBeOrphaned() {
         return !knownToInitiator && state.condition() instanceof BranchCondition.Working && state.explanation() == null;
+    }
+
+    /** Returns whether a unit has ended without being undone. */
+    boolean hasCompletedWork() {
+        return completedWork;
+    }
+
+    void recordCompletedWork() {
+        completedWork = true;
     }
 
     /** Runs the work under the branch's lock, and then drops the branch if it is no longer needed. */

@@ -21,8 +21,8 @@ import org.springframework.transaction.interceptor.TransactionAttributeSource;
  *
  * <ul>
  *   <li>{@code NOT_SUPPORTED} marks work as independent of the distributed transaction.
- *   <li>{@code REQUIRES_NEW} does the same inside {@code @DistributedTransactional}, where Spring finds no transaction
- *       to suspend.
+ *   <li>{@code REQUIRES_NEW} does the same outside a unit of work, where Spring finds no transaction to suspend. A
+ *       read-only method keeps the persistence context of a received request, so that a view can load lazily.
  *   <li>An isolation level must be known before the branch is opened.
  * </ul>
  */
@@ -75,7 +75,8 @@ public final class LocalTransactionInterceptor extends StaticMethodMatcherPointc
             case TransactionDefinition.PROPAGATION_NOT_SUPPORTED -> true;
             // On the initiating method itself, it describes the transaction that does the method's work.
             case TransactionDefinition.PROPAGATION_REQUIRES_NEW ->
-                units.isBetweenUnits() && !AnnotationPointcuts.isDistributed(method, type);
+                (attribute.isReadOnly() ? units.isBetweenUnits() : units.isOutsideUnits())
+                        && !AnnotationPointcuts.isDistributed(method, type);
             default -> false;
         };
     }

@@ -1,5 +1,6 @@
 package io.assent.participant.internal.branch;
 
+import io.assent.participant.Deadline;
 import io.assent.participant.ResourceBranch;
 import io.assent.protocol.Member;
 import io.assent.protocol.TransactionId;
@@ -50,6 +51,11 @@ final class ObservedBranch implements ResourceBranch {
     @Override
     public Connection connection() {
         return branch.connection();
+    }
+
+    @Override
+    public boolean restart(Deadline until) {
+        return branch.restart(until);
     }
 
     @Override

@@ -28,4 +28,9 @@ public interface OrmSupport {
     default TransactionContext.Scope watchEntities(TransactionContext context, @Nullable Object resource) {
         return () -> {};
     }
+
+    /** Returns whether the resource is a persistence context with changes that have not been flushed. */
+    default boolean isDirty(Object resource) {
+        return false;
+    }
 }

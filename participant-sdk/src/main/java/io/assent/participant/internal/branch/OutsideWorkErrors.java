@@ -15,6 +15,9 @@ public final class OutsideWorkErrors {
             ". To commit it regardless of the outcome, run it in a method with @Transactional(propagation ="
                     + " NOT_SUPPORTED).";
 
+    private static final String ROUTING_HINT =
+            "make the router choose the primary database while TransactionContext.current() is not null.";
+
     private final UnitsOfWork units;
 
     /** Creates the errors for one application. */
@@ -27,7 +30,22 @@ public final class OutsideWorkErrors {
         return new WorkOutsideBranchException("The data source \"" + dataSource
                 + "\" does not belong to this service's participant, so its changes would not be part of the"
                 + " transaction. Declare it in assent.participant.databases, or use it before or after the branch, or in"
-                + " a method with @Transactional(propagation = NOT_SUPPORTED).");
+                + " a method with @Transactional(propagation = NOT_SUPPORTED). If it is a read replica, "
+                + ROUTING_HINT);
+    }
+
+    /** Returns the error for a query that a router has sent to a replica, which lacks the branch's changes. */
+    public WorkOutsideBranchException ofReplica(String router) {
+        return new WorkOutsideBranchException("The data source \"" + router + "\" chose a replica, which cannot see"
+                + " the changes of this distributed transaction. To read them, " + ROUTING_HINT);
+    }
+
+    /** Returns the error for a query on a connection that is older than the branch. */
+    public WorkOutsideBranchException ofStaleRead(String sql) {
+        return new WorkOutsideBranchException(
+                "\"" + abbreviate(sql) + "\" would not see the changes of this distributed"
+                        + " transaction, because a method with propagation SUPPORTS opened its connection before them. Add"
+                        + " @Transactional to the initiating method, or @Branch to the method that handles the request.");
     }
 
     /** Returns the error for using one participant's data source in the unit of another. */
@@ -71,6 +89,11 @@ public final class OutsideWorkErrors {
         if (context == null || !units.mayWork(context)) {
             return "it runs on another thread. Run it on the thread that entered the transaction, because only that"
                     + " thread can use the branch";
+        }
+        if (TransactionSynchronizationManager.isActualTransactionActive()) {
+            return "the SDK did not see its local transaction begin, usually because the transaction manager is not a"
+                    + " bean. Pass the application's transaction manager to that code, or run it inside a method with "
+                    + (units.isImplicit(context) ? "@Transactional" : "@Branch");
         }
         return (units.isImplicit(context)
                         ? "annotate the method with @Transactional"

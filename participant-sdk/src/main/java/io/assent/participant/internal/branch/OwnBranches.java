@@ -44,17 +44,26 @@ public final class OwnBranches implements LocalBranches {
     @Override
     public Scope enter(TransactionContext context) {
         boolean outermost = !units.isImplicit(context) && units.current().isEmpty();
-        TransactionContext.Scope entered = units.enterMethod(context);
         PlatformTransactionManager primary = manager.getIfUnique();
-        TransactionContext.Scope watched =
-                outermost ? orm.watchEntities(context, RequestResources.find(primary)) : () -> {};
-        TransactionContext.Scope suspended = RequestResources.suspend(primary, orm);
+        TransactionContext.Scope entered = units.enterMethod(context);
+        try {
+            if (outermost) {
+                entered = closingBoth(orm.watchEntities(context, RequestResources.find(primary)), entered);
+            }
+            // The request's resource returns last, when a transaction that was left open has released its place.
+            return closingBoth(entered, RequestResources.suspend(primary, orm));
+        } catch (RuntimeException | Error failure) {
+            entered.close();
+            throw failure;
+        }
+    }
+
+    private static Scope closingBoth(TransactionContext.Scope first, TransactionContext.Scope second) {
         return () -> {
             try {
-                watched.close();
+                first.close();
             } finally {
-                suspended.close();
-                entered.close();
+                second.close();
             }
         };
     }

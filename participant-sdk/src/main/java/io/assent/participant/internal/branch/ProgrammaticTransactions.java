@@ -1,5 +1,6 @@
 package io.assent.participant.internal.branch;
 
+import io.assent.participant.TransactionContext;
 import io.assent.participant.TransactionContext.Scope;
 import io.assent.participant.internal.advice.SpringTransactions;
 import io.assent.participant.internal.advice.ThrowingCall;
@@ -15,27 +16,20 @@ import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
-import org.springframework.transaction.interceptor.DelegatingTransactionAttribute;
 import org.springframework.transaction.support.AbstractPlatformTransactionManager;
 import org.springframework.transaction.support.DefaultTransactionStatus;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Applies the propagation and isolation level of a {@code TransactionTemplate}, or of a direct call to the transaction
- * manager, inside a {@code @DistributedTransactional} method. Spring finds no local transaction to suspend there, so
- * {@code REQUIRES_NEW} and {@code NOT_SUPPORTED} would otherwise have no effect and the work would join the branch.
- * {@link LocalTransactionInterceptor} does the same for annotated methods.
+ * Applies the propagation and isolation level of a local transaction that begins inside a distributed transaction but
+ * outside a unit of work, however it was declared. Spring finds no transaction to suspend there, so {@code REQUIRES_NEW}
+ * and {@code NOT_SUPPORTED} would otherwise have no effect. {@link LocalTransactionInterceptor} covers annotated methods
+ * even if their manager cannot be intercepted.
  */
 public final class ProgrammaticTransactions implements TransactionExecutionListener, MethodInterceptor {
 
     private static final Logger LOG = LoggerFactory.getLogger(ProgrammaticTransactions.class);
-
-    /**
-     * Holds a transaction whose definition matters, from Spring's listener callback until the call of {@code doBegin}
-     * that follows it. Ordinary local transactions and those of {@code @Branch} methods are never stored.
-     */
-    private static final ThreadLocal<@Nullable TransactionExecution> BEGINNING = new ThreadLocal<>();
 
     private final BranchListener listener;
     private final UnitsOfWork units;
@@ -72,7 +66,7 @@ public final class ProgrammaticTransactions implements TransactionExecutionListe
     @Override
     public void beforeBegin(TransactionExecution transaction) {
         if (listener.beforeDefinitionIsKnown(transaction)) {
-            BEGINNING.set(transaction);
+            units.setBeginning(transaction);
         }
     }
 
@@ -100,19 +94,18 @@ public final class ProgrammaticTransactions implements TransactionExecutionListe
     }
 
     private void begin(Object transaction, TransactionDefinition definition, ThrowingCall doBegin) throws Throwable {
-        // The entry belongs to an earlier transaction if another listener has prevented that one from beginning.
-        if (!(BEGINNING.get() instanceof DefaultTransactionStatus status && status.getTransaction() == transaction)) {
-            doBegin.run();
-            return;
-        }
-        BEGINNING.remove();
-        boolean nested = units.current().isPresent();
-        if (isIndependent(definition, nested)) {
-            independent.put(transaction, units.enterIndependentScope());
-        } else {
-            beginUnit(status, definition, nested);
+        if (listener.needsDefinition()) {
+            boolean nested = units.current().isPresent();
+            if (isIndependent(definition, nested)) {
+                independent.put(transaction, listener.beginIndependentWork());
+            } else {
+                beginUnit(definition, nested);
+            }
         }
         try {
+            if (!definition.isReadOnly()) {
+                listener.rejectSharedChanges();
+            }
             doBegin.run();
         } catch (Throwable failure) {
             endIndependence(transaction);
@@ -120,21 +113,22 @@ public final class ProgrammaticTransactions implements TransactionExecutionListe
         }
     }
 
-    /** Between units, {@link LocalTransactionInterceptor} has already applied the propagation of an annotated method. */
-    private boolean isIndependent(TransactionDefinition definition, boolean nested) {
+    /** On the initiating method itself, {@code REQUIRES_NEW} describes the transaction that does the method's work. */
+    private static boolean isIndependent(TransactionDefinition definition, boolean nested) {
         if (definition.getPropagationBehavior() != TransactionDefinition.PROPAGATION_REQUIRES_NEW) {
             return false;
         }
-        return nested || (isTemplate(definition) && units.isBetweenUnits());
+        return nested || !SpringTransactions.isOfInitiatingMethod(definition);
     }
 
     /** A nested unit does not inherit the isolation level that the enclosing method requested for its own database. */
-    private void beginUnit(TransactionExecution transaction, TransactionDefinition definition, boolean nested) {
+    private void beginUnit(TransactionDefinition definition, boolean nested) {
         Scope isolation = !nested && definition.getIsolationLevel() == TransactionDefinition.ISOLATION_DEFAULT
                 ? () -> {}
                 : units.requestIsolation(SpringTransactions.isolationOf(definition));
         try {
-            listener.beginUnit(transaction);
+            units.beginning()
+                    .ifPresentOrElse(listener::beginUnit, () -> listener.rejectIfWriting(definition.isReadOnly()));
         } finally {
             isolation.close();
         }
@@ -143,16 +137,21 @@ public final class ProgrammaticTransactions implements TransactionExecutionListe
     private void synchronize(DefaultTransactionStatus status, TransactionDefinition definition, ThrowingCall prepare)
             throws Throwable {
         prepare.run();
-        boolean notSupported = definition.getPropagationBehavior() == TransactionDefinition.PROPAGATION_NOT_SUPPORTED;
-        if (!(notSupported && isTemplate(definition) && hasNoUnitToSuspend())) {
+        boolean notSupported = definition.getPropagationBehavior() == TransactionDefinition.PROPAGATION_NOT_SUPPORTED
+                && TransactionContext.current() != null
+                && !SpringTransactions.isOfInitiatingMethod(definition);
+        if (!notSupported || !(units.isOutsideUnits() || hasNoUnitToSuspend())) {
             return;
         }
         if (!status.isNewSynchronization()) {
-            throw new IllegalTransactionStateException("A TransactionTemplate with NOT_SUPPORTED cannot suspend the"
+            if (definition.isReadOnly() || !hasNoUnitToSuspend()) {
+                return; // Its queries see the branch, and the connection rejects its writes.
+            }
+            throw new IllegalTransactionStateException("A template or rule with NOT_SUPPORTED cannot suspend the"
                     + " distributed transaction here, because Spring would not report when it ends. Move the work to a"
                     + " method with @Transactional(propagation = NOT_SUPPORTED).");
         }
-        Scope scope = units.enterIndependentScope();
+        Scope scope = listener.beginIndependentWork();
         TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
             @Override
             public void afterCompletion(int outcome) {
@@ -172,11 +171,6 @@ public final class ProgrammaticTransactions implements TransactionExecutionListe
         } finally {
             endIndependence(transaction);
         }
-    }
-
-    /** Spring's advice passes the attributes of an annotated method as a {@link DelegatingTransactionAttribute}. */
-    private static boolean isTemplate(TransactionDefinition definition) {
-        return !(definition instanceof DelegatingTransactionAttribute);
     }
 
     private void endIndependence(Object transaction) {

@@ -1,11 +1,15 @@
 package io.assent.participant.internal.branch;
 
 import io.assent.participant.TransactionContext;
+import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.support.ResourceHolderSupport;
 import org.springframework.transaction.support.ResourceTransactionManager;
+import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.transaction.support.TransactionSynchronizationUtils;
 
 /**
  * Finds and suspends the transaction manager's resource that is bound to a request's thread, such as the {@code
@@ -15,6 +19,9 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 final class RequestResources {
 
     private static final TransactionContext.Scope NO_OP = () -> {};
+
+    private static final List<String> DATA_ACCESS_PACKAGES =
+            List.of("org.springframework.jdbc.", "org.springframework.orm.", "org.mybatis.");
 
     private RequestResources() {}
 
@@ -38,8 +45,41 @@ final class RequestResources {
                 : null;
     }
 
-    /** Unbinds the resource until the scope is closed. */
+    /** Unbinds the resource, and those of an enclosing method without a transaction, until the scope is closed. */
     static TransactionContext.Scope suspend(@Nullable PlatformTransactionManager manager, OrmSupport orm) {
+        if (!TransactionSynchronizationManager.isSynchronizationActive()
+                || TransactionSynchronizationManager.isActualTransactionActive()) {
+            return unbind(manager, orm);
+        }
+        // A SUPPORTS or NOT_SUPPORTED method keeps its connections and sessions until it returns, and Spring does not
+        // suspend them. The inner work needs its own, because only one of the two may use the branch.
+        List<TransactionSynchronization> outer = removeSessions();
+        outer.forEach(TransactionSynchronization::suspend);
+        TransactionContext.Scope resource = unbind(manager, orm);
+        return () -> {
+            try (resource) {
+                List<TransactionSynchronization> inner = removeSessions();
+                inner.forEach(TransactionSynchronization::beforeCompletion);
+                TransactionSynchronizationUtils.invokeAfterCompletion(inner, TransactionSynchronization.STATUS_UNKNOWN);
+            } finally {
+                outer.forEach(TransactionSynchronizationManager::registerSynchronization);
+                outer.forEach(TransactionSynchronization::resume);
+            }
+        };
+    }
+
+    /** Removes and returns the synchronizations that hold connections. The application's callbacks stay registered. */
+    private static List<TransactionSynchronization> removeSessions() {
+        List<TransactionSynchronization> all = TransactionSynchronizationManager.getSynchronizations();
+        Predicate<TransactionSynchronization> isSession =
+                each -> DATA_ACCESS_PACKAGES.stream().anyMatch(each.getClass().getName()::startsWith);
+        TransactionSynchronizationManager.clearSynchronization();
+        TransactionSynchronizationManager.initSynchronization();
+        all.stream().filter(isSession.negate()).forEach(TransactionSynchronizationManager::registerSynchronization);
+        return all.stream().filter(isSession).toList();
+    }
+
+    private static TransactionContext.Scope unbind(@Nullable PlatformTransactionManager manager, OrmSupport orm) {
         Object resource = find(manager);
         if (resource == null || !(manager instanceof ResourceTransactionManager resources)) {
             return NO_OP;
@@ -56,7 +96,7 @@ final class RequestResources {
      */
     static TransactionContext.Scope share(PlatformTransactionManager manager, OrmSupport orm) {
         Object resource = find(manager);
-        return resource != null && orm.releaseConnection(resource) ? NO_OP : suspend(manager, orm);
+        return resource == null || orm.releaseConnection(resource) ? NO_OP : suspend(manager, orm);
     }
 
     /** Makes a shared persistence context give its connection back. */

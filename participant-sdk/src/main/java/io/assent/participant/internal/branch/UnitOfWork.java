@@ -5,6 +5,7 @@ import io.assent.participant.TransactionContext;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -20,6 +21,21 @@ final class UnitOfWork implements LiveBranch.Unit {
     /** The maximum length of a failure description, since one message may contain many of them. */
     private static final int MAX_REASON_LENGTH = 500;
 
+    /** The state of the unit's Spring transaction. */
+    private enum State {
+        /** Spring has not begun it yet. */
+        NEW,
+        ACTIVE,
+        /** Spring runs another transaction, or work without one, and then returns to {@link #ACTIVE}. */
+        SUSPENDED,
+        /** Its work is in the branch, and commits if the distributed transaction does. */
+        COMMITTED,
+        /** The whole branch must roll back, unless the work can be {@link #UNDONE}. */
+        ROLLED_BACK,
+        /** Its work has been rolled back to a savepoint, so that its method can be retried. */
+        UNDONE
+    }
+
     private final BranchWork owner;
     private final TransactionContext context;
     private final LiveBranch branch;
@@ -30,11 +46,12 @@ final class UnitOfWork implements LiveBranch.Unit {
     private List<Object> enclosingResources = List.of();
     private @Nullable TransactionExecution execution;
     private String managerName = "";
-    private boolean suspended;
+    private State state = State.NEW;
+
+    /** The connection or persistence context that the manager has bound to the thread for this unit. */
+    private @Nullable Object boundResource;
+
     private boolean advised;
-    private boolean completed;
-    private boolean locallyCommitted;
-    private boolean undone;
     private boolean overlapped;
     private @Nullable String failure;
 
@@ -86,11 +103,31 @@ final class UnitOfWork implements LiveBranch.Unit {
 
     /** Returns whether Spring has suspended the unit, so that the current work is not part of the branch. */
     boolean isSuspended() {
-        return suspended;
+        return state == State.SUSPENDED;
     }
 
-    void setSuspended(boolean nowSuspended) {
-        suspended = nowSuspended;
+    void suspend() {
+        state = State.SUSPENDED;
+    }
+
+    void resume() {
+        state = State.ACTIVE;
+    }
+
+    /** Records the manager's resource, once Spring has begun the transaction. */
+    void recordBoundResource() {
+        boundResource = RequestResources.boundTo(manager);
+    }
+
+    /**
+     * Returns whether {@code REQUIRES_NEW} or {@code NOT_SUPPORTED} has suspended the unit. Any transaction of another
+     * resource suspends it too, but leaves its resource bound.
+     */
+    boolean isSuspendedByPropagation() {
+        return isSuspended()
+                && (boundResource == null
+                        ? !access.isUsedByCurrentTransaction()
+                        : boundResource != RequestResources.boundTo(manager));
     }
 
     /**
@@ -101,6 +138,7 @@ final class UnitOfWork implements LiveBranch.Unit {
     void startAs(TransactionExecution transaction, String name) {
         execution = transaction;
         managerName = name;
+        state = State.ACTIVE;
     }
 
     /** Returns the bean name of the transaction manager, which is set once the Spring transaction has begun. */
@@ -115,7 +153,7 @@ final class UnitOfWork implements LiveBranch.Unit {
 
     /** Returns whether the Spring transaction has begun. */
     boolean hasStarted() {
-        return execution != null;
+        return state != State.NEW;
     }
 
     /**
@@ -134,13 +172,12 @@ final class UnitOfWork implements LiveBranch.Unit {
 
     /** Records that the Spring transaction has ended, and whether it committed. */
     void complete(boolean committed) {
-        completed = true;
-        locallyCommitted = committed;
+        state = committed ? State.COMMITTED : State.ROLLED_BACK;
     }
 
     /** Returns whether the Spring transaction has ended. */
     boolean isCompleted() {
-        return completed;
+        return state == State.COMMITTED || state == State.ROLLED_BACK || state == State.UNDONE;
     }
 
     /** Records that the unit's method can change another participant's branch, which its savepoint cannot undo. */
@@ -150,13 +187,34 @@ final class UnitOfWork implements LiveBranch.Unit {
 
     /** Undoes the work of a failed attempt, and returns whether the branch can take another one. */
     boolean undo() {
-        undone = !locallyCommitted && !overlapped && access.undoAttempt();
-        return undone;
+        if (state != State.COMMITTED && !overlapped && access.undoAttempt()) {
+            state = State.UNDONE;
+        }
+        return state == State.UNDONE;
+    }
+
+    /**
+     * Lets a retry see what other transactions have committed since the failed attempt. A rollback to a savepoint keeps
+     * the snapshot, so a branch that has one is restarted, unless that would lose earlier work.
+     *
+     * @throws IllegalTransactionStateException if the retry would fail for the same reason as the attempt
+     */
+    void prepareRetry(FailedAttempt failed) {
+        if (!access.readsFromSnapshot() || (!branch.hasCompletedWork() && resource.restart(context.deadline()))) {
+            return;
+        }
+        if (failed.needsNewSnapshot()) {
+            throw new IllegalTransactionStateException(
+                    "A retry of " + failed.method().getName()
+                            + " would read the same snapshot, and the branch cannot restart because it has earlier work."
+                            + " Retry the whole distributed transaction, or open the branch with READ_COMMITTED."
+                            + " The attempt failed with " + failed.failure());
+        }
     }
 
     /** Returns whether the Spring transaction has completed successfully, so that its work may commit. */
     boolean isLocallyCommitted() {
-        return locallyCommitted;
+        return state == State.COMMITTED;
     }
 
     /** Records the exception that the unit's method threw. */
@@ -176,7 +234,11 @@ final class UnitOfWork implements LiveBranch.Unit {
      */
     boolean end() {
         access.end();
-        boolean intact = (locallyCommitted || undone)
+        boolean undone = state == State.UNDONE;
+        if (!undone) {
+            branch.recordCompletedWork();
+        }
+        boolean intact = (isLocallyCommitted() || undone)
                 && access.violation() == null
                 && (access.error() == null || resource.isIntact());
         return intact
@@ -185,7 +247,7 @@ final class UnitOfWork implements LiveBranch.Unit {
     }
 
     private String failureReason() {
-        String violation = locallyCommitted ? access.violation() : null;
+        String violation = isLocallyCommitted() ? access.violation() : null;
         String cause = violation != null ? violation : failure != null ? failure : access.error();
         String reason = cause != null ? cause : "the local Spring transaction was rolled back";
         return reason.length() > MAX_REASON_LENGTH ? reason.substring(0, MAX_REASON_LENGTH) + "..." : reason;

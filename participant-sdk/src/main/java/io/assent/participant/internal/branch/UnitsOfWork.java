@@ -13,8 +13,10 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.IllegalTransactionStateException;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.TransactionExecution;
+import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.annotation.Isolation;
-import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
  * Tracks which unit of work runs on which thread.
@@ -30,12 +32,15 @@ public final class UnitsOfWork {
         private final boolean implicit;
         private final BooleanSupplier responseCommitted;
         private final Map<BranchRead, BranchWork> reads = new LinkedHashMap<>();
+        private final OpenTransactions transactions = new OpenTransactions();
 
         /** The units that have begun, innermost first. Each belongs to a different participant. */
         private final Deque<UnitOfWork> units = new ArrayDeque<>(2);
 
         /** The isolation level of the {@code @Transactional} method that is being called. */
         private Isolation isolation = Isolation.DEFAULT;
+
+        private @Nullable TransactionExecution beginning;
 
         ThreadScope(TransactionContext context, boolean implicit, BooleanSupplier responseCommitted) {
             this.context = context;
@@ -103,12 +108,34 @@ public final class UnitsOfWork {
         THREAD_SCOPE.set(scope);
         return () -> {
             try {
+                scope.transactions.rollBackAll(scope.context);
                 endCompletedUnit();
                 List.copyOf(scope.reads.keySet()).forEach(BranchRead::close);
             } finally {
                 restore(before);
             }
         };
+    }
+
+    /** Keeps the transaction that Spring has announced to its listeners, until its definition is known. */
+    void setBeginning(TransactionExecution transaction) {
+        ThreadScope scope = THREAD_SCOPE.get();
+        if (scope != null) {
+            scope.beginning = transaction;
+        }
+    }
+
+    /** Returns the transaction given to {@link #setBeginning}, unless this thread cannot work in a branch. */
+    Optional<TransactionExecution> beginning() {
+        return Optional.ofNullable(THREAD_SCOPE.get()).map(scope -> scope.beginning);
+    }
+
+    /** Ensures that a local transaction does not outlive the request or initiating method in which it has begun. */
+    void track(PlatformTransactionManager manager, TransactionStatus status) {
+        ThreadScope scope = THREAD_SCOPE.get();
+        if (scope != null) {
+            scope.transactions.add(manager, status);
+        }
     }
 
     /** Hides this thread's transaction and unit until the scope is closed. Spring must have suspended the unit. */
@@ -202,15 +229,38 @@ public final class UnitsOfWork {
      */
     public boolean isDeclaredIndependent() {
         return isInIndependentScope()
-                || current()
-                        .filter(unit -> unit.isSuspended() && !unit.access().isUsedByCurrentTransaction())
-                        .isPresent();
+                || current().filter(UnitOfWork::isSuspendedByPropagation).isPresent();
     }
 
     /** Returns whether this thread is in a {@code @DistributedTransactional} method, outside any local transaction. */
     boolean isBetweenUnits() {
         TransactionContext context = TransactionContext.current();
-        return context != null && isImplicit(context) && current().isEmpty() && !isInIndependentScope();
+        return context != null && isImplicit(context) && isOutsideUnits();
+    }
+
+    /** Returns whether this thread is in a distributed transaction, but neither in a unit nor in independent work. */
+    boolean isOutsideUnits() {
+        return TransactionContext.current() != null && current().isEmpty() && !isInIndependentScope();
+    }
+
+    /** Returns whether this thread's transaction may have changed data in the participant's branch here. */
+    public boolean hasChanges(String participant) {
+        TransactionContext context = TransactionContext.current();
+        return context != null
+                && participants()
+                        .named(participant)
+                        .filter(own -> own.hasChanges(context))
+                        .isPresent();
+    }
+
+    /** Returns whether this thread's queries have a branch to see, and therefore must not go to a read replica. */
+    public boolean readsFromBranch() {
+        TransactionContext context = TransactionContext.current();
+        if (context == null || !mayWork(context)) {
+            return false;
+        }
+        return isInUnit()
+                || (isOutsideUnits() && participants().all().stream().anyMatch(own -> own.hasBranch(context)));
     }
 
     private void restore(@Nullable ThreadScope before) {
@@ -284,11 +334,7 @@ public final class UnitsOfWork {
 
     /** Returns whether this thread's changes outside a unit may commit regardless of the outcome. */
     public boolean mayCommitIndependently() {
-        // BranchListener saw this transaction begin, and allows read-write transactions only if they are independent.
-        boolean intended = TransactionSynchronizationManager.isActualTransactionActive()
-                ? !TransactionSynchronizationManager.isCurrentTransactionReadOnly()
-                : current().isPresent();
-        return isInIndependentScope() || active().isEmpty() && intended || BeanCreation.isInProgress();
+        return isDeclaredIndependent() || BeanCreation.isInProgress();
     }
 
     /** Returns whether this thread may work in the transaction's branch. */

@@ -77,7 +77,8 @@ final class BranchConnection {
         if (openedDuringCommit || !session.isCommitting()) {
             String problem = "the application called commit() on the branch's connection, whose changes cannot commit"
                     + " before the distributed transaction does. Remove the call, or use"
-                    + " @Transactional(propagation = NOT_SUPPORTED) for independent work";
+                    + " @Transactional(propagation = NOT_SUPPORTED) for independent work. If a library makes the call,"
+                    + " give it the application's transaction manager";
             session.recordViolation(problem);
             throw new WorkOutsideBranchException("The transaction aborts, because " + problem + ".");
         }

@@ -221,10 +221,13 @@ final class BranchSession implements BranchAccess {
     }
 
     private boolean isHeldBy(ConnectionHolder holder) {
+        if (holder.getConnectionHandle() == null) {
+            return false;
+        }
         try {
             Connection connection = holder.getConnection();
             return connection.isWrapperFor(BranchSession.class) && connection.unwrap(BranchSession.class) == this;
-        } catch (SQLException | IllegalArgumentException e) {
+        } catch (SQLException e) {
             LOG.debug("Failed to unwrap a connection", e);
             return false;
         }
@@ -245,6 +248,16 @@ final class BranchSession implements BranchAccess {
             throw new SQLException("The isolation level of a branch is chosen when it is opened, and this method needs"
                     + " a stricter one. Declare it in @Branch(isolation = ...) or @Transactional(isolation = ...) on"
                     + " the first method that works in the branch.");
+        }
+    }
+
+    @Override
+    public boolean readsFromSnapshot() {
+        try {
+            return target.getTransactionIsolation() >= Connection.TRANSACTION_REPEATABLE_READ;
+        } catch (SQLException e) {
+            record(e);
+            return false;
         }
     }
 

@@ -5,7 +5,10 @@ import io.assent.participant.StartupRefusedException;
 import io.assent.participant.facts.Dialect;
 import io.assent.protocol.TransactionId;
 import java.sql.Connection;
+import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.Savepoint;
+import java.sql.Statement;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -47,6 +50,25 @@ final class DatabaseLedger implements Ledger {
         this.participant = participant;
         this.transactions = new LocalTransactions(dataSource, dialect);
         this.dialect = dialect;
+    }
+
+    /** Returns the participant to which the database of the connection is bound, if it has the table. */
+    static Optional<String> participantOf(Connection connection) throws SQLException {
+        // On PostgreSQL, a missing table would end the connection's transaction.
+        Savepoint before =
+                connection.getAutoCommit() || !connection.getMetaData().supportsSavepoints()
+                        ? null
+                        : connection.setSavepoint();
+        try (Statement statement = connection.createStatement();
+                ResultSet row = statement.executeQuery(
+                        "SELECT meta_value FROM assent_meta WHERE meta_key = '" + PARTICIPANT + "'")) {
+            return row.next() ? Optional.of(row.getString(1)) : Optional.empty();
+        } catch (SQLException e) {
+            if (before != null) {
+                connection.rollback(before);
+            }
+            return Optional.empty();
+        }
     }
 
     /**

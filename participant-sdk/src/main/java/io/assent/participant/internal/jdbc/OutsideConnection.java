@@ -19,11 +19,13 @@ final class OutsideConnection {
     private final Connection target;
     private final ReadOnlySession session;
     private final WatchedDataSource dataSource;
+    private final boolean openedBeforeBranch;
 
     private OutsideConnection(Connection target, WatchedDataSource dataSource) {
         this.target = target;
         this.session = new ReadOnlySession(target);
         this.dataSource = dataSource;
+        this.openedBeforeBranch = !dataSource.readsFromBranch();
     }
 
     /** Returns a guarded proxy for a connection of the given data source. */
@@ -65,6 +67,9 @@ final class OutsideConnection {
         SqlEffect effect = SqlEffect.of(sql);
         if (effect == SqlEffect.CHANGES || isUpdatable(statement)) {
             dataSource.rejectChange(sql);
+        }
+        if (effect == SqlEffect.READS && openedBeforeBranch) {
+            dataSource.rejectStaleRead(target, sql);
         }
         session.set(effect == SqlEffect.READS && ReadOnlySession.isNeededFor(sql) && !dataSource.mayChange());
         try {

@@ -16,6 +16,7 @@ import javax.sql.DataSource;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ClassUtils;
 
 /**
@@ -96,6 +97,10 @@ final class WatchedDataSource {
         owner = new Owner(participant, traits);
     }
 
+    boolean hasParticipant() {
+        return owner != null;
+    }
+
     /** Returns whether a change made now, outside a unit of work, is meant to be independent of the transaction. */
     boolean mayChange() {
         return units.mayCommitIndependently() || IsolatedWork.isInProgress();
@@ -105,6 +110,28 @@ final class WatchedDataSource {
     void rejectChange(String sql) {
         if (TransactionContext.current() != null && !mayChange()) {
             throw changeOutsideUnit(sql);
+        }
+    }
+
+    /** Returns whether this thread's queries have a branch to see. */
+    boolean readsFromBranch() {
+        return units.readsFromBranch();
+    }
+
+    /**
+     * Rejects a query that would miss the branch's changes. The session of a {@code SUPPORTS} method keeps the
+     * connection of its first query, even if the method changes data afterwards.
+     */
+    void rejectStaleRead(Connection connection, String sql) throws SQLException {
+        if (!TransactionSynchronizationManager.isSynchronizationActive()
+                || TransactionSynchronizationManager.isActualTransactionActive()
+                || !readsFromBranch()
+                || mayChange()) {
+            return;
+        }
+        Owner own = owner;
+        if (own == null ? isReplicaOfChangedDatabase(connection) : units.hasChanges(own.participant())) {
+            throw outsideWork.ofStaleRead(sql);
         }
     }
 
@@ -136,15 +163,22 @@ final class WatchedDataSource {
         // The first connection of a unit belongs to the transaction manager, which spares most units the stack walk.
         if ((session.isReading() || session.hasConnection()) && IsolatedWork.isInProgress()) {
             session.endIfReading();
-            return guard.connection(pool.open());
+            return outside(pool);
         }
         return session.open(login.length == 0 ? null : (String) login[0]);
     }
 
     /** A data source other than the participant's may still be a wrapper or a router that leads to it. */
     private Connection otherConnection(ConnectionSource pool, boolean inUnit) throws SQLException {
-        Connection connection = pool.open();
-        if (wraps(connection, BranchSession.class) || wraps(connection, WatchedDataSource.class)) {
+        Connection connection = openOnPrimaryIfNeeded(pool);
+        if (wraps(connection, BranchSession.class)) {
+            return connection;
+        }
+        if (units.readsFromBranch() && DataSourceChain.isRouting(target) && isReplicaOfChangedDatabase(connection)) {
+            connection.close();
+            throw outsideWork.ofReplica(name);
+        }
+        if (wraps(connection, WatchedDataSource.class)) {
             return connection;
         }
         if (inUnit) {
@@ -152,6 +186,29 @@ final class WatchedDataSource {
             throw outsideWork.ofOtherDatabase(name);
         }
         return outside(() -> connection);
+    }
+
+    /** A replica is recognized by its copy of the participant's tables. */
+    private boolean isReplicaOfChangedDatabase(Connection connection) throws SQLException {
+        boolean primary = wraps(connection, WatchedDataSource.class)
+                && connection.unwrap(WatchedDataSource.class).hasParticipant();
+        return !primary
+                && DatabaseLedger.participantOf(connection)
+                        .filter(units::hasChanges)
+                        .isPresent();
+    }
+
+    /** Routers choose a replica by Spring's read-only flag, so the flag is hidden from them if there is a branch. */
+    private Connection openOnPrimaryIfNeeded(ConnectionSource pool) throws SQLException {
+        if (!TransactionSynchronizationManager.isCurrentTransactionReadOnly() || !units.readsFromBranch()) {
+            return pool.open();
+        }
+        TransactionSynchronizationManager.setCurrentTransactionReadOnly(false);
+        try {
+            return pool.open();
+        } finally {
+            TransactionSynchronizationManager.setCurrentTransactionReadOnly(true);
+        }
     }
 
     private Connection outside(ConnectionSource pool) throws SQLException {

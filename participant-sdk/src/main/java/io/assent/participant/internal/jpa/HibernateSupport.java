@@ -44,6 +44,12 @@ public final class HibernateSupport implements OrmSupport {
         return session != null;
     }
 
+    @Override
+    public boolean isDirty(Object resource) {
+        SessionImplementor session = sessionOf(resource);
+        return session != null && session.isDirty();
+    }
+
     /** Registers the listeners on which {@link #watchEntities} relies. */
     public void listenTo(SessionFactoryImplementor factory) {
         EventListenerRegistry listeners = factory.getEventListenerRegistry();
