@@ -3,6 +3,7 @@ package io.assent.participant.internal.jdbc;
 import io.assent.participant.internal.branch.UnitsOfWork;
 import java.util.Objects;
 import javax.sql.DataSource;
+import org.springframework.aop.scope.ScopedObject;
 import org.springframework.aop.scope.ScopedProxyUtils;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.core.PriorityOrdered;
@@ -41,6 +42,10 @@ public final class DataSourcePostProcessor implements BeanPostProcessor, Priorit
     }
 
     private boolean interceptTarget(DataSource dataSource, String name) {
+        // Unwrapping a scoped proxy would create its target.
+        if (!(dataSource instanceof ScopedObject)) {
+            ReadReplica.install(dataSource, name, units);
+        }
         DelegatingDataSource last = DataSourceChain.lastDelegating(dataSource);
         if (last != null) {
             last.setTargetDataSource(

@@ -1,0 +1,76 @@
+package io.assent.participant.parity;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.zaxxer.hikari.HikariDataSource;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.springframework.context.ApplicationContext;
+
+/** Tests that read-only work uses a replica until its transaction has a branch, and the branch from then on. */
+class ReadReplicaTest {
+
+    private static Object readOnly(ApplicationContext application, Callable<?> work) throws Exception {
+        return application.getBean(Declarations.Annotated.class).requiredReadOnly(work);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"LAZY_PROXY_WITH_REPLICA", "ROUTER_WITH_REPLICA"})
+    void readOnlyMethodsSeeTheChangesOfTheBranch(Arrangement arrangement) {
+        arrangement
+                .runner(Arrangement.newH2Database())
+                .withBean(Boundary.InBranch.class)
+                .run(application -> {
+                    JdbcService service = JdbcService.of(application);
+                    Boundary branch = application.getBean(Boundary.class);
+
+                    List<Object> reads = new ReceivedRequests(application).serve(() -> {
+                        Object before = branch.readOnly(service::items);
+                        service.branch(() -> service.insert("tea"));
+                        return List.of(before, readOnly(application, service::items), branch.readOnly(service::items));
+                    });
+
+                    assertThat(reads).containsExactly(List.of(), List.of("tea"), List.of("tea"));
+                });
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"LAZY_PROXY_WITH_REPLICA", "ROUTER_WITH_REPLICA"})
+    void readOnlyMethodUsesTheReplicaWhileThereIsNoBranch(Arrangement arrangement) {
+        arrangement.runner(Arrangement.newH2Database()).run(application -> {
+            JdbcService service = JdbcService.of(application);
+            HikariDataSource replica = application.getBean("replica", HikariDataSource.class);
+
+            Object borrowed = service.distributed(() -> readOnly(application, () -> {
+                service.items();
+                return replica.getHikariPoolMXBean().getActiveConnections();
+            }));
+
+            assertThat(borrowed).isEqualTo(1);
+        });
+    }
+
+    @Test
+    void readThatARouterSendsToTheReplicaByItsOwnKeyIsRejectedAfterAChange() {
+        AtomicBoolean key = new AtomicBoolean();
+        Arrangement.runner(
+                        Arrangement.newH2Database(),
+                        (primary, replica) -> Arrangement.router(primary, replica, key::get))
+                .run(application -> {
+                    JdbcService service = JdbcService.of(application);
+
+                    assertThatThrownBy(() -> new ReceivedRequests(application).serve(() -> {
+                                service.branch(() -> service.insert("tea"));
+                                key.set(true);
+                                return service.items();
+                            }))
+                            .hasMessageContaining("chose a replica");
+                    assertThat(service.items()).isEmpty();
+                });
+    }
+}
