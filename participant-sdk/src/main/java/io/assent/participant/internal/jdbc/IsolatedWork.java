@@ -5,11 +5,13 @@ import java.util.Set;
 /**
  * Recognizes library code that opens a second connection so that its work survives a rollback. Table-based ID
  * generators are the main example: they keep a reserved block of IDs in memory, and would hand it out twice if the
- * reservation were rolled back with the branch.
+ * reservation were rolled back with the branch. Locks in a table must likewise be visible to other instances at once.
  */
 final class IsolatedWork {
 
     private static final Set<String> CALLERS = Set.of(
+            "net.javacrumbs.shedlock.provider.jdbc.JdbcStorageAccessor",
+            "net.javacrumbs.shedlock.provider.jdbctemplate.JdbcTemplateStorageAccessor",
             "org.hibernate.resource.transaction.backend.jdbc.internal.JdbcIsolationDelegate",
             "org.springframework.jdbc.support.incrementer.MySQLMaxValueIncrementer");
 
