@@ -1,5 +1,6 @@
 package io.assent.participant.internal.jdbc;
 
+import io.assent.participant.Deadline;
 import io.assent.participant.ResourceBranch;
 import io.assent.participant.facts.Dialect.Prepared;
 import io.assent.participant.internal.jdbc.XaDatabase.XaCall;
@@ -12,12 +13,14 @@ import io.assent.protocol.participant.Facts;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import javax.transaction.xa.XAException;
 import javax.transaction.xa.XAResource;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.transaction.CannotCreateTransactionException;
 import org.springframework.transaction.annotation.Isolation;
 
 /**
@@ -129,6 +132,29 @@ final class XaBranch implements ResourceBranch {
             failureReason = e.getMessage();
             return false;
         }
+    }
+
+    /** The row's key is free for a moment. If a tombstone or another instance takes it, the branch fails (F2). */
+    @Override
+    public boolean restart(Deadline until) {
+        XaLease open = Objects.requireNonNull(lease);
+        String problem = "Failed to restart the branch for a retry. Retry the whole distributed transaction.";
+        try {
+            endWork(open, XAResource.TMSUCCESS);
+            open.session().resource().rollback(xid);
+            open.session().begin(xid);
+            ended = false;
+        } catch (SQLException | XAException e) {
+            throw new CannotCreateTransactionException(problem, e);
+        }
+        if (rowInserted
+                && database.facts()
+                        .insertInBranch(connection(), xid.transaction())
+                        .isPresent()) {
+            throw new CannotCreateTransactionException(problem);
+        }
+        open.session().networkTimeout().allowUntil(until);
+        return true;
     }
 
     @Override
