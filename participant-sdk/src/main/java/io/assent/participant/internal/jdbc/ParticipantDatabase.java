@@ -104,6 +104,20 @@ public final class ParticipantDatabase implements AutoCloseable {
         }
     }
 
+    /** Returns whether the data source is known not to lead to a participant's database, once all of them are open. */
+    public static boolean isUnrelated(DataSource dataSource) {
+        if (DataSourceChain.isRouting(dataSource)) {
+            return false;
+        }
+        try (Connection connection = dataSource.getConnection()) {
+            return WatchedDataSource.wraps(connection, WatchedDataSource.class)
+                    && !connection.unwrap(WatchedDataSource.class).hasParticipant();
+        } catch (SQLException | RuntimeException e) {
+            LOG.debug("A data source provides no connection at startup", e);
+            return false;
+        }
+    }
+
     /** Returns the bean name of the intercepted data source. */
     public String dataSourceName() {
         return dataSource.name();
