@@ -1,0 +1,25 @@
+package io.assent.participant.autoconfigure;
+
+import io.assent.participant.internal.advice.CoroutinePropagation;
+import kotlinx.coroutines.ThreadContextElement;
+import org.springframework.aop.Advisor;
+import org.springframework.aop.support.DefaultPointcutAdvisor;
+import org.springframework.beans.factory.config.BeanDefinition;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Role;
+
+/** Propagates a request's distributed transaction to the Kotlin coroutine that handles the request. */
+@AutoConfiguration
+@ConditionalOnSdkMode(SdkMode.ACTIVE)
+@ConditionalOnClass(ThreadContextElement.class)
+public final class CoroutineAutoConfiguration {
+
+    @Bean
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    static Advisor assentCoroutineAdvisor() {
+        CoroutinePropagation propagation = new CoroutinePropagation();
+        return new DefaultPointcutAdvisor(propagation, propagation);
+    }
+}

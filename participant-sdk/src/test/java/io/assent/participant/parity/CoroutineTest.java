@@ -1,0 +1,77 @@
+package io.assent.participant.parity;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.assent.participant.Branch;
+import io.assent.participant.BranchOutside;
+import io.assent.participant.WorkOutsideBranchException;
+import java.util.concurrent.Callable;
+import java.util.function.IntSupplier;
+import java.util.function.Supplier;
+import kotlin.coroutines.Continuation;
+import kotlin.coroutines.EmptyCoroutineContext;
+import kotlinx.coroutines.BuildersKt;
+import kotlinx.coroutines.Dispatchers;
+import kotlinx.coroutines.Job;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.junit.jupiter.api.Test;
+import org.springframework.aop.framework.Advised;
+import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.context.ApplicationContext;
+import org.springframework.web.bind.annotation.RestController;
+import reactor.core.publisher.Mono;
+
+/** Tests a controller's suspending function that continues on another dispatcher. */
+class CoroutineTest {
+
+    @RestController
+    static class Endpoint {
+
+        /** The signature that Kotlin generates for a suspending function. */
+        public Object handle(Continuation<Object> continuation) {
+            throw new AssertionError("Spring can invoke only compiled Kotlin, so an advice replaces this body");
+        }
+    }
+
+    static class Ledger {
+
+        @Branch(outside = BranchOutside.LOCAL)
+        public int book(IntSupplier work) {
+            return work.getAsInt();
+        }
+    }
+
+    private static Object handleOnIoDispatcher(ApplicationContext application, Supplier<?> body) throws Exception {
+        ProxyFactory proxy = new ProxyFactory(new Endpoint());
+        if (application.getBean(Endpoint.class) instanceof Advised advised) {
+            proxy.addAdvisors(advised.getAdvisors());
+        }
+        proxy.addAdvice((MethodInterceptor) call -> Mono.just(BuildersKt.runBlocking(
+                ((Continuation<?>) call.getArguments()[0])
+                        .getContext()
+                        .minusKey(Job.Key)
+                        .plus(Dispatchers.getIO()),
+                (scope, continuation) -> body.get())));
+        return BuildersKt.runBlocking(
+                EmptyCoroutineContext.INSTANCE,
+                (scope, continuation) -> ((Endpoint) proxy.getProxy()).handle(continuation));
+    }
+
+    @Test
+    void branchMethodOnAnotherDispatcherIsRejectedOnlyIfTheRequestHasATransaction() {
+        JdbcService.runner().withUserConfiguration(Endpoint.class, Ledger.class).run(application -> {
+            JdbcService service = JdbcService.of(application);
+            Callable<?> request = () -> handleOnIoDispatcher(
+                    application, () -> application.getBean(Ledger.class).book(() -> service.insert("tea")));
+
+            assertThatThrownBy(() -> new ReceivedRequests(application).serve(request))
+                    .isInstanceOf(WorkOutsideBranchException.class)
+                    .hasMessageContaining("coroutine");
+            assertThat(service.items()).isEmpty();
+
+            request.call();
+            assertThat(service.items()).containsExactly("tea");
+        });
+    }
+}
