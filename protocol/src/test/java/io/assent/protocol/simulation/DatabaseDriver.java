@@ -163,7 +163,7 @@ final class DatabaseDriver {
                 return;
             }
             connection.accept(session);
-            reportLater(report, new BranchEvent.WorkBegan("k" + (scheduler.bits() & 0xffff), 0));
+            reportLater(report, new BranchEvent.WorkBegan("k" + Integer.toUnsignedString(scheduler.bits()), 0));
         });
     }
 
