@@ -12,6 +12,7 @@ import io.assent.protocol.coordinator.Origin;
 import io.assent.protocol.coordinator.Phase;
 import io.assent.protocol.coordinator.ReplicaRequest;
 import io.assent.protocol.coordinator.Step;
+import io.assent.protocol.coordinator.Timer;
 import io.assent.protocol.message.Message;
 import io.assent.protocol.state.OpenTransaction;
 import io.assent.protocol.state.TransactionStatus;
@@ -34,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * @param ballots the acceptors' replies and the ballot in progress
  * @param learned whether the outcome is in the applied state
  * @param settled whether the transaction can be removed from the leader's table (L7); once PREPARE has been sent, this
- *     normally requires the outcome to be learned
+ *     requires the outcome to be learned
  * @param reason the reason why the leader is trying to abort, or null; the acceptors may still have chosen commit
  * @param decidedAt the decision time in epoch milliseconds, or 0 while undecided
  * @param progress the acknowledgements and heuristic outcomes received after the decision
@@ -131,6 +132,17 @@ public record PaxosCommitCoordinator(
     @Override
     public Step on(CoordinatorEvent event, long now) {
         return new PaxosTransition(this, now).on(event);
+    }
+
+    /**
+     * An abort that the acceptors have chosen cannot time out before it is learned (L7). The floor could otherwise pass
+     * the transaction, because only the leader's table holds it back (Q9).
+     */
+    @Override
+    public Timer timer() {
+        boolean awaitsLog =
+                phase == Phase.ABORTING && !learned && ballots.tally().outcome() != null;
+        return awaitsLog ? Timer.NONE : CoordinatorRole.super.timer();
     }
 
     @Override

@@ -149,7 +149,11 @@ final class PaxosTransition {
         switch (phase) {
             case ACTIVE -> abort(AbortReason.of(AbortReason.Code.TIMEOUT));
             case PREPARING -> abort(fired.reason(members));
-            case ABORTING -> end(Phase.ABORTED);
+            case ABORTING -> {
+                if (learned || wasNeverPrepared()) {
+                    end(Phase.ABORTED);
+                }
+            }
             default -> {}
         }
     }

@@ -19,6 +19,7 @@ import static io.assent.protocol.paxoscommit.PaxosFixtures.C;
 import static io.assent.protocol.paxoscommit.PaxosFixtures.T;
 import static io.assent.protocol.paxoscommit.PaxosFixtures.ballot;
 import static io.assent.protocol.paxoscommit.PaxosFixtures.phase1a;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.protocol.AbortReason;
 import io.assent.protocol.AcceptorId;
@@ -29,6 +30,7 @@ import io.assent.protocol.RequestRefusal;
 import io.assent.protocol.Vote;
 import io.assent.protocol.coordinator.CoordinatorEvent;
 import io.assent.protocol.coordinator.Phase;
+import io.assent.protocol.coordinator.Timer;
 import io.assent.protocol.message.Reply;
 import io.assent.protocol.state.LogRecord;
 import java.util.List;
@@ -193,6 +195,17 @@ class PaxosCommitCoordinatorTest {
                 .commit(BANK_A)
                 .expectAcceptorRequests("reserve round 1")
                 .expectAbortReason(AbortReason.Code.BRANCH_MISMATCH);
+    }
+
+    @Test
+    void abortChosenByTheAcceptorsTimesOutOnlyAfterItIsLearned_L7() {
+        CoordinatorScript script = aborting();
+        assertThat(script.role().timer()).isEqualTo(Timer.NONE);
+
+        script.fireTimer().expectNotRemovable().applyNextRecord();
+
+        assertThat(script.role().timer()).isEqualTo(Timer.ABORT_NOTICE);
+        script.fireTimer().expectPhase(Phase.ABORTED).expectRemovable();
     }
 
     @Test

@@ -6,6 +6,7 @@ import io.assent.protocol.HeuristicKind;
 import io.assent.protocol.Member;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.Protocol;
+import io.assent.protocol.RequestRefusal;
 import io.assent.protocol.TestIds;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.Vote;
@@ -271,6 +272,10 @@ final class CoordinatorExploration extends Exploration<CoordinatorWorld> {
             reach(world);
         } else if (!step.next().settled() || step.next().phase() == Phase.DEPOSED) {
             reach(world.with(step));
+        } else if (live.on(commit(), NOW).refusal() == RequestRefusal.ADOPTING) {
+            // The leader replays deferred requests before it removes a settled role.
+            addTransition(CoordinatorLabels.transition(
+                    step.next(), commit(), step.next().on(commit(), NOW)));
         }
     }
 
