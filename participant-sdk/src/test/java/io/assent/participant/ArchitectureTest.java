@@ -24,6 +24,7 @@ class ArchitectureTest {
     private static final String DIALECT = "io.assent.participant.facts";
     private static final String ADVICE = "io.assent.participant.internal.advice";
     private static final String BRANCH = "io.assent.participant.internal.branch";
+    private static final String SPRING = "io.assent.participant.internal.spring";
     private static final String ACTION_API = "io.assent.participant.action";
     private static final String ACTION = "io.assent.participant.internal.action";
     private static final String JDBC = "io.assent.participant.internal.jdbc";
@@ -51,12 +52,39 @@ class ArchitectureTest {
             ROLE);
 
     @ArchTest
+    static final ArchRule SPRING_INTEGRATION_DOES_NOT_DEPEND_ON_JDBC_OR_HTTP = HouseRules.arrow(
+            SPRING,
+            "units of work reach their resource only through BranchAccess",
+            ROOT,
+            ADVICE,
+            BRANCH,
+            IDS,
+            API,
+            ROLE);
+
+    @ArchTest
     static final ArchRule JDBC_DOES_NOT_DEPEND_ON_HTTP = HouseRules.arrow(
-            JDBC, "a resource does not depend on the transport", ROOT, DIALECT, ADVICE, BRANCH, ACTION, IDS, ROLE);
+            JDBC,
+            "a resource does not depend on the transport",
+            ROOT,
+            DIALECT,
+            ADVICE,
+            BRANCH,
+            SPRING,
+            ACTION,
+            IDS,
+            ROLE);
 
     @ArchTest
     static final ArchRule ACTIONS_DO_NOT_DEPEND_ON_JDBC = HouseRules.arrow(
-            ACTION, "actions reach the database only through their journal", ROOT, ACTION_API, BRANCH, IDS, MESSAGE);
+            ACTION,
+            "actions reach the database only through their journal",
+            ROOT,
+            ACTION_API,
+            BRANCH,
+            SPRING,
+            IDS,
+            MESSAGE);
 
     @ArchTest
     static final ArchRule FILES_DO_NOT_DEPEND_ON_BRANCHES = HouseRules.arrow(

@@ -2,8 +2,8 @@ package io.assent.participant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.assent.participant.internal.branch.UnitsOfWork;
 import io.assent.participant.internal.jpa.HibernateSupport;
+import io.assent.participant.internal.spring.UnitsOfWork;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.List;

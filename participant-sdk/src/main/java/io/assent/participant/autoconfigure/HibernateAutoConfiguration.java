@@ -2,10 +2,10 @@ package io.assent.participant.autoconfigure;
 
 import io.assent.participant.StartupRefusedException;
 import io.assent.participant.autoconfigure.ParticipantProperties.SecondLevelCache;
-import io.assent.participant.internal.branch.BranchWork;
-import io.assent.participant.internal.branch.OwnParticipants;
-import io.assent.participant.internal.branch.UnitsOfWork;
 import io.assent.participant.internal.jpa.HibernateSupport;
+import io.assent.participant.internal.spring.BranchWork;
+import io.assent.participant.internal.spring.OwnParticipants;
+import io.assent.participant.internal.spring.UnitsOfWork;
 import jakarta.persistence.EntityManagerFactory;
 import java.util.List;
 import org.hibernate.SessionFactory;

@@ -1,9 +1,9 @@
 package io.assent.participant.autoconfigure;
 
-import io.assent.participant.internal.branch.AbortedPublications;
-import io.assent.participant.internal.branch.BranchWork;
-import io.assent.participant.internal.branch.ExternalizedEvents;
-import io.assent.participant.internal.branch.UnitsOfWork;
+import io.assent.participant.internal.spring.AbortedPublications;
+import io.assent.participant.internal.spring.BranchWork;
+import io.assent.participant.internal.spring.ExternalizedEvents;
+import io.assent.participant.internal.spring.UnitsOfWork;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;

@@ -1,12 +1,12 @@
 package io.assent.participant.autoconfigure;
 
 import io.assent.participant.CoordinatorClient;
-import io.assent.participant.internal.branch.BranchWork;
 import io.assent.participant.internal.branch.ParticipantIdentity;
 import io.assent.participant.internal.branch.ParticipantMessages;
 import io.assent.participant.internal.http.BranchEndpoint;
 import io.assent.participant.internal.http.BranchRejectionAdvice;
 import io.assent.participant.internal.http.CoordinatorKeys;
+import io.assent.participant.internal.spring.BranchWork;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Set;

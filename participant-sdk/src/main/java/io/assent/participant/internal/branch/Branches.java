@@ -113,7 +113,7 @@ public final class Branches implements AutoCloseable {
     }
 
     /** Returns the transaction's branch if this instance holds it. */
-    Optional<LiveBranch> find(TransactionId transaction) {
+    public Optional<LiveBranch> find(TransactionId transaction) {
         return Optional.ofNullable(live.get(transaction));
     }
 
@@ -135,7 +135,7 @@ public final class Branches implements AutoCloseable {
      * @param start creates the unit on the resource's branch, once the protocol role has granted it
      * @throws BranchRefusedException if the branch rejects the work or the deadline expires
      */
-    <U extends LiveBranch.Unit> U begin(
+    public <U extends LiveBranch.Unit> U begin(
             TransactionId transaction, LiveBranch.WorkRequest terms, BiFunction<LiveBranch, ResourceBranch, U> start) {
         return withBranch(transaction, branch -> branch.begin(terms, start));
     }
@@ -159,7 +159,7 @@ public final class Branches implements AutoCloseable {
     }
 
     /** Returns why the branch of this transaction cannot commit, if that is known. */
-    Optional<String> abortReason(TransactionId transaction) {
+    public Optional<String> abortReason(TransactionId transaction) {
         return recentAborts.of(transaction);
     }
 

@@ -45,7 +45,7 @@ import org.springframework.transaction.support.TransactionSynchronization;
  * on the resource. Messages are also accepted while a unit of work runs, and the role accounts for that. An instance is
  * dropped as soon as it holds nothing that would be lost, because the authoritative state is in the resource.
  */
-final class LiveBranch {
+public final class LiveBranch {
 
     private static final Logger LOG = LoggerFactory.getLogger(LiveBranch.class);
 
@@ -102,7 +102,7 @@ final class LiveBranch {
 
     /** A unit of work that runs in the branch. */
     @FunctionalInterface
-    interface Unit {
+    public interface Unit {
 
         /** Requests cancellation of the unit. May be called from any thread. */
         void cancel();
@@ -113,7 +113,7 @@ final class LiveBranch {
      *
      * @param byInitiator whether the work belongs to the initiator itself, rather than to a call that it has made
      */
-    record WorkRequest(
+    public record WorkRequest(
             @Nullable String token,
             boolean newCall,
             boolean writing,
@@ -129,7 +129,7 @@ final class LiveBranch {
     }
 
     /** Returns the transaction id. */
-    TransactionId transaction() {
+    public TransactionId transaction() {
         return transaction;
     }
 
@@ -139,7 +139,7 @@ final class LiveBranch {
     }
 
     /** Returns the branch's live or prepared work, or empty if there is none or it is unknown. */
-    Optional<Work> work() {
+    public Optional<Work> work() {
         return Optional.ofNullable(state.work());
     }
 
@@ -154,11 +154,11 @@ final class LiveBranch {
     }
 
     /** Returns whether a unit has ended without being undone. */
-    boolean hasCompletedWork() {
+    public boolean hasCompletedWork() {
         return completedWork;
     }
 
-    void recordCompletedWork() {
+    public void recordCompletedWork() {
         completedWork = true;
     }
 
@@ -238,7 +238,7 @@ final class LiveBranch {
      * @return the lease, or empty if the branch has no work to see
      * @throws BranchRefusedException if the branch is prepared, so that its work cannot be read
      */
-    Optional<BranchRead> beginRead(Deadline until) {
+    public Optional<BranchRead> beginRead(Deadline until) {
         return withLock(() -> {
             awaitUnitEnd(until);
             if (state.isInDoubt()) {
@@ -294,7 +294,7 @@ final class LiveBranch {
      * @param callbacks the unit's callbacks, which run once the outcome is known
      * @return whether the branch can still commit; it may already be prepared
      */
-    boolean end(@Nullable String failure, List<TransactionSynchronization> callbacks) {
+    public boolean end(@Nullable String failure, List<TransactionSynchronization> callbacks) {
         return withLock(() -> {
             unit = null;
             collaborators.callbacks().addAll(callbacks);
@@ -343,7 +343,7 @@ final class LiveBranch {
      * @param token the token of the expected branch
      * @return the vote, or empty if the token does not match or a unit is running
      */
-    Optional<Vote> vote(@Nullable String token) {
+    public Optional<Vote> vote(@Nullable String token) {
         return withLock(() -> {
             Work work = state.work();
             if (work == null || work.running() || !Objects.equals(token, work.token())) {

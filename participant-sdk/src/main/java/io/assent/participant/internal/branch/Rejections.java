@@ -7,7 +7,7 @@ import io.assent.protocol.participant.Refusal;
 import java.net.URI;
 
 /** Creates the exceptions that the caller of a business method receives when a branch rejects its work. */
-final class Rejections {
+public final class Rejections {
 
     private Rejections() {}
 
@@ -44,7 +44,7 @@ final class Rejections {
     }
 
     /** Returns the error for a branch that another instance holds. The caller's SDK resends the call there. */
-    static BranchRefusedException heldAt(TransactionId transaction, String endpoint) {
+    public static BranchRefusedException heldAt(TransactionId transaction, String endpoint) {
         URI holder = URI.create(endpoint);
         return new BranchRefusedException(
                 ProblemType.BRANCH_ELSEWHERE,
@@ -56,7 +56,7 @@ final class Rejections {
     }
 
     /** Returns the error for a reentrant call. Calls to a branch run serially, so it would block until the timeout. */
-    static BranchRefusedException waitsForItself(TransactionId transaction, String participant) {
+    public static BranchRefusedException waitsForItself(TransactionId transaction, String participant) {
         return new BranchRefusedException(
                 ProblemType.BRANCH_WAITING,
                 transaction,
@@ -67,7 +67,7 @@ final class Rejections {
     }
 
     /** Returns the error for a transaction that accepts no more work. */
-    static BranchRefusedException transactionOver(TransactionId transaction, String detail) {
+    public static BranchRefusedException transactionOver(TransactionId transaction, String detail) {
         return new BranchRefusedException(
                 ProblemType.TRANSACTION_OVER, transaction, detail + ". Abort the transaction and begin a new one.");
     }

@@ -1,4 +1,4 @@
-/** Internal: the life cycle and recovery of branches, and their integration with Spring transactions. */
+/** Internal: the life cycle and recovery of branches. */
 @NullMarked
 package io.assent.participant.internal.branch;
 

@@ -1,6 +1,6 @@
 package io.assent.participant.internal.jdbc;
 
-import io.assent.participant.internal.branch.UnitsOfWork;
+import io.assent.participant.internal.spring.UnitsOfWork;
 import java.util.Objects;
 import javax.sql.DataSource;
 import org.springframework.aop.scope.ScopedObject;

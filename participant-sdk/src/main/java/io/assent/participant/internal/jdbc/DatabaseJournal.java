@@ -3,7 +3,7 @@ package io.assent.participant.internal.jdbc;
 import io.assent.participant.facts.Dialect;
 import io.assent.participant.internal.action.ActionJournal;
 import io.assent.participant.internal.action.PendingAction;
-import io.assent.participant.internal.branch.BranchAccess;
+import io.assent.participant.internal.spring.BranchAccess;
 import io.assent.protocol.TransactionId;
 import java.sql.Connection;
 import java.sql.ResultSet;

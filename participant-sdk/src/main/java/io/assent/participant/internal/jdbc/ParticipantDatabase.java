@@ -6,7 +6,7 @@ import io.assent.participant.ResourceBranch;
 import io.assent.participant.StartupRefusedException;
 import io.assent.participant.facts.Dialect;
 import io.assent.participant.internal.action.ActionJournal;
-import io.assent.participant.internal.branch.BranchAccess;
+import io.assent.participant.internal.spring.BranchAccess;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;

@@ -1,6 +1,6 @@
 package io.assent.participant.internal.jdbc;
 
-import io.assent.participant.internal.branch.UnitsOfWork;
+import io.assent.participant.internal.spring.UnitsOfWork;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Objects;

@@ -1,8 +1,8 @@
 package io.assent.participant.internal.jpa;
 
 import io.assent.participant.TransactionContext;
-import io.assent.participant.internal.branch.OrmSupport;
-import io.assent.participant.internal.branch.UnitsOfWork;
+import io.assent.participant.internal.spring.OrmSupport;
+import io.assent.participant.internal.spring.UnitsOfWork;
 import io.assent.protocol.AbortReason;
 import org.hibernate.Hibernate;
 import org.hibernate.engine.spi.SessionFactoryImplementor;

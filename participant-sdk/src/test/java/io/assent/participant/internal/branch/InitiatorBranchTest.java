@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.assent.participant.TransactionAbortedException;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.WorkOutsideBranchException;
+import io.assent.participant.internal.spring.UnitsOfWork;
 import io.assent.protocol.Member;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.ProblemType;

@@ -2,6 +2,10 @@ package io.assent.participant.internal.branch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.assent.participant.internal.spring.BranchListener;
+import io.assent.participant.internal.spring.OwnParticipants;
+import io.assent.participant.internal.spring.ProgrammaticTransactions;
+import io.assent.participant.internal.spring.UnitsOfWork;
 import java.util.List;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;

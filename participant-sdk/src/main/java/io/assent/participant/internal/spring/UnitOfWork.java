@@ -1,7 +1,8 @@
-package io.assent.participant.internal.branch;
+package io.assent.participant.internal.spring;
 
 import io.assent.participant.ResourceBranch;
 import io.assent.participant.TransactionContext;
+import io.assent.participant.internal.branch.LiveBranch;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

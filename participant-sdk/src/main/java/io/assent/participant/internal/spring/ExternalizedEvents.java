@@ -1,4 +1,4 @@
-package io.assent.participant.internal.branch;
+package io.assent.participant.internal.spring;
 
 import java.lang.reflect.Method;
 import java.util.function.Predicate;

@@ -1,4 +1,4 @@
-package io.assent.participant.internal.branch;
+package io.assent.participant.internal.spring;
 
 import io.assent.participant.BranchOutside;
 import io.assent.participant.BranchRefusedException;
@@ -6,6 +6,7 @@ import io.assent.participant.TransactionContext;
 import io.assent.participant.WorkOutsideBranchException;
 import io.assent.participant.internal.advice.MethodCache;
 import io.assent.participant.internal.advice.SpringTransactions;
+import io.assent.participant.internal.branch.Rejections;
 import io.assent.protocol.api.ProblemType;
 import java.util.Optional;
 import java.util.function.Supplier;

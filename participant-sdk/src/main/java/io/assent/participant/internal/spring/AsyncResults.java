@@ -1,4 +1,4 @@
-package io.assent.participant.internal.branch;
+package io.assent.participant.internal.spring;
 
 import java.util.concurrent.Callable;
 import java.util.concurrent.Future;

@@ -1,4 +1,4 @@
-package io.assent.participant.internal.branch;
+package io.assent.participant.internal.spring;
 
 import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.advice.AnnotationPointcuts;

@@ -1,4 +1,4 @@
-package io.assent.participant.internal.branch;
+package io.assent.participant.internal.spring;
 
 /** Marks a data source that the SDK already intercepts. */
 public interface InterceptedDataSource {}

@@ -1,4 +1,4 @@
-package io.assent.participant.internal.branch;
+package io.assent.participant.internal.spring;
 
 import io.assent.participant.BranchMember;
 import io.assent.participant.BranchRefusedException;
@@ -6,6 +6,12 @@ import io.assent.participant.LiveMember;
 import io.assent.participant.ReceivedCall;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.WorkOutsideBranchException;
+import io.assent.participant.internal.branch.BranchRead;
+import io.assent.participant.internal.branch.Branches;
+import io.assent.participant.internal.branch.Incarnations;
+import io.assent.participant.internal.branch.LiveBranch;
+import io.assent.participant.internal.branch.ParticipantIdentity;
+import io.assent.participant.internal.branch.Rejections;
 import io.assent.protocol.AbortReason;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.Vote;

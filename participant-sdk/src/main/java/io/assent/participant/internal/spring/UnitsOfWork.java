@@ -1,7 +1,8 @@
-package io.assent.participant.internal.branch;
+package io.assent.participant.internal.spring;
 
 import io.assent.participant.TransactionContext;
 import io.assent.participant.TransactionContext.Scope;
+import io.assent.participant.internal.branch.BranchRead;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Deque;
