@@ -28,6 +28,7 @@ import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.NestedExceptionUtils;
+import org.springframework.web.context.request.async.WebAsyncUtils;
 import org.springframework.web.filter.OncePerRequestFilter;
 
 /**
@@ -90,6 +91,8 @@ public final class TransactionFilter extends OncePerRequestFilter {
         LocalBranches branches = local.get();
         BranchReportingResponse reporting = new BranchReportingResponse(
                 request, response, context, branches, new Enlistment(coordinators, context));
+        WebAsyncUtils.getAsyncManager(request)
+                .registerCallableInterceptor(CallablePropagation.class, new CallablePropagation(context));
         TransactionContext.Scope bound = context.bind();
         int status = HttpServletResponse.SC_INTERNAL_SERVER_ERROR;
         try {

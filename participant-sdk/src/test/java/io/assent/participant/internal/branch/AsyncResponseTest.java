@@ -122,7 +122,18 @@ class AsyncResponseTest {
             return later;
         });
 
-        assertThat(failure.join()).hasMessageContaining("requires a distributed transaction");
+        assertThat(failure.join()).hasMessageContaining("was called on another thread");
+        assertThat(bank.committed(account)).isFalse();
+    }
+
+    @Test
+    void writeInACallableIsRejected() {
+        Bank.Response response = bank.call(transaction, () -> (Callable<String>) () -> {
+            bank.accounts().insert(account);
+            return "written";
+        });
+
+        assertThat(response.status()).isEqualTo(500);
         assertThat(bank.committed(account)).isFalse();
     }
 
