@@ -7,9 +7,13 @@ import com.zaxxer.hikari.HikariDataSource;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicBoolean;
+import javax.sql.DataSource;
+import net.ttddyy.dsproxy.support.ProxyDataSourceBuilder;
+import net.ttddyy.dsproxy.transform.QueryTransformer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.context.ApplicationContext;
 
 /** Tests that read-only work uses a replica until its transaction has a branch, and the branch from then on. */
@@ -53,6 +57,38 @@ class ReadReplicaTest {
 
             assertThat(borrowed).isEqualTo(1);
         });
+    }
+
+    @Test
+    void readFailsIfTheReplicaCannotBeIdentified() {
+        AtomicBoolean key = new AtomicBoolean();
+        QueryTransformer conflict = query -> query.getQuery().contains("assent_meta")
+                ? "CALL SIGNAL('40001', 'conflict with recovery')"
+                : query.getQuery();
+        Arrangement.runner(
+                        Arrangement.newH2Database(),
+                        (primary, replica) -> Arrangement.router(
+                                primary,
+                                ProxyDataSourceBuilder.create((DataSource) AopProxyUtils.getSingletonTarget(replica))
+                                        .queryTransformer(conflict)
+                                        .build(),
+                                key::get))
+                .run(application -> {
+                    JdbcService service = JdbcService.of(application);
+
+                    assertThatThrownBy(() -> new ReceivedRequests(application).serve(() -> {
+                                service.branch(() -> service.insert("tea"));
+                                key.set(true);
+                                return service.items();
+                            }))
+                            .hasStackTraceContaining("conflict with recovery");
+
+                    assertThat(application
+                                    .getBean("replica", HikariDataSource.class)
+                                    .getHikariPoolMXBean()
+                                    .getActiveConnections())
+                            .isZero();
+                });
     }
 
     @Test

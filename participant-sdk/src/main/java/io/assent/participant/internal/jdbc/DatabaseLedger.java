@@ -29,6 +29,10 @@ import org.slf4j.LoggerFactory;
 final class DatabaseLedger implements Ledger {
 
     private static final String PARTICIPANT = "participant";
+
+    /** The SQL states for a lost connection, a conflict, a lack of resources, a cancellation and a timeout. */
+    private static final Pattern TRANSIENT_STATES = Pattern.compile("08|25|40|5[3578]|70|HYT");
+
     private static final String INCARNATION = "incarnation:";
     private static final String HORIZON = "horizon:";
     private static final Pattern ID_TEXT = Pattern.compile("[0-9a-v]{" + TransactionId.TEXT_LENGTH + "}");
@@ -66,6 +70,11 @@ final class DatabaseLedger implements Ledger {
         } catch (SQLException e) {
             if (before != null) {
                 connection.rollback(before);
+            }
+            // Engines disagree on the state for a missing table, but these failures say nothing about the table.
+            if (e.getSQLState() != null
+                    && TRANSIENT_STATES.matcher(e.getSQLState()).lookingAt()) {
+                throw e;
             }
             return Optional.empty();
         }

@@ -16,6 +16,7 @@ import javax.sql.DataSource;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.jdbc.support.JdbcUtils;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ClassUtils;
 
@@ -174,9 +175,8 @@ final class WatchedDataSource {
         if (wraps(connection, BranchSession.class)) {
             return connection;
         }
-        if (units.readsFromBranch() && DataSourceChain.isRouting(target) && isReplicaOfChangedDatabase(connection)) {
-            connection.close();
-            throw outsideWork.ofReplica(name);
+        if (units.readsFromBranch() && DataSourceChain.isRouting(target)) {
+            closeAndRejectIfReplica(connection);
         }
         if (wraps(connection, WatchedDataSource.class)) {
             return connection;
@@ -186,6 +186,17 @@ final class WatchedDataSource {
             throw outsideWork.ofOtherDatabase(name);
         }
         return outside(() -> connection);
+    }
+
+    private void closeAndRejectIfReplica(Connection connection) throws SQLException {
+        try {
+            if (isReplicaOfChangedDatabase(connection)) {
+                throw outsideWork.ofReplica(name);
+            }
+        } catch (SQLException | RuntimeException e) {
+            JdbcUtils.closeConnection(connection);
+            throw e;
+        }
     }
 
     /** A replica is recognized by its copy of the participant's tables. */
