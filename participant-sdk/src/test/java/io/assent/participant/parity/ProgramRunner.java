@@ -19,6 +19,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.ApplicationContext;
@@ -73,8 +74,14 @@ final class ProgramRunner {
         return rejections;
     }
 
-    /** Describes how the program's result in this form is wrong, if it is. */
+    /** Describes how the program's result is wrong, if it is. A damaged thread must not affect the next program. */
     Optional<String> findFault(Program program, Form form) {
+        return CompletableFuture.supplyAsync(() -> compare(program, form), Thread.ofPlatform()::start)
+                .exceptionally(failure -> Optional.of(failure.getMessage()))
+                .join();
+    }
+
+    private Optional<String> compare(Program program, Form form) {
         Result expected = run(program, Form.TRANSACTIONAL);
         Result actual = run(program, form);
         if (actual.trace().equals(expected.trace())
@@ -116,9 +123,7 @@ final class ProgramRunner {
         data.deleteAll();
         List<Object> trace = new ArrayList<>();
         Exception failure = catchException(() -> run(program, form, trace));
-        assertThat(CleanThread.leftovers())
-                .as("state left on the thread by %s as %s", program, form)
-                .isEmpty();
+        assertThat(CleanThread.leftovers()).as("state left on the thread").isEmpty();
         assertThatNoException()
                 .isThrownBy(() -> service.local(() -> execute(List.of(new Insert(Library.JDBC, LATER_ROW)), trace)));
         return new Result(trace, failure, data.read(Library.JDBC));
