@@ -13,8 +13,9 @@ import org.springframework.transaction.annotation.Isolation;
 /**
  * Performs the operations on one branch in its resource, as decided by the participant's protocol role.
  *
- * <p>Failures and uncertain results are reported through return values, not exceptions. Only one thread calls an
- * instance at a time. While a unit of work runs, only {@link #connection}, {@link #isIntact} and {@link #restart} are
+ * <p>Failures and uncertain results are reported through return values, unless a method names an exception.
+ * Only one thread calls an instance at a time.
+ * While a unit of work runs, only {@link #connection}, {@link #isIntact} and {@link #restart} are
  * called.
  */
 public interface ResourceBranch {

@@ -6,6 +6,7 @@ import io.assent.participant.internal.advice.TransactionalPositionAdvisor;
 import io.assent.participant.internal.jdbc.DataSourcePostProcessor;
 import io.assent.participant.internal.spring.BranchInterceptor;
 import io.assent.participant.internal.spring.BranchListener;
+import io.assent.participant.internal.spring.InitiatorSessionInterceptor;
 import io.assent.participant.internal.spring.LocalTransactionInterceptor;
 import io.assent.participant.internal.spring.OrmSupport;
 import io.assent.participant.internal.spring.OwnParticipants;
@@ -77,6 +78,16 @@ public final class UnitAutoConfiguration {
             UnitsOfWork units, ObjectProvider<PlatformTransactionManager> manager, ConfigurableBeanFactory beans) {
         LocalTransactionInterceptor interceptor = new LocalTransactionInterceptor(units, manager, orm(beans));
         return new TransactionalPositionAdvisor(interceptor, interceptor, beans);
+    }
+
+    @Bean
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    static Advisor assentInitiatorSessionAdvisor(
+            UnitsOfWork units, ConfigurableBeanFactory beans, ApplicationContext context) {
+        return new TransactionalPositionAdvisor(
+                AnnotationPointcuts.DISTRIBUTED,
+                new InitiatorSessionInterceptor(units, new SpringTransactions(context), orm(beans)),
+                beans);
     }
 
     static Supplier<OrmSupport> orm(BeanFactory beans) {

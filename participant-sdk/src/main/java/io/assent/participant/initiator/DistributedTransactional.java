@@ -11,6 +11,9 @@ import java.lang.annotation.Target;
 /**
  * Runs a method in a distributed transaction, following the conventions of Spring's {@code @Transactional}.
  *
+ * <p>In a service with a database, add {@code @Transactional} to the same method. Its local transaction then commits or
+ * rolls back with the distributed one, and takes a connection only at its first statement.
+ *
  * <p>The transaction begins with the first outgoing call or the first local work. It commits when the method returns,
  * and aborts if the method throws an exception that matches the rollback rules. Only the method that begins a
  * transaction commits it.

@@ -166,7 +166,11 @@ interface Boundary {
         }
     }
 
-    /** The service that begins the transaction. */
+    /** The service that begins the transaction, in the standard form with both annotations. */
+    @DistributedTransactional
+    class InitiatingWithLocal extends Local {}
+
+    /** The service that begins the transaction, with a local one only where an attribute needs it. */
     class Initiating implements Boundary {
 
         @Override

@@ -16,6 +16,8 @@ enum Difference {
     STRICTER_ISOLATION("A later call needs a stricter isolation level"),
     INNER_ISOLATION("An inner transaction declares an isolation level"),
     TEMPLATE_INSIDE_SUPPORTS("A `TransactionTemplate` with `NOT_SUPPORTED` runs inside a `SUPPORTS` method"),
+    NESTED_OR_NEVER("A method has propagation `NESTED` or `NEVER`"),
+    CAUGHT_SUPPORTS("A `SUPPORTS` or read-only method fails, and its caller continues"),
     TEMPORARY_TABLE("The transaction uses a temporary table"),
     LATE_RESULT("The method returns a future"),
     READ_ONLY_WRITE("A read-only method changes data");

@@ -73,11 +73,11 @@ final class JdbcScenarios {
                 inside("a caught duplicate key", JdbcScenarios::swallowError).on("h2", "mariadb", "mysql"),
                 inside("a caught duplicate key", JdbcScenarios::swallowError)
                         .on("postgres")
-                        .differsInBoth(Difference.SWALLOWED_ERROR, "duplicate key", "a=10"),
+                        .differsEverywhere(Difference.SWALLOWED_ERROR, "duplicate key", "a=10"),
                 around("a write in a read-only transaction", (shop, tx) -> tx.readOnly(() -> shop.add(1)))
                         .on("postgres")
                         .differs(BRANCH, Difference.READ_ONLY_WRITE, "declared read-only", "a=10")
-                        .differs(INITIATOR, Difference.READ_ONLY_WRITE, "declared read-only", "a=10"));
+                        .differsInInitiators(Difference.READ_ONLY_WRITE, "declared read-only", "a=10"));
     }
 
     private static List<Scenario> commits() {
@@ -87,16 +87,16 @@ final class JdbcScenarios {
                                 shop -> shop.required(() -> steps(
                                         () -> shop.add(1), () -> execute(shop, "SET REFERENTIAL_INTEGRITY TRUE"))))
                         .on("h2")
-                        .differsInBoth(Difference.COMMIT_STATEMENT, "would commit the branch", "a=10"),
+                        .differsEverywhere(Difference.COMMIT_STATEMENT, "would commit the branch", "a=10"),
                 inside(
                                 "a second connection that commits",
                                 shop -> shop.required(() -> steps(
                                         () -> ownConnection(shop, true), () -> fail(new IllegalStateException()))))
-                        .differsInBoth(Difference.CONNECTION_COMMIT, "called commit()", "a=10"),
+                        .differsEverywhere(Difference.CONNECTION_COMMIT, "called commit()", "a=10"),
                 inside(
                                 "a second connection whose failed commit is ignored",
                                 shop -> shop.required(() -> catching(() -> ownConnection(shop, true))))
-                        .differsInBoth(Difference.CONNECTION_COMMIT, "called commit()", "a=10"),
+                        .differsEverywhere(Difference.CONNECTION_COMMIT, "called commit()", "a=10"),
                 inside(
                                 "commit on the transaction's connection",
                                 shop -> onConnection(shop, connection -> {
@@ -104,7 +104,7 @@ final class JdbcScenarios {
                                     connection.commit();
                                     throw new IllegalStateException();
                                 }))
-                        .differsInBoth(Difference.CONNECTION_COMMIT, "called commit()", "a=10"),
+                        .differsEverywhere(Difference.CONNECTION_COMMIT, "called commit()", "a=10"),
                 inside(
                         "a second connection that commits after a query",
                         shop -> shop.required(() -> {
@@ -128,7 +128,7 @@ final class JdbcScenarios {
                                     }
                                     return fail(new IllegalStateException());
                                 }))
-                        .differsInBoth(Difference.OWN_CONNECTION, "IllegalStateException", "a=10"));
+                        .differsEverywhere(Difference.OWN_CONNECTION, "IllegalStateException", "a=10"));
     }
 
     /** Commits a second connection while the transaction manager commits, as an entity listener might. */
@@ -151,7 +151,7 @@ final class JdbcScenarios {
                 inside(
                                 "a second connection that commits during the flush",
                                 shop -> shop.required(() -> commitDuringFlush(shop)))
-                        .differsInBoth(Difference.CONNECTION_COMMIT, "called commit()", "a=10"),
+                        .differsEverywhere(Difference.CONNECTION_COMMIT, "called commit()", "a=10"),
                 inside(
                         "a savepoint",
                         shop -> onConnection(shop, connection -> {
@@ -168,28 +168,28 @@ final class JdbcScenarios {
                                     connection.rollback();
                                     return shop.add(2);
                                 }))
-                        .differsInBoth(Difference.CONNECTION_ROLLBACK, "called rollback()", "a=10"),
+                        .differsEverywhere(Difference.CONNECTION_ROLLBACK, "called rollback()", "a=10"),
                 inside("a second connection that rolls back", shop -> shop.required(() -> ownConnection(shop, false)))
-                        .differsInBoth(Difference.CONNECTION_ROLLBACK, "called rollback()", "a=10"),
+                        .differsEverywhere(Difference.CONNECTION_ROLLBACK, "called rollback()", "a=10"),
                 inside(
                                 "a COMMIT statement",
                                 shop -> shop.required(() -> steps(
                                         () -> shop.add(1),
                                         () -> execute(shop, "COMMIT"),
                                         () -> fail(new IllegalStateException()))))
-                        .differsInBoth(Difference.COMMIT_STATEMENT, "would commit the branch", "a=10"),
+                        .differsEverywhere(Difference.COMMIT_STATEMENT, "would commit the branch", "a=10"),
                 inside(
                                 "DDL that commits implicitly",
                                 shop -> shop.required(() ->
                                         steps(() -> shop.add(1), () -> execute(shop, "DROP TABLE IF EXISTS absent"))))
                         .on("h2")
-                        .differsInBoth(Difference.COMMIT_STATEMENT, "would commit the branch", "a=10"),
+                        .differsEverywhere(Difference.COMMIT_STATEMENT, "would commit the branch", "a=10"),
                 inside(
                                 "DDL that commits implicitly",
                                 shop -> shop.required(
                                         () -> steps(() -> shop.add(1), () -> execute(shop, "TRUNCATE TABLE ticket"))))
                         .on("mariadb", "mysql")
-                        .differsInBoth(Difference.COMMIT_STATEMENT, "XAER_RMFAIL", "a=10"));
+                        .differsEverywhere(Difference.COMMIT_STATEMENT, "XAER_RMFAIL", "a=10"));
     }
 
     private static List<Scenario> engines() {
@@ -199,7 +199,7 @@ final class JdbcScenarios {
                                 shop -> shop.required(() -> steps(
                                         () -> shop.add(1), () -> execute(shop, "INSERT INTO late VALUES (1), (1)"))))
                         .on("postgres")
-                        .differsInBoth(Difference.LATE_CONSTRAINT, "late_code_key", "a=10"),
+                        .differsEverywhere(Difference.LATE_CONSTRAINT, "late_code_key", "a=10"),
                 inside(
                                 "a temporary table",
                                 shop -> shop.required(() -> steps(
@@ -207,7 +207,7 @@ final class JdbcScenarios {
                                         () -> execute(shop, "CREATE TEMPORARY TABLE scratch (id INT)"),
                                         () -> execute(shop, "DROP TABLE scratch"))))
                         .on("postgres")
-                        .differs(INITIATOR, Difference.TEMPORARY_TABLE, "temporary", "a=10"),
+                        .differsInInitiators(Difference.TEMPORARY_TABLE, "temporary", "a=10"),
                 inside(
                                 "a temporary table",
                                 shop -> shop.required(() -> steps(
@@ -215,7 +215,7 @@ final class JdbcScenarios {
                                         () -> execute(shop, "CREATE TEMPORARY TABLE scratch (id INT)"),
                                         () -> execute(shop, "DROP TEMPORARY TABLE scratch"))))
                         .on("mysql")
-                        .differsInBoth(Difference.TEMPORARY_TABLE, "Temporary tables", "a=10"),
+                        .differsEverywhere(Difference.TEMPORARY_TABLE, "Temporary tables", "a=10"),
                 around(
                                 "SET LOCAL ends with the method",
                                 (shop, tx) -> tx.run(() ->

@@ -126,9 +126,8 @@ final class JpaScenarios {
                                 shop -> shop.itemA().tags.size())
                         .differs(INITIATOR, Difference.NO_PERSISTENCE_CONTEXT, "LazyInitializationException", "a=10"),
                 around(
-                                "a read-only transaction does not flush",
-                                (shop, tx) -> tx.readOnly(() -> shop.itemA().quantity++))
-                        .differs(INITIATOR, Difference.UNSAVED_ENTITY, "Item.quantity was modified", "a=10"));
+                        "a read-only transaction does not flush",
+                        (shop, tx) -> tx.readOnly(() -> shop.itemA().quantity++)));
     }
 
     private static List<Scenario> requests() {

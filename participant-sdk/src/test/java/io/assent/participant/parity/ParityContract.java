@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.assent.participant.Applications;
 import io.assent.participant.TransactionAbortedException;
+import io.assent.participant.TransactionContext;
 import io.assent.participant.initiator.DistributedTransactionTemplate;
 import io.assent.participant.parity.Scenario.Mode;
 import io.assent.participant.server.DatabaseServer;
@@ -13,8 +14,10 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -111,9 +114,72 @@ abstract class ParityContract {
         return all().stream()
                 .filter(scenario ->
                         scenario.engines().isEmpty() || scenario.engines().contains(engine()))
-                .flatMap(scenario -> Stream.of(Mode.BRANCH, Mode.INITIATOR)
+                .flatMap(scenario -> Stream.of(Mode.BRANCH, Mode.TRANSACTIONAL_INITIATOR, Mode.INITIATOR)
                         .map(mode -> DynamicTest.dynamicTest(
                                 scenario.name() + " [" + mode + "]", () -> compare(scenario, mode))));
+    }
+
+    @Test
+    void initiatorOpensItsBranchOnlyAtTheFirstStatement() throws Exception {
+        reset();
+        Boundary initiator = shop.bean(Boundary.InitiatingWithLocal.class);
+
+        TransactionContext unused = (TransactionContext) initiator.run(TransactionContext::current);
+        TransactionContext flushed = (TransactionContext) initiator.run(() -> {
+            shop.entities().persist(ShopApplication.Item.of("b", 1));
+            assertThat(TransactionContext.current().ownMembers()).isEmpty();
+            return TransactionContext.current();
+        });
+
+        assertThat(unused.commitMembers()).isEmpty();
+        assertThat(flushed.commitMembers()).hasSize(1);
+        assertThat(state().getFirst()).isEqualTo("a=10 b=1");
+    }
+
+    @Test
+    void initiatorThatHasNotUsedItsDatabaseCanBeCalledBack() throws Exception {
+        reset();
+        Run callback = new Run(new CopyOnWriteArrayList<>(), new CopyOnWriteArrayList<>());
+
+        shop.bean(Boundary.InitiatingWithLocal.class).run(() -> {
+            send((service, branch) -> branch.run(() -> service.add(1)), shop.bean(Boundary.InBranch.class), callback);
+            return shop.add(2);
+        });
+
+        assertThat(callback.messages()).isEmpty();
+        assertThat(state().getFirst()).isEqualTo("a=13");
+    }
+
+    @Test
+    void eventFromTheLastFlushWaitsForTheOutcome() {
+        ShopApplication.Item item = ShopApplication.Item.of("b", 1);
+        item.afterInsert = () -> shop.publish("inserted");
+
+        run(List.of((service, branch) -> branch.run(() -> service.items().save(item))), Mode.BRANCH, true);
+
+        await().atMost(AWAIT_TIMEOUT).until(() -> !shop.log().isEmpty());
+        assertThat(shop.log()).containsExactly("rolled back inserted");
+    }
+
+    @Test
+    void retryInTheSameRequestDoesNotBuildOnTheEntitiesOfAnAbortedTransaction() {
+        run(
+                List.of((service, initiator) -> {
+                    initiator.run(() -> {
+                        TransactionContext.current().setRollbackOnly("after the local commit");
+                        return service.itemA().quantity++;
+                    });
+                    return initiator.run(() -> service.itemA().quantity++);
+                }),
+                Mode.TRANSACTIONAL_INITIATOR,
+                false);
+
+        assertThat(state().getFirst()).isEqualTo("a=11");
+    }
+
+    @AfterEach
+    void requestsLeftTheirThreadsClean() {
+        assertThat(shop.bean(ShopApplication.LeftoverFilter.class).found).isEmpty();
     }
 
     @ParameterizedTest(name = "with a template: {0}")
@@ -174,7 +240,8 @@ abstract class ParityContract {
         reset();
         Run run = new Run(new CopyOnWriteArrayList<>(), new CopyOnWriteArrayList<>());
         Boundary boundary = switch (mode) {
-            case LOCAL -> shop.bean(Boundary.Local.class);
+            case LOCAL -> application.getBean(Boundary.Local.class.getName(), Boundary.class);
+            case TRANSACTIONAL_INITIATOR -> shop.bean(Boundary.InitiatingWithLocal.class);
             case BRANCH -> shop.bean(Boundary.InBranch.class);
             case INITIATOR -> shop.bean(Boundary.Initiating.class);
         };

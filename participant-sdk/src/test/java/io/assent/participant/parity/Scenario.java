@@ -26,6 +26,8 @@ record Scenario(
     enum Mode {
         LOCAL,
         BRANCH,
+        TRANSACTIONAL_INITIATOR,
+        /** An initiator without {@code @Transactional}. */
         INITIATOR
     }
 
@@ -68,8 +70,13 @@ record Scenario(
         return new Scenario(name, requests, body, engines, all);
     }
 
-    Scenario differsInBoth(Difference difference, String outcome, String rows) {
-        return differs(Mode.BRANCH, difference, outcome, rows).differs(Mode.INITIATOR, difference, outcome, rows);
+    Scenario differsEverywhere(Difference difference, String outcome, String rows) {
+        return differs(Mode.BRANCH, difference, outcome, rows).differsInInitiators(difference, outcome, rows);
+    }
+
+    Scenario differsInInitiators(Difference difference, String outcome, String rows) {
+        return differs(Mode.TRANSACTIONAL_INITIATOR, difference, outcome, rows)
+                .differs(Mode.INITIATOR, difference, outcome, rows);
     }
 
     /** Runs the steps in order and returns the result of the last one. */

@@ -1,5 +1,6 @@
 package io.assent.participant.parity;
 
+import io.assent.participant.CleanThread;
 import jakarta.persistence.CascadeType;
 import jakarta.persistence.ElementCollection;
 import jakarta.persistence.Entity;
@@ -9,18 +10,28 @@ import jakarta.persistence.Id;
 import jakarta.persistence.LockModeType;
 import jakarta.persistence.ManyToOne;
 import jakarta.persistence.OneToMany;
+import jakarta.persistence.PostPersist;
 import jakarta.persistence.TableGenerator;
 import jakarta.persistence.Version;
+import jakarta.servlet.Filter;
+import jakarta.servlet.FilterChain;
+import jakarta.servlet.ServletException;
+import jakarta.servlet.ServletRequest;
+import jakarta.servlet.ServletResponse;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.SpringBootConfiguration;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.context.annotation.Import;
+import org.springframework.core.Ordered;
+import org.springframework.core.annotation.Order;
 import org.springframework.data.jpa.repository.JpaRepository;
 import org.springframework.data.jpa.repository.Lock;
 import org.springframework.data.jpa.repository.Modifying;
@@ -28,6 +39,7 @@ import org.springframework.data.jpa.repository.Query;
 import org.springframework.data.jpa.repository.config.EnableJpaRepositories;
 import org.springframework.resilience.annotation.EnableResilientMethods;
 import org.springframework.retry.annotation.EnableRetry;
+import org.springframework.stereotype.Component;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.web.bind.annotation.PostMapping;
@@ -45,6 +57,7 @@ import org.springframework.web.bind.annotation.RestController;
     Shop.class,
     Boundary.Local.class,
     Boundary.InBranch.class,
+    Boundary.InitiatingWithLocal.class,
     Boundary.Initiating.class
 })
 class ShopApplication {
@@ -58,6 +71,24 @@ class ShopApplication {
         @PostMapping("/run")
         void run() {
             next.get().run();
+        }
+    }
+
+    /** Collects the state that requests leave on the server's threads. */
+    @Component
+    @Order(Ordered.HIGHEST_PRECEDENCE)
+    static class LeftoverFilter implements Filter {
+
+        final List<Object> found = new CopyOnWriteArrayList<>();
+
+        @Override
+        public void doFilter(ServletRequest request, ServletResponse response, FilterChain chain)
+                throws IOException, ServletException {
+            try {
+                chain.doFilter(request, response);
+            } finally {
+                found.addAll(CleanThread.leftovers());
+            }
         }
     }
 
@@ -77,6 +108,13 @@ class ShopApplication {
 
         @OneToMany(mappedBy = "item", cascade = CascadeType.ALL, orphanRemoval = true)
         List<Part> parts = new ArrayList<>();
+
+        transient Runnable afterInsert = () -> {};
+
+        @PostPersist
+        void inserted() {
+            afterInsert.run();
+        }
 
         static Item of(String id, int quantity) {
             Item item = new Item();

@@ -75,7 +75,7 @@ final class SpringScenarios {
                                 (shop, tx) -> tx.run(() -> steps(() -> shop.add(5), () -> new FutureTask<>(() -> 0)))
                                         instanceof Future)
                         .differs(BRANCH, Difference.LATE_RESULT, "completes asynchronously", "a=10")
-                        .differs(INITIATOR, Difference.LATE_RESULT, "before its work was done", "a=10"));
+                        .differsInInitiators(Difference.LATE_RESULT, "before its work was done", "a=10"));
     }
 
     private static List<Scenario> propagation() {
@@ -109,6 +109,17 @@ final class SpringScenarios {
                 inside("SUPPORTS sees the work", shop -> steps(() -> shop.add(1), () -> shop.supports(shop::quantity))),
                 inside("MANDATORY joins", shop -> shop.mandatory(() -> shop.add(1)))
                         .differs(INITIATOR, Difference.NO_LOCAL_TRANSACTION, "'mandatory'", "a=10"),
+                inside("NEVER directly in the outermost method", shop -> shop.never(shop::quantity))
+                        .differs(INITIATOR, Difference.NESTED_OR_NEVER, "[10]", "a=10"),
+                inside(
+                                "a caught failure of SUPPORTS",
+                                shop -> steps(
+                                        () -> catching(() -> shop.supports(() -> fail(new IllegalStateException()))),
+                                        () -> shop.add(1)))
+                        .differs(INITIATOR, Difference.CAUGHT_SUPPORTS, "[1]", "a=11"),
+                inside(
+                        "a caught failure before any database work",
+                        shop -> catching(() -> shop.required(() -> fail(new IllegalStateException())))),
                 inside("NEVER is rejected", shop -> shop.required(() -> shop.never(shop::quantity))),
                 inside(
                         "a read-only method sees the work",
@@ -153,6 +164,7 @@ final class SpringScenarios {
                                 () -> shop.add(1),
                                 () -> shop.publish("sold"),
                                 () -> fail(new IllegalStateException()))),
+                inside("an event without database work", shop -> shop.publish("sold")),
                 inside("a listener writes before commit", shop -> shop.publish("write before commit")),
                 inside(
                         "a listener vetoes the commit",

@@ -98,15 +98,20 @@ public final class SpringTransactions {
                 .orElse(null);
     }
 
+    /** Returns the attributes of {@code @Transactional} on the invoked method or its class, or null. */
+    public @Nullable TransactionAttribute annotated(MethodInvocation invocation) {
+        return attributes.get().getTransactionAttribute(invocation.getMethod(), targetClass(invocation));
+    }
+
     private static Stream<Advisor> advisorsOf(@Nullable Object bean) {
         return bean instanceof Advised advised ? Arrays.stream(advised.getAdvisors()) : Stream.empty();
     }
 
-    /** Returns whether the transaction is declared on the {@code @DistributedTransactional} method being entered. */
-    public static boolean isOfInitiatingMethod(TransactionDefinition definition) {
+    /** Returns whether the transaction is declared on the {@code @DistributedTransactional} method being entered or left. */
+    public static boolean isOfInitiatingMethod(@Nullable String transactionName) {
         try {
             return TransactionAspectSupport.currentTransactionStatus() instanceof RollbackOnlyBridge.Status status
-                    && status.getTransactionName().equals(definition.getName());
+                    && status.getTransactionName().equals(transactionName);
         } catch (NoTransactionException e) {
             return false;
         }

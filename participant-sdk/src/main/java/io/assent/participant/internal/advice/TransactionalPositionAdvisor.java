@@ -25,8 +25,11 @@ public final class TransactionalPositionAdvisor extends DefaultPointcutAdvisor {
     private static final String TRANSACTION_ADVISOR = TransactionManagementConfigUtils.TRANSACTION_ADVISOR_BEAN_NAME;
 
     /** The bean names of the SDK's advisors, outermost first. */
-    private static final List<String> NAMES =
-            List.of("assentDistributedTransactionAdvisor", "assentBranchAdvisor", "assentLocalTransactionAdvisor");
+    private static final List<String> NAMES = List.of(
+            "assentDistributedTransactionAdvisor",
+            "assentInitiatorSessionAdvisor",
+            "assentBranchAdvisor",
+            "assentLocalTransactionAdvisor");
 
     private final transient ConfigurableBeanFactory beans;
 

@@ -49,6 +49,10 @@ final class BranchConnection {
                 return false;
             }
             case "setAutoCommit", "setReadOnly", "clearWarnings" -> {}
+            case "getWarnings" -> {
+                // Hibernate asks when it releases a connection, which must not open the branch.
+                return session.isUsed() ? delegate(method, args) : null;
+            }
             case "close", "abort" -> close();
             case "commit" -> commit();
             case "setTransactionIsolation" -> session.checkIsolation((Integer) Objects.requireNonNull(argument));
@@ -71,10 +75,14 @@ final class BranchConnection {
     }
 
     private void commit() throws Throwable {
+        boolean byManager = session.isCommitting() && !openedDuringCommit;
+        if (byManager) {
+            session.managerCommits();
+        }
         if (!changed) {
             return;
         }
-        if (openedDuringCommit || !session.isCommitting()) {
+        if (!byManager) {
             String problem = "the application called commit() on the branch's connection, whose changes cannot commit"
                     + " before the distributed transaction does. Remove the call, or use"
                     + " @Transactional(propagation = NOT_SUPPORTED) for independent work. If a library makes the call,"

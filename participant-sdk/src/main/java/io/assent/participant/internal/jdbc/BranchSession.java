@@ -14,12 +14,14 @@ import java.sql.SQLRecoverableException;
 import java.sql.Savepoint;
 import java.sql.Statement;
 import java.util.Objects;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.transaction.InvalidIsolationLevelException;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.util.function.SingletonSupplier;
 
 /**
  * One use of a branch's connection: a unit of work, or a series of queries outside a unit. The session records errors,
@@ -33,9 +35,10 @@ final class BranchSession implements BranchAccess {
     /** The lease under which queries run outside a unit, and the data source that rejects changes meanwhile. */
     private record ReadContext(BranchRead lease, WatchedDataSource dataSource) {}
 
-    private final Connection target;
+    /** Opens the branch on first use, if the unit has not done so. */
+    private final Supplier<Connection> target;
+
     private final DatabaseTraits traits;
-    private final SessionSettings settings;
     private final @Nullable ReadContext reading;
     private volatile @Nullable Statement running;
     private volatile @Nullable String error;
@@ -43,24 +46,24 @@ final class BranchSession implements BranchAccess {
     private volatile @Nullable SQLException connectionFailure;
     private volatile boolean cancelled;
     private volatile boolean ended;
-    private boolean committing;
+    private @Nullable SessionSettings settings;
+    private @Nullable Runnable onCommit;
     private @Nullable BranchConnection first;
     private @Nullable Runnable onRelease;
     private @Nullable Savepoint attempt;
 
-    private BranchSession(Connection target, DatabaseTraits traits, @Nullable ReadContext reading) {
-        this.target = target;
+    private BranchSession(Supplier<Connection> target, DatabaseTraits traits, @Nullable ReadContext reading) {
+        this.target = SingletonSupplier.of(target)::obtain;
         this.traits = traits;
-        this.settings = traits.sessionSettings().apply(target);
         this.reading = reading;
     }
 
-    static BranchSession forUnit(ResourceBranch branch, DatabaseTraits traits) {
-        return new BranchSession(branch.connection(), traits, null);
+    static BranchSession forUnit(Supplier<ResourceBranch> branch, DatabaseTraits traits) {
+        return new BranchSession(() -> branch.get().connection(), traits, null);
     }
 
     static BranchSession forReading(BranchRead lease, DatabaseTraits traits, WatchedDataSource dataSource) {
-        BranchSession session = new BranchSession(lease.connection(), traits, new ReadContext(lease, dataSource));
+        BranchSession session = new BranchSession(lease::connection, traits, new ReadContext(lease, dataSource));
         lease.onClose(session::end);
         return session;
     }
@@ -72,7 +75,8 @@ final class BranchSession implements BranchAccess {
      */
     Connection open(@Nullable String user) throws SQLException {
         if (user != null
-                && !user.equalsIgnoreCase(target.getMetaData().getUserName().split("@", -1)[0])) {
+                && !user.equalsIgnoreCase(
+                        target.get().getMetaData().getUserName().split("@", -1)[0])) {
             endIfReading();
             throw new SQLException("A branch cannot switch to the database user \"" + user + "\", because it uses one"
                     + " connection. Connect as the pool's user and use SET ROLE instead.");
@@ -93,7 +97,24 @@ final class BranchSession implements BranchAccess {
     }
 
     boolean isCommitting() {
-        return committing;
+        return onCommit != null;
+    }
+
+    /** Called when the transaction manager commits its connection, after its last flush. */
+    void managerCommits() {
+        Objects.requireNonNull(onCommit).run();
+    }
+
+    /** Returns whether a statement has run or a setting has changed. */
+    boolean isUsed() {
+        return settings != null;
+    }
+
+    private SessionSettings settings() {
+        if (settings == null) {
+            settings = traits.sessionSettings().apply(target.get());
+        }
+        return settings;
     }
 
     boolean isEnded() {
@@ -126,16 +147,16 @@ final class BranchSession implements BranchAccess {
     Object onConnection(Method method, Object @Nullable [] args) throws Throwable {
         return whileUsable(() -> {
             if (method.getName().equals("setSchema") || method.getName().equals("setCatalog")) {
-                settings.saveSchema();
+                settings().saveSchema();
             }
-            return JdbcProxies.forward(target, method, args);
+            return JdbcProxies.forward(target.get(), method, args);
         });
     }
 
     /** Does what the database would do at the commit of a local transaction that has changed data. */
     void beforeCommit() throws Throwable {
         whileUsable(() -> {
-            settings.beforeCommit();
+            settings().beforeCommit();
             return null;
         });
     }
@@ -160,7 +181,7 @@ final class BranchSession implements BranchAccess {
         running = statement;
         try {
             return whileUsable(() -> {
-                settings.saveBefore(sql);
+                settings().saveBefore(sql);
                 return JdbcProxies.forward(statement, method, args);
             });
         } finally {
@@ -244,7 +265,7 @@ final class BranchSession implements BranchAccess {
 
     /** Fails unless the branch has at least this isolation level. */
     void checkIsolation(int level) throws SQLException {
-        if (level > target.getTransactionIsolation()) {
+        if (level > target.get().getTransactionIsolation()) {
             throw new SQLException("The isolation level of a branch is chosen when it is opened, and this method needs"
                     + " a stricter one. Declare it in @Branch(isolation = ...) or @Transactional(isolation = ...) on"
                     + " the first method that works in the branch.");
@@ -254,7 +275,7 @@ final class BranchSession implements BranchAccess {
     @Override
     public boolean readsFromSnapshot() {
         try {
-            return target.getTransactionIsolation() >= Connection.TRANSACTION_REPEATABLE_READ;
+            return target.get().getTransactionIsolation() >= Connection.TRANSACTION_REPEATABLE_READ;
         } catch (SQLException e) {
             record(e);
             return false;
@@ -262,8 +283,8 @@ final class BranchSession implements BranchAccess {
     }
 
     @Override
-    public void expectCommit() {
-        committing = true;
+    public void expectCommit(Runnable action) {
+        onCommit = action;
     }
 
     @Override
@@ -278,7 +299,7 @@ final class BranchSession implements BranchAccess {
     @Override
     public void beginAttempt() {
         try {
-            attempt = target.setSavepoint();
+            attempt = target.get().setSavepoint();
         } catch (SQLException e) {
             record(e);
         }
@@ -290,7 +311,7 @@ final class BranchSession implements BranchAccess {
             return false;
         }
         try {
-            target.rollback(attempt);
+            target.get().rollback(attempt);
             violation = null;
             return true;
         } catch (SQLException e) {
@@ -317,7 +338,9 @@ final class BranchSession implements BranchAccess {
         ended = true;
         onRelease = null;
         try {
-            if (connectionFailure == null && (reading == null || reading.lease().isOpen())) {
+            if (settings != null
+                    && connectionFailure == null
+                    && (reading == null || reading.lease().isOpen())) {
                 settings.restore();
             }
         } catch (SQLException e) {

@@ -12,6 +12,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import javax.sql.DataSource;
 import javax.sql.XADataSource;
@@ -48,7 +49,7 @@ public final class ParticipantDatabase implements AutoCloseable {
     public record Opened(
             BranchResource resource,
             Ledger ledger,
-            Function<ResourceBranch, BranchAccess> access,
+            Function<Supplier<ResourceBranch>, BranchAccess> access,
             ActionJournal journal) {}
 
     private final String participant;

@@ -38,6 +38,16 @@ final class EntitySnapshots {
     /** An entity without a snapshot has been saved or deleted, and its later changes do not matter. */
     private final IdentityHashMap<Object, @Nullable Snapshot> snapshots = new IdentityHashMap<>();
 
+    private @Nullable Object ignoredFactory;
+
+    /** Stops watching the entities of this session factory. */
+    void ignore(Object factory) {
+        ignoredFactory = factory;
+        snapshots
+                .values()
+                .removeIf(snapshot -> snapshot != null && snapshot.persister().getFactory() == factory);
+    }
+
     boolean contains(Object entity) {
         return snapshots.containsKey(entity);
     }
@@ -53,7 +63,7 @@ final class EntitySnapshots {
     }
 
     private void record(Object entity, EntityPersister persister, @Nullable Object[] values, boolean saved) {
-        if (snapshots.size() >= LIMIT && !contains(entity)) {
+        if (persister.getFactory() == ignoredFactory || (snapshots.size() >= LIMIT && !contains(entity))) {
             return;
         }
         Type[] types = persister.getPropertyTypes();

@@ -14,6 +14,7 @@ import org.hibernate.event.spi.MergeEvent;
 import org.hibernate.event.spi.MergeEventListener;
 import org.hibernate.persister.entity.EntityPersister;
 import org.jspecify.annotations.Nullable;
+import org.springframework.orm.jpa.EntityManagerFactoryInfo;
 import org.springframework.orm.jpa.EntityManagerHolder;
 
 /** Connects Hibernate's sessions to branches, and watches for entity changes that no session would flush. */
@@ -48,6 +49,25 @@ public final class HibernateSupport implements OrmSupport {
     public boolean isDirty(Object resource) {
         SessionImplementor session = sessionOf(resource);
         return session != null && session.isDirty();
+    }
+
+    @Override
+    public void clear(Object resource) {
+        SessionImplementor session = sessionOf(resource);
+        if (session != null) {
+            session.clear();
+        }
+    }
+
+    @Override
+    public void stopWatching(Object resourceFactory) {
+        EntitySnapshots snapshots = WATCHED.get();
+        if (snapshots != null) {
+            snapshots.ignore(
+                    resourceFactory instanceof EntityManagerFactoryInfo proxy
+                            ? proxy.getNativeEntityManagerFactory()
+                            : resourceFactory);
+        }
     }
 
     /** Registers the listeners on which {@link #watchEntities} relies. */

@@ -31,8 +31,12 @@ public interface BranchAccess {
     /** Returns whether all reads of the branch use one snapshot, as they do at REPEATABLE READ and above. */
     boolean readsFromSnapshot();
 
-    /** Announces that the transaction manager is about to commit. Any earlier commit is the application's. */
-    void expectCommit();
+    /**
+     * Announces that the transaction manager is about to commit. Any earlier commit is the application's.
+     *
+     * @param action runs when the manager commits the resource, which is after a persistence context has been flushed
+     */
+    void expectCommit(Runnable action);
 
     /** Runs the action once the transaction manager has released its connection. */
     void whenReleased(Runnable action);

@@ -3,13 +3,15 @@ package io.assent.participant.internal.spring;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.TransactionContext.Scope;
 import io.assent.participant.WorkOutsideBranchException;
-import java.util.List;
+import io.assent.participant.internal.advice.SpringTransactions;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
 import org.springframework.transaction.TransactionStatus;
+import org.springframework.transaction.annotation.Isolation;
 import org.springframework.transaction.support.AbstractPlatformTransactionManager;
+import org.springframework.transaction.support.AbstractTransactionStatus;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
@@ -110,9 +112,15 @@ public final class BranchListener implements TransactionExecutionListener {
             throw foreignTransaction();
         }
         requireSynchronization();
-        participant
-                .begin(context, manager, transaction.isReadOnly(), units.requestedIsolation())
-                .startAs(transaction, name);
+        Isolation isolation = units.requestedIsolation();
+        boolean lazy = context.isInitiated()
+                && !hasWorkToRead
+                && isolation == Isolation.DEFAULT
+                && SpringTransactions.isOfInitiatingMethod(transaction.getTransactionName());
+        UnitOfWork unit = lazy
+                ? participant.beginLazily(context, manager)
+                : participant.begin(context, manager, transaction.isReadOnly(), isolation);
+        unit.startAs(transaction, name);
     }
 
     /**
@@ -230,21 +238,29 @@ public final class BranchListener implements TransactionExecutionListener {
         if (unit == null || transaction.isNested()) {
             return;
         }
-        deferCallbacks(unit);
-        unit.access().expectCommit();
+        Runnable defer = () -> {
+            deferCallbacks(unit);
+            unit.enterIfOutcomeIsNeeded();
+        };
+        defer.run();
+        unit.access().expectCommit(defer); // An entity listener can register callbacks during the last flush.
+    }
+
+    /** An initiating method that has marked its own local transaction rollback-only expects the abort. */
+    @Override
+    public void beforeRollback(TransactionExecution transaction) {
+        TransactionContext context = TransactionContext.current();
+        if (context != null
+                && transaction instanceof AbstractTransactionStatus status
+                && status.isLocalRollbackOnly()
+                && SpringTransactions.isOfInitiatingMethod(transaction.getTransactionName())) {
+            context.setRollbackOnly(transaction.getTransactionName() + " marked the transaction rollback-only");
+        }
     }
 
     /** Takes the application's callbacks away from Spring. They run once the outcome of the unit's work is known. */
     private static void deferCallbacks(UnitOfWork unit) {
-        List<TransactionSynchronization> registered = TransactionSynchronizationManager.getSynchronizations();
-        unit.addCallbacks(registered.stream()
-                .filter(synchronization -> !(synchronization instanceof UnitSynchronization))
-                .toList());
-        TransactionSynchronizationManager.clearSynchronization();
-        TransactionSynchronizationManager.initSynchronization();
-        registered.stream()
-                .filter(UnitSynchronization.class::isInstance)
-                .forEach(TransactionSynchronizationManager::registerSynchronization);
+        unit.addCallbacks(Synchronizations.remove(each -> !(each instanceof UnitSynchronization)));
     }
 
     private @Nullable UnitOfWork unitOf(TransactionExecution transaction) {

@@ -120,7 +120,9 @@ public final class BranchWork {
 
     /** Returns whether this instance holds a branch that may have changed data in the transaction. */
     boolean hasChanges(TransactionContext context) {
-        return workIn(context).filter(Work::writing).isPresent();
+        // A unit that has not entered the branch may have entities to flush.
+        return workIn(context).filter(Work::writing).isPresent()
+                || units.unitOf(this).filter(unit -> !unit.hasEnteredBranch()).isPresent();
     }
 
     /**
@@ -132,6 +134,22 @@ public final class BranchWork {
      */
     UnitOfWork begin(
             TransactionContext context, PlatformTransactionManager manager, boolean readOnly, Isolation isolation) {
+        UnitOfWork unit = newUnit(context, manager);
+        enter(unit, readOnly, isolation);
+        units.begun(unit);
+        return unit;
+    }
+
+    /** Begins a writing unit with the default isolation level, which enters the branch on first use. */
+    UnitOfWork beginLazily(TransactionContext context, PlatformTransactionManager manager) {
+        UnitOfWork unit = newUnit(context, manager);
+        // At the first statement, a data access library would wrap the exception for unavailable coordinators.
+        TransactionId unused = context.id();
+        units.begun(unit);
+        return unit;
+    }
+
+    private UnitOfWork newUnit(TransactionContext context, PlatformTransactionManager manager) {
         if (!units.mayWork(context) || units.unitOf(this).isPresent()) {
             throw new IllegalStateException("Cannot begin a unit of work on this thread");
         }
@@ -140,37 +158,41 @@ public final class BranchWork {
             releaseRequestConnection(manager);
         }
         failUnretriedAttempt(context);
+        UnitOfWork unit = new UnitOfWork(this, context, manager, binding);
+        if (units.participants().all().size() > 1) {
+            unit.setEnclosingResources(resourcesInTransactions());
+        }
+        return unit;
+    }
+
+    /** A failure aborts the transaction, because the application may mistake it for the failure of one statement. */
+    void enterOnFirstUse(UnitOfWork unit) {
+        try {
+            enter(unit, false, Isolation.DEFAULT);
+        } catch (RuntimeException e) {
+            unit.context().setRollbackOnly(reason("the branch could not be opened: " + e.getMessage()));
+            throw e;
+        }
+    }
+
+    private void enter(UnitOfWork unit, boolean readOnly, Isolation isolation) {
+        TransactionContext context = unit.context();
         TransactionId transaction = context.id();
         Optional<BranchMember> previous = ownMember(context);
         checkCanBegin(context, transaction, previous);
         boolean newCall = context.isInitiated() || previous.isEmpty();
         LiveBranch.WorkRequest terms = new LiveBranch.WorkRequest(
                 token(context, previous), newCall, !readOnly, context.isInitiated(), isolation, context.deadline());
-        UnitOfWork unit;
         try {
-            unit = branches.begin(
-                    transaction,
-                    terms,
-                    (branch, resource) -> new UnitOfWork(
-                            this,
-                            context,
-                            manager,
-                            branch,
-                            resource,
-                            binding.access().apply(resource)));
+            branches.begin(transaction, terms, unit::admittedTo);
         } catch (BranchRefusedException e) {
             if (e.type() == ProblemType.NOT_READY) {
                 reportRejection(context, previous);
             }
             throw e;
         }
-        if (units.participants().all().size() > 1) {
-            unit.setEnclosingResources(resourcesInTransactions());
-        }
-        units.begun(unit);
         context.workBegan(identity.participant());
         report(context, unit, previous);
-        return unit;
     }
 
     /** Returns the resources, such as persistence contexts, of the participants that are in a local transaction. */
@@ -291,8 +313,8 @@ public final class BranchWork {
         if (!units.isReading(this)) {
             context.workEnded(identity.participant());
         }
-        if (!afterWork.isEmpty()) {
-            afterWork.forEach(Runnable::run);
+        if (!afterWork.isEmpty() && unit.hasEnteredBranch()) {
+            runAfterWork(unit);
             unit.addCallbacks(List.of(new AfterOutcome()));
         }
         boolean alive = unit.end();
@@ -314,6 +336,14 @@ public final class BranchWork {
             }
         }
         return alive;
+    }
+
+    private void runAfterWork(UnitOfWork unit) {
+        try {
+            afterWork.forEach(Runnable::run);
+        } catch (RuntimeException e) {
+            unit.access().recordViolation("the unit of work could not be completed: " + e);
+        }
     }
 
     /** Records an attempt whose work has been undone. Unless the same call is retried, the branch rolls back. */

@@ -29,6 +29,12 @@ public interface OrmSupport {
         return () -> {};
     }
 
+    /** Excludes the entities of a factory from {@link #watchEntities}, because one persistence context manages them. */
+    default void stopWatching(Object resourceFactory) {}
+
+    /** Detaches all entities, if the resource is a persistence context. */
+    default void clear(Object resource) {}
+
     /** Returns whether the resource is a persistence context with changes that have not been flushed. */
     default boolean isDirty(Object resource) {
         return false;

@@ -48,7 +48,9 @@ public final class OwnBranches implements LocalBranches {
         TransactionContext.Scope entered = units.enterMethod(context);
         try {
             if (outermost) {
-                entered = closingBoth(orm.watchEntities(context, RequestResources.find(primary)), entered);
+                // Callbacks enter again after the method, which has dealt with the request's entities.
+                Object request = context.synchronizations().isEmpty() ? RequestResources.find(primary) : null;
+                entered = closingBoth(orm.watchEntities(context, request), entered);
             }
             // The request's resource returns last, when a transaction that was left open has released its place.
             return closingBoth(entered, RequestResources.suspend(primary, orm));

@@ -81,6 +81,11 @@ public final class ProgrammaticTransactions implements TransactionExecutionListe
     }
 
     @Override
+    public void beforeRollback(TransactionExecution transaction) {
+        listener.beforeRollback(transaction);
+    }
+
+    @Override
     public @Nullable Object intercept(Object manager, Method method, Object[] arguments, MethodProxy original)
             throws Throwable {
         ThrowingCall call = () -> original.invokeSuper(manager, arguments);
@@ -118,7 +123,7 @@ public final class ProgrammaticTransactions implements TransactionExecutionListe
         if (definition.getPropagationBehavior() != TransactionDefinition.PROPAGATION_REQUIRES_NEW) {
             return false;
         }
-        return nested || !SpringTransactions.isOfInitiatingMethod(definition);
+        return nested || !SpringTransactions.isOfInitiatingMethod(definition.getName());
     }
 
     /** A nested unit does not inherit the isolation level that the enclosing method requested for its own database. */
@@ -139,7 +144,7 @@ public final class ProgrammaticTransactions implements TransactionExecutionListe
         prepare.run();
         boolean notSupported = definition.getPropagationBehavior() == TransactionDefinition.PROPAGATION_NOT_SUPPORTED
                 && TransactionContext.current() != null
-                && !SpringTransactions.isOfInitiatingMethod(definition);
+                && !SpringTransactions.isOfInitiatingMethod(definition.getName());
         if (!notSupported || !(units.isOutsideUnits() || hasNoUnitToSuspend())) {
             return;
         }

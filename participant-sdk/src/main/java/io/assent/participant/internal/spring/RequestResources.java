@@ -2,7 +2,6 @@ package io.assent.participant.internal.spring;
 
 import io.assent.participant.TransactionContext;
 import java.util.List;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.support.ResourceHolderSupport;
@@ -70,13 +69,8 @@ final class RequestResources {
 
     /** Removes and returns the synchronizations that hold connections. The application's callbacks stay registered. */
     private static List<TransactionSynchronization> removeSessions() {
-        List<TransactionSynchronization> all = TransactionSynchronizationManager.getSynchronizations();
-        Predicate<TransactionSynchronization> isSession =
-                each -> DATA_ACCESS_PACKAGES.stream().anyMatch(each.getClass().getName()::startsWith);
-        TransactionSynchronizationManager.clearSynchronization();
-        TransactionSynchronizationManager.initSynchronization();
-        all.stream().filter(isSession.negate()).forEach(TransactionSynchronizationManager::registerSynchronization);
-        return all.stream().filter(isSession).toList();
+        return Synchronizations.remove(
+                each -> DATA_ACCESS_PACKAGES.stream().anyMatch(each.getClass().getName()::startsWith));
     }
 
     private static TransactionContext.Scope unbind(@Nullable PlatformTransactionManager manager, OrmSupport orm) {

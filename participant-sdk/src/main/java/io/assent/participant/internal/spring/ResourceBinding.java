@@ -12,10 +12,10 @@ import org.springframework.transaction.PlatformTransactionManager;
  * @param dataSource the bean name of the participant's data source, for messages
  * @param manager supplies the transaction manager of that data source, or empty if the application has no default one
  * @param orm supplies the support for the manager's persistence contexts
- * @param access creates a unit's access to its branch
+ * @param access creates a unit's access to its branch, which the supplier opens if necessary
  */
 public record ResourceBinding(
         String dataSource,
         Supplier<Optional<PlatformTransactionManager>> manager,
         Supplier<OrmSupport> orm,
-        Function<ResourceBranch, BranchAccess> access) {}
+        Function<Supplier<ResourceBranch>, BranchAccess> access) {}

@@ -5,6 +5,7 @@ import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.branch.LiveBranch;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.PlatformTransactionManager;
@@ -14,6 +15,9 @@ import org.springframework.transaction.support.TransactionSynchronization;
 /**
  * One Spring transaction that works in a branch. It belongs to a {@code @Branch} method, or to any transactional method
  * inside {@code @DistributedTransactional}.
+ *
+ * <p>A unit normally enters its branch when it begins. The unit of an initiating method itself does so on first use,
+ * so that a method that only calls other services holds no connection and adds no branch to the transaction.
  *
  * <p>An instance is confined to its thread, except for {@link #cancel}.
  */
@@ -37,17 +41,18 @@ final class UnitOfWork implements LiveBranch.Unit {
         UNDONE
     }
 
+    private record Entered(LiveBranch branch, ResourceBranch resource) {}
+
     private final BranchWork owner;
     private final TransactionContext context;
-    private final LiveBranch branch;
     private final PlatformTransactionManager manager;
-    private final ResourceBranch resource;
     private final BranchAccess access;
     private final List<TransactionSynchronization> callbacks = new ArrayList<>();
     private List<Object> enclosingResources = List.of();
     private @Nullable TransactionExecution execution;
     private String managerName = "";
     private State state = State.NEW;
+    private @Nullable Entered entered;
 
     /** The connection or persistence context that the manager has bound to the thread for this unit. */
     private @Nullable Object boundResource;
@@ -57,18 +62,28 @@ final class UnitOfWork implements LiveBranch.Unit {
     private @Nullable String failure;
 
     UnitOfWork(
-            BranchWork owner,
-            TransactionContext context,
-            PlatformTransactionManager manager,
-            LiveBranch branch,
-            ResourceBranch resource,
-            BranchAccess access) {
+            BranchWork owner, TransactionContext context, PlatformTransactionManager manager, ResourceBinding binding) {
         this.owner = owner;
         this.context = context;
-        this.branch = branch;
         this.manager = manager;
-        this.resource = resource;
-        this.access = access;
+        this.access = binding.access().apply(() -> enter().resource());
+    }
+
+    /** Records the branch that has admitted this unit, and returns the unit. */
+    UnitOfWork admittedTo(LiveBranch branch, ResourceBranch resource) {
+        entered = new Entered(branch, resource);
+        return this;
+    }
+
+    boolean hasEnteredBranch() {
+        return entered != null;
+    }
+
+    private Entered enter() {
+        if (entered == null) {
+            owner.enterOnFirstUse(this);
+        }
+        return Objects.requireNonNull(entered);
     }
 
     /** Returns the participant in whose branch the unit works. */
@@ -80,8 +95,9 @@ final class UnitOfWork implements LiveBranch.Unit {
         return context;
     }
 
+    /** Returns the branch, after entering it if necessary. */
     LiveBranch branch() {
-        return branch;
+        return enter().branch();
     }
 
     /** Returns the transaction manager that runs the unit's Spring transaction. */
@@ -201,7 +217,8 @@ final class UnitOfWork implements LiveBranch.Unit {
      * @throws IllegalTransactionStateException if the retry would fail for the same reason as the attempt
      */
     void prepareRetry(FailedAttempt failed) {
-        if (!access.readsFromSnapshot() || (!branch.hasCompletedWork() && resource.restart(context.deadline()))) {
+        if (!access.readsFromSnapshot()
+                || (!branch().hasCompletedWork() && enter().resource().restart(context.deadline()))) {
             return;
         }
         if (failed.needsNewSnapshot()) {
@@ -228,6 +245,13 @@ final class UnitOfWork implements LiveBranch.Unit {
         callbacks.addAll(synchronizations);
     }
 
+    /** Enters the branch if there are callbacks, because only a branch learns the outcome after a lost response. */
+    void enterIfOutcomeIsNeeded() {
+        if (!callbacks.isEmpty()) {
+            enter();
+        }
+    }
+
     /**
      * Ends the unit. If all of its work is in the branch, the branch takes over its callbacks.
      *
@@ -235,13 +259,17 @@ final class UnitOfWork implements LiveBranch.Unit {
      */
     boolean end() {
         access.end();
+        if (entered == null) {
+            return isLocallyCommitted() && access.violation() == null;
+        }
+        LiveBranch branch = entered.branch();
         boolean undone = state == State.UNDONE;
         if (!undone) {
             branch.recordCompletedWork();
         }
         boolean intact = (isLocallyCommitted() || undone)
                 && access.violation() == null
-                && (access.error() == null || resource.isIntact());
+                && (access.error() == null || entered.resource().isIntact());
         return intact
                 ? branch.end(null, undone ? List.of() : drainCallbacks())
                 : branch.end(failureReason(), List.of());

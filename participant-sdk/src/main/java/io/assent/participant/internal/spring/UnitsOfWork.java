@@ -18,6 +18,8 @@ import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.annotation.Isolation;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.transaction.support.TransactionSynchronizationUtils;
 
 /**
  * Tracks which unit of work runs on which thread.
@@ -42,6 +44,9 @@ public final class UnitsOfWork {
         private Isolation isolation = Isolation.DEFAULT;
 
         private @Nullable TransactionExecution beginning;
+
+        /** Spring's resources before the outermost initiating method set them aside. Null in any other scope. */
+        private @Nullable Map<Object, Object> resourcesAtEntry;
 
         ThreadScope(TransactionContext context, boolean implicit, BooleanSupplier responseCommitted) {
             this.context = context;
@@ -93,7 +98,26 @@ public final class UnitsOfWork {
     public Scope enterMethod(TransactionContext context) {
         ThreadScope before = THREAD_SCOPE.get();
         boolean same = before != null && before.context == context;
-        return enter(new ThreadScope(context, true, same ? before.responseCommitted : () -> false));
+        ThreadScope scope = new ThreadScope(context, true, same ? before.responseCommitted : () -> false);
+        if (!isImplicit(context)) {
+            scope.resourcesAtEntry = Map.copyOf(TransactionSynchronizationManager.getResourceMap());
+        }
+        return enter(scope);
+    }
+
+    /** Returns whether the innermost initiating method is the first one of its transaction on this thread. */
+    boolean isOutermostInitiator() {
+        ThreadScope scope = THREAD_SCOPE.get();
+        return scope != null && scope.resourcesAtEntry != null;
+    }
+
+    /** Returns the resource that was bound for this factory when the outermost initiating method was called. */
+    @Nullable
+    Object resourceAtEntry(Object factory) {
+        ThreadScope scope = THREAD_SCOPE.get();
+        return scope == null || scope.resourcesAtEntry == null
+                ? null
+                : scope.resourcesAtEntry.get(TransactionSynchronizationUtils.unwrapResourceIfNecessary(factory));
     }
 
     private Scope enter(ThreadScope scope) {

@@ -1,0 +1,82 @@
+package io.assent.participant.internal.spring;
+
+import io.assent.participant.TransactionContext;
+import io.assent.participant.internal.advice.MethodCache;
+import io.assent.participant.internal.advice.SpringTransactions;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.aopalliance.intercept.MethodInvocation;
+import org.jspecify.annotations.Nullable;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.support.ResourceTransactionManager;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/**
+ * Runs between {@code @DistributedTransactional} and {@code @Transactional} on one method. That method is a single local
+ * transaction, so it can use the request's persistence context, which is set aside for other initiators.
+ */
+public final class InitiatorSessionInterceptor implements MethodInterceptor {
+
+    private static final Set<Integer> TRANSACTIONAL = Set.of(
+            TransactionDefinition.PROPAGATION_REQUIRED,
+            TransactionDefinition.PROPAGATION_REQUIRES_NEW,
+            TransactionDefinition.PROPAGATION_NESTED);
+
+    private final UnitsOfWork units;
+    private final Supplier<OrmSupport> orm;
+    private final MethodCache<Optional<PlatformTransactionManager>> managers;
+
+    /** Creates the advice. */
+    public InitiatorSessionInterceptor(UnitsOfWork units, SpringTransactions spring, Supplier<OrmSupport> orm) {
+        this.units = units;
+        this.orm = orm;
+        this.managers = new MethodCache<>(invocation -> Optional.ofNullable(spring.annotated(invocation))
+                .filter(declared -> TRANSACTIONAL.contains(declared.getPropagationBehavior()))
+                .map(declared -> spring.manager("", invocation)));
+    }
+
+    @Override
+    public @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
+        TransactionContext context = TransactionContext.current();
+        if (context == null
+                || !units.isOutermostInitiator()
+                || !units.isBetweenUnits()
+                || !(managers.get(invocation).orElse(null) instanceof ResourceTransactionManager manager)) {
+            return invocation.proceed();
+        }
+        Object factory = manager.getResourceFactory();
+        orm.get().stopWatching(factory);
+        Object session = units.resourceAtEntry(factory);
+        if (session == null
+                || TransactionSynchronizationManager.isSynchronizationActive()
+                || TransactionSynchronizationManager.hasResource(factory)
+                || !orm.get().releaseConnection(session)) {
+            return invocation.proceed();
+        }
+        if (context.isInitiated()) {
+            context.registerSynchronization(new ClearUnlessCommitted(session, orm.get()));
+        }
+        TransactionSynchronizationManager.bindResource(factory, session);
+        try {
+            return invocation.proceed();
+        } finally {
+            TransactionSynchronizationManager.unbindResourceIfPossible(factory);
+            orm.get().releaseConnection(session);
+        }
+    }
+
+    /** After an abort, the flushed entities hold values that were never stored, and a retry would build on them. */
+    private record ClearUnlessCommitted(Object session, OrmSupport orm) implements TransactionSynchronization {
+
+        @Override
+        public void afterCompletion(int status) {
+            if (status != STATUS_COMMITTED) {
+                orm.clear(session);
+            }
+        }
+    }
+}
