@@ -70,6 +70,7 @@
         <feign.version>13.6</feign.version>
         <hdrhistogram.version>2.2.2</hdrhistogram.version>
         <helm-java.version>0.0.21</helm-java.version>
+        <jdbi.version>3.49.5</jdbi.version>
         <mybatis.version>3.5.19</mybatis.version>
         <mybatis-spring.version>4.0.0</mybatis-spring.version>
         <ratis.version>3.3.0</ratis.version>
@@ -296,6 +297,12 @@
                         <artifactId>windows-amd64</artifactId>
                     </exclusion>
                 </exclusions>
+            </dependency>
+            <dependency>
+                <groupId>org.jdbi</groupId>
+                <artifactId>jdbi3-core</artifactId>
+                <version>${jdbi.version}</version>
+                <scope>test</scope>
             </dependency>
             <dependency>
                 <groupId>net.javacrumbs.shedlock</groupId>

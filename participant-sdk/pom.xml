@@ -295,6 +295,11 @@
                     <scope>test</scope>
                 </dependency>
                 <dependency>
+                    <groupId>org.jdbi</groupId>
+                    <artifactId>jdbi3-core</artifactId>
+                    <scope>test</scope>
+                </dependency>
+                <dependency>
                     <groupId>net.javacrumbs.shedlock</groupId>
                     <artifactId>shedlock-provider-jdbc</artifactId>
                     <scope>test</scope>

@@ -1,6 +1,7 @@
 package io.assent.participant.parity;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -10,6 +11,7 @@ import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.LockProvider;
 import net.javacrumbs.shedlock.provider.jdbc.JdbcLockProvider;
 import net.javacrumbs.shedlock.provider.jdbctemplate.JdbcTemplateLockProvider;
+import org.jdbi.v3.core.Jdbi;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -19,7 +21,7 @@ import org.springframework.session.Session;
 import org.springframework.session.SessionRepository;
 import org.springframework.session.jdbc.config.annotation.web.http.EnableJdbcHttpSession;
 
-/** Tests that lock tables and session stores commit their own transactions, wherever a distributed one calls them. */
+/** Tests libraries that run their own transactions, wherever a distributed one calls them. */
 class LibraryTransactionsTest {
 
     private static final int PLACES = 6;
@@ -50,6 +52,25 @@ class LibraryTransactionsTest {
                             .orElseThrow());
 
             assertThat(jdbc.queryForList("SELECT * FROM shedlock")).hasSize(PLACES);
+        });
+    }
+
+    @Test
+    void jdbiTransactionJoinsTheBranchAndItsRollbackAbortsIt() {
+        JdbcService.runner().run(application -> {
+            JdbcService service = JdbcService.of(application);
+            Jdbi jdbi = Jdbi.create(service.jdbc().getDataSource());
+
+            service.distributedAndLocal(
+                    () -> jdbi.inTransaction(handle -> handle.execute("INSERT INTO item VALUES ('kept')")));
+            assertThatThrownBy(() ->
+                            service.distributedAndLocal(() -> Scenario.catching(() -> jdbi.inTransaction(handle -> {
+                                handle.execute("INSERT INTO item VALUES ('undone')");
+                                throw new IllegalStateException();
+                            }))))
+                    .hasMessageContaining("called rollback()");
+
+            assertThat(service.items()).containsExactly("kept");
         });
     }
 

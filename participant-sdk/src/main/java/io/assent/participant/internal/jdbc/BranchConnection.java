@@ -25,7 +25,20 @@ final class BranchConnection {
     /** Whether this handle has changed data since its last {@code commit}. */
     private boolean changed;
 
+    /** Whether this handle has run SQL, or has exposed the driver's connection, in a way that may change data. */
+    private boolean mayHaveChanged;
+
+    /**
+     * Whether a library has opened this handle that skips its own rollback unless it finds auto-commit mode. That mode
+     * is then imitated, so that the rollback is seen. The library's commit leaves its work in the branch.
+     */
+    private final boolean imitatesAutoCommit;
+
+    private boolean autoCommit;
+
     BranchConnection(BranchSession session) {
+        this.imitatesAutoCommit = session.hasConnection() && IsolatedWork.detectsTransactionsByAutoCommit();
+        this.autoCommit = imitatesAutoCommit;
         this.session = session;
         this.openedDuringCommit = session.isCommitting();
         this.proxy = JdbcProxies.of(Connection.class, "connection of a branch", this::onConnection);
@@ -46,9 +59,10 @@ final class BranchConnection {
                 return session.isEnded();
             }
             case "getAutoCommit" -> {
-                return false;
+                return autoCommit;
             }
-            case "setAutoCommit", "setReadOnly", "clearWarnings" -> {}
+            case "setAutoCommit" -> autoCommit = imitatesAutoCommit && Boolean.TRUE.equals(argument);
+            case "setReadOnly", "clearWarnings" -> {}
             case "getWarnings" -> {
                 // Hibernate asks when it releases a connection, which must not open the branch.
                 return session.isUsed() ? delegate(method, args) : null;
@@ -75,11 +89,12 @@ final class BranchConnection {
     }
 
     private void commit() throws Throwable {
+        mayHaveChanged = false;
         boolean byManager = session.isCommitting() && !openedDuringCommit;
         if (byManager) {
             session.managerCommits();
         }
-        if (!changed) {
+        if (!changed || imitatesAutoCommit) {
             return;
         }
         if (!byManager) {
@@ -95,7 +110,7 @@ final class BranchConnection {
     }
 
     private void rollBack() {
-        if (changed && session.violation() == null) {
+        if (mayHaveChanged && session.violation() == null) {
             session.recordViolation(
                     "the application called rollback() on the branch's connection. Use a savepoint to undo"
                             + " part of the work, or @Transactional(propagation = REQUIRES_NEW) for independent work");
@@ -111,6 +126,7 @@ final class BranchConnection {
                 && (method.getName().equals("setSchema") || method.getName().equals("setCatalog"))) {
             return null; // A wrapper resets the schema, which the session has restored already.
         }
+        mayHaveChanged = mayHaveChanged || "unwrap".equals(method.getName());
         Object result = session.onConnection(method, args);
         if (!(result instanceof Statement statement)) {
             return result;
@@ -135,6 +151,7 @@ final class BranchConnection {
                 ? session.execute(statement, sql.text(), method, args)
                 : JdbcProxies.forward(statement, method, args);
         changed = changed || sql.effect() == SqlEffect.CHANGES;
+        mayHaveChanged = mayHaveChanged || changed || ReadOnlySession.isNeededFor(sql.text());
         return result;
     }
 }

@@ -22,7 +22,16 @@ final class IsolatedWork {
 
     /** Returns whether such code is running on this thread. */
     static boolean isInProgress() {
+        return isCalledBy(CALLERS);
+    }
+
+    /** Returns whether a library is opening a connection, and will assume an outer transaction without auto-commit. */
+    static boolean detectsTransactionsByAutoCommit() {
+        return isCalledBy(Set.of("org.jdbi.v3.core.Jdbi", "org.jdbi.core.Jdbi"));
+    }
+
+    private static boolean isCalledBy(Set<String> classes) {
         return StackWalker.getInstance()
-                .walk(frames -> frames.limit(MAX_FRAMES).anyMatch(frame -> CALLERS.contains(frame.getClassName())));
+                .walk(frames -> frames.limit(MAX_FRAMES).anyMatch(frame -> classes.contains(frame.getClassName())));
     }
 }

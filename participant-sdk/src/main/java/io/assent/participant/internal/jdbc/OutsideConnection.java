@@ -21,6 +21,9 @@ final class OutsideConnection {
     private final WatchedDataSource dataSource;
     private final boolean openedBeforeBranch;
 
+    /** Whether the application has the driver's connection, whose own API bypasses the check of statements. */
+    private boolean unwrapped;
+
     private OutsideConnection(Connection target, WatchedDataSource dataSource) {
         this.target = target;
         this.session = new ReadOnlySession(target);
@@ -37,6 +40,10 @@ final class OutsideConnection {
     private @Nullable Object onConnection(Object proxy, Method method, Object @Nullable [] args) throws Throwable {
         if (args != null && args[0] == WatchedDataSource.class) {
             return "unwrap".equals(method.getName()) ? dataSource : (Object) true;
+        }
+        if ("unwrap".equals(method.getName()) && TransactionContext.current() != null && !dataSource.mayChange()) {
+            unwrapped = true;
+            session.set(true);
         }
         if ("close".equals(method.getName())) {
             session.reset();
@@ -71,7 +78,8 @@ final class OutsideConnection {
         if (effect == SqlEffect.READS && openedBeforeBranch) {
             dataSource.rejectStaleRead(target, sql);
         }
-        session.set(effect == SqlEffect.READS && ReadOnlySession.isNeededFor(sql) && !dataSource.mayChange());
+        session.set((unwrapped || (effect == SqlEffect.READS && ReadOnlySession.isNeededFor(sql)))
+                && !dataSource.mayChange());
         try {
             return JdbcProxies.forward(statement, method, args);
         } catch (SQLException e) {

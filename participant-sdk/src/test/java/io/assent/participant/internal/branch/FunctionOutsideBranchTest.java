@@ -12,6 +12,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.springframework.jdbc.datasource.DataSourceUtils;
 
 /**
  * Tests that a query outside a branch cannot write through a stored function during a distributed transaction, and that
@@ -58,6 +59,25 @@ class FunctionOutsideBranchTest {
                     .isFalse();
 
             bank.work().distributed(() -> bank.work().notSupported(() -> insertThroughFunction(bank, "b")));
+            assertThatThrownBy(() -> bank.work()
+                            .distributed(() -> bank.accounts()
+                                    .jdbc()
+                                    .execute((Connection connection) -> DataSourceUtils.getTargetConnection(connection)
+                                            .unwrap(Connection.class)
+                                            .createStatement()
+                                            .execute("INSERT INTO account (id, balance) VALUES ('a', 0)"))))
+                    .hasMessageFindingMatch("(?i)read.only");
+            assertThatThrownBy(() -> bank.work()
+                            .distributed(() -> bank.work().branch(() -> {
+                                try (Connection own =
+                                        bank.accounts().jdbc().getDataSource().getConnection()) {
+                                    own.createStatement().execute("SELECT slip('a')");
+                                    own.rollback();
+                                    return "undone";
+                                }
+                            })))
+                    .hasMessageContaining("called rollback()");
+            assertThat(bank.accounts().exists("a")).isFalse();
             insertThroughFunction(bank, "c");
             assertThat(bank.accounts().exists("b")).isTrue();
             assertThat(bank.accounts().exists("c")).isTrue();
