@@ -4,6 +4,7 @@ package io.assent.participant.parity;
 enum Difference {
     WRITE_OUTSIDE_TRANSACTION("A statement changes data outside a local transaction"),
     UNSAVED_ENTITY("An entity is modified and never saved"),
+    OUTDATED_ENTITY("An entity is saved after another local transaction has changed its row"),
     NO_PERSISTENCE_CONTEXT("An entity is used after its local transaction has ended"),
     NO_LOCAL_TRANSACTION("Code requires an active local transaction"),
     OWN_CONNECTION("Code takes its own connection from the `DataSource`"),

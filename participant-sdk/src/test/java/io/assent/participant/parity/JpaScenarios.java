@@ -8,8 +8,11 @@ import static io.assent.participant.parity.Scenario.inside;
 import static io.assent.participant.parity.Scenario.steps;
 
 import io.assent.participant.parity.ShopApplication.Item;
+import io.assent.participant.parity.ShopApplication.Part;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.Callable;
+import java.util.concurrent.Executors;
 import java.util.stream.Stream;
 import org.springframework.data.domain.Sort;
 
@@ -137,6 +140,39 @@ final class JpaScenarios {
                             return tx.run(() -> item.quantity++);
                         })
                         .differs(INITIATOR, Difference.UNSAVED_ENTITY, "Item.quantity was modified", "a=10"),
+                around(
+                        "an entity loaded before the handler shows the handler's change",
+                        (shop, tx) -> steps(
+                                shop::itemA,
+                                () -> tx.run(() -> shop.required(() -> shop.itemA().quantity++)),
+                                () -> shop.itemA().quantity)),
+                around(
+                        "an entity loaded before the handler is gone after its deletion",
+                        (shop, tx) -> steps(
+                                shop::itemA,
+                                () -> tx.run(
+                                        Executors.callable(() -> shop.items().deleteById("a"))),
+                                () -> shop.items().findById("a").isPresent())),
+                around("a failed handler's change to an entity of the request is discarded", (shop, tx) -> {
+                    Item item = shop.itemA();
+                    catching(() -> tx.run(() -> steps(() -> item.quantity++, () -> fail(new IllegalStateException()))));
+                    return shop.itemA().quantity;
+                }),
+                inside("an entity without a version is saved after another method has changed its row", shop -> {
+                            Part part =
+                                    (Part) shop.required(() -> shop.entities().merge(new Part()));
+                            shop.required(() -> shop.entities().find(Part.class, part.id).weight += 10);
+                            part.weight++;
+                            return shop.required(() -> shop.entities().merge(part).weight);
+                        })
+                        .differs(INITIATOR, Difference.OUTDATED_ENTITY, "would overwrite a change", "a=10"),
+                inside("an entity without a version is saved twice", shop -> {
+                    Part part = (Part) shop.required(() -> shop.entities().merge(new Part()));
+                    Callable<?> save = () -> steps(
+                            () -> part.weight++,
+                            () -> shop.required(() -> shop.entities().merge(part).weight));
+                    return steps(save, save);
+                }),
                 around("two requests load before the handler", JpaScenarios::edit, JpaScenarios::edit),
                 around("two requests query before the handler", JpaScenarios::overwrite, JpaScenarios::overwrite),
                 around(

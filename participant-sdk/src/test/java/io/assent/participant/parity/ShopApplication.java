@@ -138,6 +138,8 @@ class ShopApplication {
         @Nullable
         Long id;
 
+        int weight;
+
         @ManyToOne
         @Nullable
         Item item;

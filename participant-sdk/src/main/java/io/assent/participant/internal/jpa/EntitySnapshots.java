@@ -38,11 +38,17 @@ final class EntitySnapshots {
     /** An entity without a snapshot has been saved or deleted, and its later changes do not matter. */
     private final IdentityHashMap<Object, @Nullable Snapshot> snapshots = new IdentityHashMap<>();
 
+    private final EntityCopies copies = new EntityCopies();
     private @Nullable Object ignoredFactory;
+
+    EntityCopies copies() {
+        return copies;
+    }
 
     /** Stops watching the entities of this session factory. */
     void ignore(Object factory) {
         ignoredFactory = factory;
+        copies.ignore(factory);
         snapshots
                 .values()
                 .removeIf(snapshot -> snapshot != null && snapshot.persister().getFactory() == factory);
@@ -65,6 +71,9 @@ final class EntitySnapshots {
     private void record(Object entity, EntityPersister persister, @Nullable Object[] values, boolean saved) {
         if (persister.getFactory() == ignoredFactory || (snapshots.size() >= LIMIT && !contains(entity))) {
             return;
+        }
+        if (!contains(entity)) {
+            copies.add(entity, persister, persister.getIdentifier(entity));
         }
         Type[] types = persister.getPropertyTypes();
         @Nullable Object[] copy = new Object[values.length];

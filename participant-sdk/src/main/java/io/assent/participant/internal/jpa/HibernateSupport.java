@@ -4,6 +4,7 @@ import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.spring.OrmSupport;
 import io.assent.participant.internal.spring.UnitsOfWork;
 import io.assent.protocol.AbortReason;
+import java.util.Optional;
 import org.hibernate.Hibernate;
 import org.hibernate.engine.spi.SessionFactoryImplementor;
 import org.hibernate.engine.spi.SessionImplementor;
@@ -16,6 +17,7 @@ import org.hibernate.persister.entity.EntityPersister;
 import org.jspecify.annotations.Nullable;
 import org.springframework.orm.jpa.EntityManagerFactoryInfo;
 import org.springframework.orm.jpa.EntityManagerHolder;
+import org.springframework.transaction.IllegalTransactionStateException;
 
 /** Connects Hibernate's sessions to branches, and watches for entity changes that no session would flush. */
 public final class HibernateSupport implements OrmSupport {
@@ -83,9 +85,19 @@ public final class HibernateSupport implements OrmSupport {
                 .getEventListenerGroup(EventType.POST_UPDATE)
                 .appendListener(event -> record(event.getEntity(), event.getPersister()));
         listeners.getEventListenerGroup(EventType.POST_DELETE).appendListener(event -> release(event.getEntity()));
+        listeners
+                .getEventListenerGroup(EventType.POST_UPDATE)
+                .appendListener(event -> copies().ifPresent(copies -> copies.updated(event.getEntity())));
+        listeners
+                .getEventListenerGroup(EventType.POST_DELETE)
+                .appendListener(event -> copies().ifPresent(copies -> copies.deleted(event.getEntity())));
         listeners.getEventListenerGroup(EventType.EVICT).appendListener(event -> release(event.getObject()));
         listeners.getEventListenerGroup(EventType.MERGE).appendListener(new Merges());
         listening = true;
+    }
+
+    private static Optional<EntityCopies> copies() {
+        return Optional.ofNullable(WATCHED.get()).map(EntitySnapshots::copies);
     }
 
     private void record(Object entity, EntityPersister persister) {
@@ -109,7 +121,16 @@ public final class HibernateSupport implements OrmSupport {
         public void onMerge(MergeEvent event) {
             EntitySnapshots snapshots = WATCHED.get();
             if (snapshots != null && Hibernate.isInitialized(event.getOriginal())) {
-                snapshots.merged(Hibernate.unproxy(event.getOriginal()));
+                Object detached = Hibernate.unproxy(event.getOriginal());
+                if (snapshots.copies().isOutdated(detached)) {
+                    throw new IllegalTransactionStateException(
+                            "Saving this " + detached.getClass().getSimpleName()
+                                    + " would overwrite a change that the same distributed transaction has made to its row"
+                                    + " since it was loaded. Add @Transactional to the @DistributedTransactional method, so"
+                                    + " that all of its work shares one persistence context.");
+                }
+                snapshots.merged(detached);
+                snapshots.copies().merged(detached, Hibernate.unproxy(event.getResult()));
             }
         }
 
@@ -140,7 +161,24 @@ public final class HibernateSupport implements OrmSupport {
                 WATCHED.set(before);
             }
             snapshots.firstUnsavedChange().ifPresent(change -> context.setRollbackOnly(unsaved(change)));
+            if (session != null && !context.isRollbackOnly()) {
+                refresh(session, snapshots.copies(), context);
+            }
         };
+    }
+
+    /** The request continues with its own entities, and would otherwise read and save their earlier state. */
+    private static void refresh(SessionImplementor session, EntityCopies copies, TransactionContext context) {
+        try {
+            copies.refresh(session);
+        } catch (RuntimeException e) {
+            context.setRollbackOnly(new AbortReason(
+                    AbortReason.Code.INITIATOR,
+                    null,
+                    "The request's entities could not be refreshed. Add @Transactional to the method. Cause: " + e));
+        } finally {
+            session.getJdbcCoordinator().getLogicalConnection().manualDisconnect();
+        }
     }
 
     private static AbortReason unsaved(String change) {

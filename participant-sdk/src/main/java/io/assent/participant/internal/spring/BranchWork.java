@@ -30,7 +30,6 @@ import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.annotation.Isolation;
 import org.springframework.transaction.support.TransactionSynchronization;
-import org.springframework.transaction.support.TransactionSynchronizationUtils;
 
 /**
  * Begins and ends units of work. It ties a thread's work in a transaction to the branch, and reports that branch for
@@ -313,24 +312,20 @@ public final class BranchWork {
         if (!units.isReading(this)) {
             context.workEnded(identity.participant());
         }
-        if (!afterWork.isEmpty() && unit.hasEnteredBranch()) {
-            runAfterWork(unit);
-            unit.addCallbacks(List.of(new AfterOutcome()));
-        }
-        boolean alive = unit.end();
+        runAfterWork(unit);
+        boolean alive = unit.end(afterWork.isEmpty() ? List.of() : List.of(new AfterOutcome()));
         if (!alive) {
             ownMember(context).ifPresent(member -> context.reportOwn(member.withVote(Vote.NO)));
             context.setRollbackOnly(reason(
                     context,
                     unit.isLocallyCommitted() ? "the branch was rolled back concurrently" : "the unit of work failed"));
         }
-        List<TransactionSynchronization> rolledBack = unit.drainCallbacks();
+        UnitCallbacks rolledBack = unit.drainCallbacks();
         if (!rolledBack.isEmpty()) {
             // As after a local rollback, a transaction that a callback begins is independent.
             TransactionContext.Scope independent = units.enterIndependentScope();
             try {
-                TransactionSynchronizationUtils.invokeAfterCompletion(
-                        rolledBack, TransactionSynchronization.STATUS_ROLLED_BACK);
+                rolledBack.afterCompletion(TransactionSynchronization.STATUS_ROLLED_BACK);
             } finally {
                 independent.close();
             }

@@ -1,6 +1,5 @@
 package io.assent.participant.internal.spring;
 
-import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.advice.MethodCache;
 import io.assent.participant.internal.advice.SpringTransactions;
 import java.util.Optional;
@@ -12,7 +11,6 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.support.ResourceTransactionManager;
-import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
@@ -41,9 +39,7 @@ public final class InitiatorSessionInterceptor implements MethodInterceptor {
 
     @Override
     public @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
-        TransactionContext context = TransactionContext.current();
-        if (context == null
-                || !units.isOutermostInitiator()
+        if (!units.isOutermostInitiator()
                 || !units.isBetweenUnits()
                 || !(managers.get(invocation).orElse(null) instanceof ResourceTransactionManager manager)) {
             return invocation.proceed();
@@ -57,26 +53,12 @@ public final class InitiatorSessionInterceptor implements MethodInterceptor {
                 || !orm.get().releaseConnection(session)) {
             return invocation.proceed();
         }
-        if (context.isInitiated()) {
-            context.registerSynchronization(new ClearUnlessCommitted(session, orm.get()));
-        }
         TransactionSynchronizationManager.bindResource(factory, session);
         try {
             return invocation.proceed();
         } finally {
             TransactionSynchronizationManager.unbindResourceIfPossible(factory);
             orm.get().releaseConnection(session);
-        }
-    }
-
-    /** After an abort, the flushed entities hold values that were never stored, and a retry would build on them. */
-    private record ClearUnlessCommitted(Object session, OrmSupport orm) implements TransactionSynchronization {
-
-        @Override
-        public void afterCompletion(int status) {
-            if (status != STATUS_COMMITTED) {
-                orm.clear(session);
-            }
         }
     }
 }

@@ -47,7 +47,7 @@ final class UnitOfWork implements LiveBranch.Unit {
     private final TransactionContext context;
     private final PlatformTransactionManager manager;
     private final BranchAccess access;
-    private final List<TransactionSynchronization> callbacks = new ArrayList<>();
+    private UnitCallbacks callbacks = new UnitCallbacks();
     private List<Object> enclosingResources = List.of();
     private @Nullable TransactionExecution execution;
     private String managerName = "";
@@ -134,6 +134,7 @@ final class UnitOfWork implements LiveBranch.Unit {
     /** Records the manager's resource, once Spring has begun the transaction. */
     void recordBoundResource() {
         boundResource = RequestResources.boundTo(manager);
+        callbacks.transactionBegan();
     }
 
     /**
@@ -190,6 +191,7 @@ final class UnitOfWork implements LiveBranch.Unit {
     /** Records that the Spring transaction has ended, and whether it committed. */
     void complete(boolean committed) {
         state = committed ? State.COMMITTED : State.ROLLED_BACK;
+        callbacks.takeResources();
     }
 
     /** Returns whether the Spring transaction has ended. */
@@ -245,9 +247,11 @@ final class UnitOfWork implements LiveBranch.Unit {
         callbacks.addAll(synchronizations);
     }
 
-    /** Enters the branch if there are callbacks, because only a branch learns the outcome after a lost response. */
-    void enterIfOutcomeIsNeeded() {
-        if (!callbacks.isEmpty()) {
+    /** Ensures that the callbacks can run after the outcome. Only a branch learns it if a response is lost. */
+    void prepareCallbacks() {
+        if (!context.isInitiated()) {
+            callbacks.requireAnyThread();
+        } else if (!callbacks.isEmpty()) {
             enter();
         }
     }
@@ -255,9 +259,10 @@ final class UnitOfWork implements LiveBranch.Unit {
     /**
      * Ends the unit. If all of its work is in the branch, the branch takes over its callbacks.
      *
+     * @param afterOutcome callbacks of the SDK, which the branch runs as soon as it has completed
      * @return whether the branch can still commit
      */
-    boolean end() {
+    boolean end(List<TransactionSynchronization> afterOutcome) {
         access.end();
         if (entered == null) {
             return isLocallyCommitted() && access.violation() == null;
@@ -270,9 +275,16 @@ final class UnitOfWork implements LiveBranch.Unit {
         boolean intact = (isLocallyCommitted() || undone)
                 && access.violation() == null
                 && (access.error() == null || entered.resource().isIntact());
-        return intact
-                ? branch.end(null, undone ? List.of() : drainCallbacks())
-                : branch.end(failureReason(), List.of());
+        if (!intact || undone) {
+            callbacks.addAll(afterOutcome);
+            return branch.end(intact ? null : failureReason(), List.of());
+        }
+        List<TransactionSynchronization> deferred = new ArrayList<>(afterOutcome);
+        if (!callbacks.isEmpty()) {
+            UnitCallbacks own = drainCallbacks();
+            deferred.add(context.isInitiated() ? InitiatorCallbacks.relay(context, own) : own);
+        }
+        return branch.end(null, deferred);
     }
 
     private String failureReason() {
@@ -283,10 +295,10 @@ final class UnitOfWork implements LiveBranch.Unit {
     }
 
     /** Removes and returns the retained callbacks, so that each runs only once. */
-    List<TransactionSynchronization> drainCallbacks() {
-        List<TransactionSynchronization> synchronizations = List.copyOf(callbacks);
-        callbacks.clear();
-        return synchronizations;
+    UnitCallbacks drainCallbacks() {
+        UnitCallbacks drained = callbacks;
+        callbacks = new UnitCallbacks();
+        return drained;
     }
 
     @Override

@@ -1,0 +1,149 @@
+package io.assent.participant.internal.spring;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.lang.reflect.Method;
+import java.util.EnumSet;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.locks.Lock;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.asm.ClassReader;
+import org.springframework.asm.ClassVisitor;
+import org.springframework.asm.Handle;
+import org.springframework.asm.MethodVisitor;
+import org.springframework.asm.SpringAsmInfo;
+import org.springframework.asm.Type;
+import org.springframework.core.io.ClassPathResource;
+import org.springframework.transaction.IllegalTransactionStateException;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.util.ClassUtils;
+
+/**
+ * Recognizes after-commit callbacks that clean up the state of their transaction's thread. A called service has
+ * responded before it learns the outcome, so these would run on another thread, and the lock or the value would stay
+ * with the request thread and affect its later requests.
+ *
+ * <p>Java cannot list the locks and values of a thread. This class therefore reads the bytecode of the callback and of
+ * the methods that it calls, and looks for a release without a matching acquisition.
+ */
+final class ThreadAffinity {
+
+    private static final int MAX_DEPTH = 3;
+    private static final Pattern NOT_FOLLOWED =
+            Pattern.compile("(java|javax|jakarta|kotlin|org/springframework|org/slf4j)/");
+    private static final Pattern ACQUISITION = Pattern.compile("lock|lockInterruptibly|tryLock");
+
+    private static final ClassValue<Optional<String>> FINDINGS = new ClassValue<>() {
+        @Override
+        protected Optional<String> computeValue(Class<?> type) {
+            return new ThreadAffinity(type).find();
+        }
+    };
+
+    private enum Use {
+        LOCK,
+        UNLOCK,
+        SET,
+        REMOVE
+    }
+
+    private final Class<?> callback;
+    private final Set<Use> uses = EnumSet.noneOf(Use.class);
+    private final Set<String> visited = new HashSet<>();
+
+    private ThreadAffinity(Class<?> callback) {
+        this.callback = callback;
+    }
+
+    /** Throws if the callback is known to work only on the current thread. */
+    static void reject(TransactionSynchronization callback) {
+        Class<?> type = AopUtils.getTargetClass(callback);
+        FINDINGS.get(type).ifPresent(finding -> {
+            throw new IllegalTransactionStateException("The callback " + type.getName() + " " + finding
+                    + " after the transaction, but would run on another thread, because another service decides the"
+                    + " outcome. Keep state with TransactionSynchronizationManager.bindResource, and lock a row with"
+                    + " SELECT ... FOR UPDATE or use a Semaphore.");
+        });
+    }
+
+    private Optional<String> find() {
+        for (Method method : List.of(
+                ClassUtils.getMethod(callback, "afterCommit"),
+                ClassUtils.getMethod(callback, "afterCompletion", int.class))) {
+            scan(
+                    Type.getInternalName(method.getDeclaringClass()),
+                    method.getName() + Type.getMethodDescriptor(method),
+                    0);
+        }
+        if (uses.contains(Use.UNLOCK) && !uses.contains(Use.LOCK)) {
+            return Optional.of("releases a lock");
+        }
+        return uses.contains(Use.REMOVE) && !uses.contains(Use.SET)
+                ? Optional.of("clears a ThreadLocal")
+                : Optional.empty();
+    }
+
+    private void scan(String owner, String signature, int depth) {
+        if (depth > MAX_DEPTH || NOT_FOLLOWED.matcher(owner).lookingAt() || !visited.add(owner + signature)) {
+            return;
+        }
+        try (InputStream bytes = new ClassPathResource(owner + ".class", callback.getClassLoader()).getInputStream()) {
+            ClassVisitor methods = new ClassVisitor(SpringAsmInfo.ASM_VERSION) {
+                @Override
+                public @Nullable MethodVisitor visitMethod(
+                        int access,
+                        String name,
+                        String descriptor,
+                        @Nullable String generics,
+                        String @Nullable [] thrown) {
+                    return signature.equals(name + descriptor) ? new Calls(depth) : null;
+                }
+            };
+            new ClassReader(bytes).accept(methods, ClassReader.SKIP_DEBUG | ClassReader.SKIP_FRAMES);
+        } catch (IOException | IllegalArgumentException e) {
+            // A generated class has no file, and nothing is known about it.
+        }
+    }
+
+    private boolean isA(Class<?> expected, String owner) {
+        String name = ClassUtils.convertResourcePathToClassName(owner);
+        return ClassUtils.isPresent(name, callback.getClassLoader())
+                && expected.isAssignableFrom(ClassUtils.resolveClassName(name, callback.getClassLoader()));
+    }
+
+    private final class Calls extends MethodVisitor {
+
+        private final int depth;
+
+        Calls(int depth) {
+            super(SpringAsmInfo.ASM_VERSION);
+            this.depth = depth;
+        }
+
+        @Override
+        public void visitMethodInsn(int opcode, String owner, String name, String descriptor, boolean isInterface) {
+            if ((name.equals("set") || name.equals("remove")) && isA(ThreadLocal.class, owner)) {
+                uses.add(name.equals("set") ? Use.SET : Use.REMOVE);
+            } else if ((name.equals("unlock") || ACQUISITION.matcher(name).matches()) && isA(Lock.class, owner)) {
+                uses.add(name.equals("unlock") ? Use.UNLOCK : Use.LOCK);
+            } else {
+                scan(owner, name + descriptor, depth + 1);
+            }
+        }
+
+        /** Follows lambdas and method references. */
+        @Override
+        public void visitInvokeDynamicInsn(String name, String descriptor, Handle bootstrap, Object... arguments) {
+            for (Object argument : arguments) {
+                if (argument instanceof Handle target) {
+                    visitMethodInsn(0, target.getOwner(), target.getName(), target.getDesc(), target.isInterface());
+                }
+            }
+        }
+    }
+}

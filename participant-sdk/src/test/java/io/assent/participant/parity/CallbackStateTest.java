@@ -1,0 +1,127 @@
+package io.assent.participant.parity;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.assent.participant.CleanThread;
+import io.assent.participant.parity.ProgramRunner.Form;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executors;
+import java.util.concurrent.locks.ReentrantLock;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.springframework.context.ApplicationContext;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/** Tests that state which a callback cleans up after the transaction never stays on the thread. */
+class CallbackStateTest {
+
+    private static final ThreadLocal<String> PENDING = new ThreadLocal<>();
+
+    private final ReentrantLock lock = new ReentrantLock();
+
+    private static void run(Form form, ApplicationContext application, Runnable work) throws Exception {
+        JdbcService service = JdbcService.of(application);
+        Callable<?> call = Executors.callable(work);
+        switch (form) {
+            case TRANSACTIONAL -> service.local(call);
+            case BRANCH -> new ReceivedRequests(application).serve(() -> service.branch(call));
+            case TRANSACTIONAL_INITIATOR -> service.distributedAndLocal(call);
+            case BARE_INITIATOR -> service.distributed(() -> service.local(call));
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void boundResourceLeavesTheThreadAndReachesTheCallback(Form form) {
+        JdbcService.runner().run(application -> {
+            CompletableFuture<Object> unbound = new CompletableFuture<>();
+
+            run(form, application, () -> {
+                TransactionSynchronizationManager.bindResource("key", "buffer");
+                TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+                    @Override
+                    public void afterCompletion(int status) {
+                        unbound.complete(TransactionSynchronizationManager.unbindResourceIfPossible("key"));
+                    }
+                });
+            });
+
+            assertThat(CleanThread.leftovers()).isEmpty();
+            assertThat(unbound.get()).isEqualTo("buffer");
+        });
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"TRANSACTIONAL_INITIATOR", "BARE_INITIATOR"})
+    void initiatorRunsCallbacksOnItsOwnThread(Form form) {
+        JdbcService.runner().run(application -> {
+            run(form, application, this::lockUntilCompletion);
+            run(form, application, CallbackStateTest::setUntilCompletion);
+
+            assertThat(lock.isLocked()).isFalse();
+            assertThat(PENDING.get()).isNull();
+        });
+    }
+
+    @Test
+    void calledServiceRejectsCallbacksThatNeedTheRequestThread() {
+        JdbcService.runner().run(application -> {
+            assertThatThrownBy(() -> run(Form.BRANCH, application, this::lockUntilCompletion))
+                    .hasMessageContaining("releases a lock");
+            assertThatThrownBy(() -> run(Form.BRANCH, application, CallbackStateTest::setUntilCompletion))
+                    .hasMessageContaining("clears a ThreadLocal");
+
+            assertThat(lock.isLocked()).isFalse();
+            assertThat(PENDING.get()).isNull();
+        });
+    }
+
+    @Test
+    void calledServiceAcceptsACallbackThatSetsAndClearsItsOwnState() {
+        JdbcService.runner().run(application -> {
+            CompletableFuture<String> seen = new CompletableFuture<>();
+
+            run(
+                    Form.BRANCH,
+                    application,
+                    () -> TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+                        @Override
+                        public void afterCommit() {
+                            PENDING.set("tenant");
+                            seen.complete(PENDING.get());
+                            clear();
+                        }
+                    }));
+
+            assertThat(seen.get()).isEqualTo("tenant");
+        });
+    }
+
+    private void lockUntilCompletion() {
+        assertThat(lock.tryLock()).isTrue();
+        TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+            @Override
+            public void afterCompletion(int status) {
+                lock.unlock();
+            }
+        });
+    }
+
+    private static void setUntilCompletion() {
+        PENDING.set("mail");
+        TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+            @Override
+            public void afterCompletion(int status) {
+                clear();
+            }
+        });
+    }
+
+    private static void clear() {
+        PENDING.remove();
+    }
+}
