@@ -1,7 +1,6 @@
 package io.assent.participant.autoconfigure;
 
 import java.util.List;
-import java.util.Set;
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 
 /**
@@ -17,10 +16,10 @@ record DatabaseInitializers(List<String> initializers) {
     /** Marks that recovery has started for any branches left by an earlier run. */
     record RecoveryStarted() {}
 
-    DatabaseInitializers(Set<String> initializers) {
-        this(initializers.stream()
+    DatabaseInitializers {
+        initializers = initializers.stream()
                 .filter(name -> !name.equals(EARLY_RECOVERY_BEAN))
-                .toList());
+                .toList();
     }
 
     /** Runs the initializers now, because Flyway rejects a new database that already contains other tables. */

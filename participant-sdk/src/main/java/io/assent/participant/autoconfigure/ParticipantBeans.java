@@ -1,11 +1,14 @@
 package io.assent.participant.autoconfigure;
 
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.BeanUtils;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.support.BeanDefinitionRegistry;
 import org.springframework.beans.factory.support.RootBeanDefinition;
@@ -28,6 +31,8 @@ final class ParticipantBeans {
     /** The key in {@code assent.participant.databases}, or null for the main participant. */
     private final @Nullable String key;
 
+    private final Map<Class<?>, ThrowingSupplier<?>> factories = new LinkedHashMap<>();
+
     private ParticipantBeans(ConfigurableListableBeanFactory beans, @Nullable String key) {
         this.beans = beans;
         this.key = key;
@@ -38,7 +43,10 @@ final class ParticipantBeans {
 
         @Override
         public final void registerBeanDefinitions(AnnotationMetadata importer, BeanDefinitionRegistry registry) {
-            all((ConfigurableListableBeanFactory) registry).forEach(this::define);
+            for (ParticipantBeans own : all((ConfigurableListableBeanFactory) registry)) {
+                define(own);
+                own.factories.keySet().forEach(type -> own.register(type, getClass()));
+            }
         }
 
         abstract void define(ParticipantBeans participant);
@@ -60,7 +68,25 @@ final class ParticipantBeans {
     }
 
     <T> void define(Class<T> type, ThrowingSupplier<T> factory) {
-        RootBeanDefinition definition = new RootBeanDefinition(type, factory);
+        factories.put(type, factory);
+    }
+
+    /** The factory method of all these beans. Spring AOT cannot generate code for an instance supplier. */
+    static <T> T create(
+            Class<T> type, Class<? extends Registrar> registrar, String key, ConfigurableListableBeanFactory beans) {
+        ParticipantBeans own = new ParticipantBeans(beans, key.isEmpty() ? null : key);
+        BeanUtils.instantiateClass(registrar).define(own);
+        return type.cast(Objects.requireNonNull(own.factories.get(type)).get());
+    }
+
+    private void register(Class<?> type, Class<? extends Registrar> registrar) {
+        RootBeanDefinition definition = new RootBeanDefinition(ParticipantBeans.class);
+        definition.setUniqueFactoryMethodName("create");
+        definition.setTargetType(type);
+        definition.setAutowireMode(RootBeanDefinition.AUTOWIRE_CONSTRUCTOR);
+        definition.getConstructorArgumentValues().addIndexedArgumentValue(0, type);
+        definition.getConstructorArgumentValues().addIndexedArgumentValue(1, registrar);
+        definition.getConstructorArgumentValues().addIndexedArgumentValue(2, key == null ? "" : key);
         definition.setPrimary(key == null);
         ((BeanDefinitionRegistry) beans).registerBeanDefinition(beanName(type), definition);
     }
