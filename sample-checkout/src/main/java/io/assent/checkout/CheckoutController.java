@@ -3,6 +3,7 @@ package io.assent.checkout;
 import io.assent.participant.CoordinatorUnavailableException;
 import io.assent.participant.OutcomeUnknownException;
 import io.assent.participant.TransactionAbortedException;
+import io.assent.participant.initiator.DistributedTransactionTemplate;
 import io.assent.protocol.Protocol;
 import jakarta.validation.Valid;
 import jakarta.validation.constraints.Max;
@@ -25,10 +26,12 @@ import org.springframework.web.client.RestClientException;
 @RestController
 class CheckoutController {
 
+    private final DistributedTransactionTemplate template;
     private final Checkout checkout;
     private final Customers customers;
 
-    CheckoutController(Checkout checkout, Customers customers) {
+    CheckoutController(DistributedTransactionTemplate template, Checkout checkout, Customers customers) {
+        this.template = template.withName("checkout");
         this.checkout = checkout;
         this.customers = customers;
     }
@@ -47,7 +50,8 @@ class CheckoutController {
 
     @PostMapping("/orders")
     void place(@Valid @RequestBody Order order, @RequestParam(defaultValue = "TWO_PHASE") Protocol protocol) {
-        checkout.place(order, protocol);
+        // The template is needed only because each request chooses its protocol.
+        template.withProtocol(protocol).executeWithoutResult(transaction -> checkout.place(order));
     }
 
     @ExceptionHandler(DuplicateKeyException.class)
