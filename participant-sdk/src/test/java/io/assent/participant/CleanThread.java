@@ -3,6 +3,7 @@ package io.assent.participant;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.participant.internal.jpa.HibernateSupport;
+import io.assent.participant.internal.jpa.InheritedFilters;
 import io.assent.participant.internal.spring.UnitsOfWork;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
@@ -29,7 +30,8 @@ public final class CleanThread implements AfterEachCallback {
                 || TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
             found.add("a Spring transaction");
         }
-        for (Class<?> type : List.of(TransactionContext.class, UnitsOfWork.class, HibernateSupport.class)) {
+        for (Class<?> type :
+                List.of(TransactionContext.class, UnitsOfWork.class, HibernateSupport.class, InheritedFilters.class)) {
             ReflectionUtils.doWithFields(
                     type,
                     field -> {

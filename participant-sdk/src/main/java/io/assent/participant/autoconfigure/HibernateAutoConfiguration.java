@@ -3,6 +3,7 @@ package io.assent.participant.autoconfigure;
 import io.assent.participant.StartupRefusedException;
 import io.assent.participant.autoconfigure.ParticipantProperties.SecondLevelCache;
 import io.assent.participant.internal.jpa.HibernateSupport;
+import io.assent.participant.internal.jpa.InheritedFilters;
 import io.assent.participant.internal.spring.BranchWork;
 import io.assent.participant.internal.spring.OwnParticipants;
 import io.assent.participant.internal.spring.UnitsOfWork;
@@ -13,10 +14,12 @@ import org.hibernate.boot.spi.SessionFactoryOptions;
 import org.hibernate.engine.spi.SessionFactoryImplementor;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Role;
 
 /**
  * Integrates a participant with Hibernate. Among other things it guards the second-level and query caches, which
@@ -28,6 +31,12 @@ import org.springframework.context.annotation.Bean;
 @ConditionalOnClass({EntityManagerFactory.class, SessionFactory.class})
 @ConditionalOnBean({EntityManagerFactory.class, BranchWork.class})
 public final class HibernateAutoConfiguration {
+
+    @Bean
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    static InheritedFilters assentInheritedFilters(UnitsOfWork units) {
+        return new InheritedFilters(units);
+    }
 
     @Bean
     SmartInitializingSingleton assentSecondLevelCacheCheck(

@@ -10,8 +10,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.locks.ReentrantLock;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ApplicationContext;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -99,6 +102,19 @@ class CallbackStateTest {
 
             assertThat(seen.get()).isEqualTo("tenant");
         });
+    }
+
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void calledServiceWarnsAboutALockThatEndsBeforeTheCommit(CapturedOutput output) {
+        JdbcService.runner().run(application -> runSynchronized(application));
+
+        assertThat(output.getAll())
+                .containsPattern("JdbcService.branch appears to be called under a lock, by .*runSynchronized");
+    }
+
+    private synchronized void runSynchronized(ApplicationContext application) throws Exception {
+        run(Form.BRANCH, application, () -> {});
     }
 
     private void lockUntilCompletion() {

@@ -35,6 +35,18 @@ final class JdbcScenarios {
 
     private static List<Scenario> templates() {
         return List.of(
+                inside(
+                                "a deferred trigger sees a local setting",
+                                shop -> shop.required(() -> steps(
+                                        () -> shop.jdbc().update("SET LOCAL app.item = 'a'"),
+                                        () -> shop.jdbc().update("INSERT INTO sale VALUES (1)"))))
+                        .on("postgres"),
+                inside(
+                                "an advisory lock for the transaction",
+                                shop -> shop.jdbc()
+                                        .queryForObject("SELECT pg_try_advisory_xact_lock(1)", Boolean.class))
+                        .on("postgres")
+                        .differs(INITIATOR, Difference.WRITE_OUTSIDE_TRANSACTION, "WorkOutsideBranchException", "a=10"),
                 inside("a query sees the work", shop -> steps(() -> shop.add(5), shop::quantity)),
                 inside("a statement in the outer method", shop -> shop.jdbc().update("UPDATE item SET quantity = 1"))
                         .differs(INITIATOR, Difference.WRITE_OUTSIDE_TRANSACTION, "would commit independently", "a=10"),

@@ -14,6 +14,7 @@ import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
 import java.util.stream.Stream;
+import org.hibernate.Session;
 import org.springframework.data.domain.Sort;
 
 /** Scenarios from the references of Spring Data JPA and Hibernate. */
@@ -135,6 +136,15 @@ final class JpaScenarios {
 
     private static List<Scenario> requests() {
         return List.of(
+                around("a filter of the request applies in the handler", (shop, tx) -> {
+                    shop.entities()
+                            .unwrap(Session.class)
+                            .enableFilter("atLeast")
+                            .setParameter("least", 11);
+                    return tx.run(() -> List.of(
+                            shop.items().findByQuantityGreaterThan(0).size(),
+                            shop.items().incrementAll()));
+                }),
                 around("an entity loaded before the handler is flushed", (shop, tx) -> {
                             Item item = shop.itemA();
                             return tx.run(() -> item.quantity++);

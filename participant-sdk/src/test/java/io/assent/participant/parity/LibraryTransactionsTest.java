@@ -3,6 +3,7 @@ package io.assent.participant.parity;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.assent.participant.WorkOutsideBranchException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.UUID;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.context.ApplicationContext;
+import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.session.Session;
 import org.springframework.session.SessionRepository;
@@ -71,6 +73,21 @@ class LibraryTransactionsTest {
                     .hasMessageContaining("called rollback()");
 
             assertThat(service.items()).containsExactly("kept");
+        });
+    }
+
+    @Test
+    void writeDuringTheCreationOfAPrototypeIsRejectedOutsideTheBranch() {
+        JdbcService.runner().run(application -> {
+            JdbcService service = JdbcService.of(application);
+            ((GenericApplicationContext) application.getSourceApplicationContext())
+                    .registerBean(
+                            "cart", Integer.class, () -> service.insert("cart"), bean -> bean.setScope("prototype"));
+
+            assertThatThrownBy(() -> service.distributed(() -> application.getBean("cart")))
+                    .hasRootCauseInstanceOf(WorkOutsideBranchException.class);
+
+            assertThat(service.items()).isEmpty();
         });
     }
 

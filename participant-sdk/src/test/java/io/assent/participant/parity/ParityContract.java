@@ -99,6 +99,14 @@ abstract class ParityContract {
                 .build();
         if (engine().equals("postgres")) {
             shop.jdbc().execute("CREATE TABLE late (code INT UNIQUE DEFERRABLE INITIALLY DEFERRED)");
+            shop.jdbc().execute("""
+                    CREATE TABLE sale (amount INT);
+                    CREATE FUNCTION book() RETURNS TRIGGER LANGUAGE plpgsql AS $$ BEGIN
+                        UPDATE item SET quantity = quantity - NEW.amount WHERE id = current_setting('app.item', true);
+                        RETURN NULL;
+                    END $$;
+                    CREATE CONSTRAINT TRIGGER book AFTER INSERT ON sale INITIALLY DEFERRED
+                        FOR EACH ROW EXECUTE FUNCTION book()""");
         }
     }
 

@@ -26,6 +26,8 @@ import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
+import org.hibernate.annotations.FilterDef;
+import org.hibernate.annotations.ParamDef;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.SpringBootConfiguration;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
@@ -93,6 +95,8 @@ class ShopApplication {
     }
 
     @Entity(name = "Item")
+    @FilterDef(name = "atLeast", parameters = @ParamDef(name = "least", type = Integer.class))
+    @org.hibernate.annotations.Filter(name = "atLeast", condition = "quantity >= :least")
     static class Item {
         @Id
         String id = "";

@@ -89,15 +89,12 @@ final class BranchConnection {
     }
 
     private void commit() throws Throwable {
-        mayHaveChanged = false;
-        boolean byManager = session.isCommitting() && !openedDuringCommit;
-        if (byManager) {
+        if (session.isCommitting() && !openedDuringCommit) {
             session.managerCommits();
-        }
-        if (!changed || imitatesAutoCommit) {
-            return;
-        }
-        if (!byManager) {
+            if (mayHaveChanged) {
+                session.beforeCommit();
+            }
+        } else if (changed && !imitatesAutoCommit) {
             String problem = "the application called commit() on the branch's connection, whose changes cannot commit"
                     + " before the distributed transaction does. Remove the call, or use"
                     + " @Transactional(propagation = NOT_SUPPORTED) for independent work. If a library makes the call,"
@@ -105,8 +102,8 @@ final class BranchConnection {
             session.recordViolation(problem);
             throw new WorkOutsideBranchException("The transaction aborts, because " + problem + ".");
         }
-        session.beforeCommit();
         changed = false;
+        mayHaveChanged = false;
     }
 
     private void rollBack() {

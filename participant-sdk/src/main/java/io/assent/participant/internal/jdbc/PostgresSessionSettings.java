@@ -74,10 +74,10 @@ final class PostgresSessionSettings implements SessionSettings {
         }
     }
 
-    /** Deferred triggers would otherwise run at prepare, after the role and the search path have been restored. */
+    /** Deferred triggers would otherwise run at prepare, after the settings have been restored. */
     @Override
     public void beforeCommit() throws SQLException {
-        if (saved.containsKey(ROLE) || saved.containsKey(SEARCH_PATH)) {
+        if (!saved.isEmpty()) {
             Sql.execute(connection, "SET CONSTRAINTS ALL IMMEDIATE; SET CONSTRAINTS ALL DEFERRED");
         }
     }

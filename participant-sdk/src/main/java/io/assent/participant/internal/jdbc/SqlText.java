@@ -144,7 +144,8 @@ record SqlText(String text, SqlEffect effect, List<List<String>> statements) {
             boolean begins = explained || "(".equals(beforeLast) || ")".equals(beforeLast);
             boolean changes = CHANGING.contains(last) && begins && named;
             boolean locks = "FOR".equals(last) && !"VALUE".equals(beforeLast) && LOCKING.contains(token)
-                    || "LOCK".equals(last) && "IN".equals(token);
+                    || "LOCK".equals(last) && "IN".equals(token)
+                    || (token.startsWith("PG_") && token.contains("ADVISORY_XACT_LOCK"));
             if (changes || locks || "INTO".equals(token)) {
                 return CHANGES;
             }

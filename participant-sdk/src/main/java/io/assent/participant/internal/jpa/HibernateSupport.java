@@ -72,6 +72,12 @@ public final class HibernateSupport implements OrmSupport {
         }
     }
 
+    @Override
+    public TransactionContext.Scope inheritFilters(Object resource) {
+        SessionImplementor session = sessionOf(resource);
+        return session == null ? () -> {} : InheritedFilters.from(session);
+    }
+
     /** Registers the listeners on which {@link #watchEntities} relies. */
     public void listenTo(SessionFactoryImplementor factory) {
         EventListenerRegistry listeners = factory.getEventListenerRegistry();

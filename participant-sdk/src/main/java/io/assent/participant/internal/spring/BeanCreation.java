@@ -4,27 +4,28 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Detects work that runs during bean creation, such as creating tables. That work belongs to application startup, even
+ * Detects work that creates a singleton, such as creating tables. That work belongs to application startup, even
  * if lazy initialization defers it to the first request that needs the bean.
  */
 final class BeanCreation {
 
-    private static final String BEAN_FACTORY =
-            "org.springframework.beans.factory.support.AbstractAutowireCapableBeanFactory";
+    static final String REQUEST_ENTRY = "io.assent.participant.internal.http.TransactionFilter";
+
+    private static final String SINGLETON_REGISTRY =
+            "org.springframework.beans.factory.support.DefaultSingletonBeanRegistry";
 
     /** The classes through which a thread enters a transaction. Bean creation that began earlier is ignored. */
-    private static final Set<String> ENTRY_POINTS = Set.of(
-            "io.assent.participant.internal.http.TransactionFilter",
-            "io.assent.participant.initiator.DistributedTransactions");
+    private static final Set<String> ENTRY_POINTS =
+            Set.of(REQUEST_ENTRY, "io.assent.participant.initiator.DistributedTransactions");
 
     private BeanCreation() {}
 
-    /** Returns whether this thread has begun to create a bean since it entered its transaction. Walks the stack. */
+    /** Returns whether this thread has begun to create a singleton since it entered its transaction. Walks the stack. */
     static boolean isInProgress() {
         Optional<String> nearest = StackWalker.getInstance()
                 .walk(frames -> frames.map(StackWalker.StackFrame::getClassName)
-                        .filter(name -> name.equals(BEAN_FACTORY) || ENTRY_POINTS.contains(name))
+                        .filter(name -> name.equals(SINGLETON_REGISTRY) || ENTRY_POINTS.contains(name))
                         .findFirst());
-        return nearest.filter(BEAN_FACTORY::equals).isPresent();
+        return nearest.filter(SINGLETON_REGISTRY::equals).isPresent();
     }
 }

@@ -9,10 +9,14 @@ import io.assent.participant.internal.advice.SpringTransactions;
 import io.assent.participant.internal.branch.Rejections;
 import io.assent.protocol.api.ProblemType;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
@@ -22,6 +26,9 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  */
 public final class BranchInterceptor implements MethodInterceptor {
 
+    private static final Logger LOG = LoggerFactory.getLogger(BranchInterceptor.class);
+
+    private final Set<String> checkedForLocks = ConcurrentHashMap.newKeySet();
     private final @Nullable UnitsOfWork units;
     private final Supplier<OrmSupport> orm;
     private final MethodCache<BranchMethod> methods;
@@ -58,11 +65,24 @@ public final class BranchInterceptor implements MethodInterceptor {
             return method.invoke(invocation, () -> {});
         }
         checkCallSite(units, context, method, branchWork);
+        warnIfCallerLocks(method, context);
         TransactionContext.Scope shared = RequestResources.share(method.manager(), orm.get());
         try {
             return invokeInUnit(invocation, method, context, branchWork);
         } finally {
             shared.close();
+        }
+    }
+
+    /** Checks only a method's first call, and does not reject it, because the lock may have another purpose. */
+    private void warnIfCallerLocks(BranchMethod method, TransactionContext context) {
+        if (!context.isInitiated() && !method.annotation().readOnly() && checkedForLocks.add(method.name())) {
+            ThreadAffinity.findLockingCaller()
+                    .ifPresent(caller -> LOG.warn(
+                            "{} appears to be called under a lock, by {}. Its changes commit only after that lock is released, so the"
+                                    + " next holder can read the old data and overwrite them. Protect the rows with SELECT ... FOR UPDATE or @Version.",
+                            method.name(),
+                            caller));
         }
     }
 

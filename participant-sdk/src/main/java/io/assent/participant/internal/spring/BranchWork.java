@@ -226,7 +226,10 @@ public final class BranchWork {
                     "The branch was rolled back earlier in this call"
                             + branches.abortReason(transaction)
                                     .map(message -> " (" + message + ")")
-                                    .orElse(""));
+                                    .orElse("")
+                            + (context.isInitiated()
+                                    ? ". To continue after a failed NESTED transaction, add @Transactional to the initiating method"
+                                    : ""));
         }
         if (isCallerWaitingInBranch(context)) {
             throw Rejections.waitsForItself(transaction, identity.participant());

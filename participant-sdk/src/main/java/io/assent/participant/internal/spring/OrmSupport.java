@@ -32,6 +32,11 @@ public interface OrmSupport {
     /** Excludes the entities of a factory from {@link #watchEntities}, because one persistence context manages them. */
     default void stopWatching(Object resourceFactory) {}
 
+    /** Gives new persistence contexts the filters of one that has been set aside, until the scope is closed. */
+    default TransactionContext.Scope inheritFilters(Object resource) {
+        return () -> {};
+    }
+
     /** Detaches all entities, if the resource is a persistence context. */
     default void clear(Object resource) {}
 

@@ -81,7 +81,11 @@ final class RequestResources {
         orm.releaseConnection(resource);
         Object key = resources.getResourceFactory();
         TransactionSynchronizationManager.unbindResource(key);
-        return () -> TransactionSynchronizationManager.bindResource(key, resource);
+        TransactionContext.Scope filters = orm.inheritFilters(resource);
+        return () -> {
+            filters.close();
+            TransactionSynchronizationManager.bindResource(key, resource);
+        };
     }
 
     /**

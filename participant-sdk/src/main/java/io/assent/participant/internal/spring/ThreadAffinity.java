@@ -16,6 +16,7 @@ import org.springframework.asm.ClassReader;
 import org.springframework.asm.ClassVisitor;
 import org.springframework.asm.Handle;
 import org.springframework.asm.MethodVisitor;
+import org.springframework.asm.Opcodes;
 import org.springframework.asm.SpringAsmInfo;
 import org.springframework.asm.Type;
 import org.springframework.core.io.ClassPathResource;
@@ -24,18 +25,17 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.util.ClassUtils;
 
 /**
- * Recognizes after-commit callbacks that clean up the state of their transaction's thread. A called service has
- * responded before it learns the outcome, so these would run on another thread, and the lock or the value would stay
- * with the request thread and affect its later requests.
+ * Recognizes code that expects a transaction to complete on its own thread, before its method returns. In a called
+ * service, it completes after the response. A callback then cannot release the request thread's lock or clear its
+ * {@code ThreadLocal}, and a caller's lock does not last until the commit.
  *
- * <p>Java cannot list the locks and values of a thread. This class therefore reads the bytecode of the callback and of
- * the methods that it calls, and looks for a release without a matching acquisition.
+ * <p>Java cannot list the locks and values of a thread at an acceptable cost, so this class reads bytecode.
  */
 final class ThreadAffinity {
 
     private static final int MAX_DEPTH = 3;
     private static final Pattern NOT_FOLLOWED =
-            Pattern.compile("(java|javax|jakarta|kotlin|org/springframework|org/slf4j)/");
+            Pattern.compile("(java|javax|jakarta|kotlin|org/springframework(?!/integration)|org/slf4j)/");
     private static final Pattern ACQUISITION = Pattern.compile("lock|lockInterruptibly|tryLock");
 
     private static final ClassValue<Optional<String>> FINDINGS = new ClassValue<>() {
@@ -48,16 +48,17 @@ final class ThreadAffinity {
     private enum Use {
         LOCK,
         UNLOCK,
+        MONITOR,
         SET,
         REMOVE
     }
 
-    private final Class<?> callback;
+    private final Class<?> origin;
     private final Set<Use> uses = EnumSet.noneOf(Use.class);
     private final Set<String> visited = new HashSet<>();
 
-    private ThreadAffinity(Class<?> callback) {
-        this.callback = callback;
+    private ThreadAffinity(Class<?> origin) {
+        this.origin = origin;
     }
 
     /** Throws if the callback is known to work only on the current thread. */
@@ -71,10 +72,28 @@ final class ThreadAffinity {
         });
     }
 
+    /** Returns a caller within this request that takes a lock or a monitor, and so probably holds it now. */
+    static Optional<String> findLockingCaller() {
+        return StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE)
+                .walk(frames -> frames.takeWhile(frame -> !frame.getClassName().equals(BeanCreation.REQUEST_ENTRY))
+                        .filter(ThreadAffinity::locks)
+                        .map(Object::toString)
+                        .findFirst());
+    }
+
+    private static boolean locks(StackWalker.StackFrame frame) {
+        ThreadAffinity method = new ThreadAffinity(frame.getDeclaringClass());
+        method.scan(
+                Type.getInternalName(frame.getDeclaringClass()),
+                frame.getMethodName() + frame.getDescriptor(),
+                MAX_DEPTH);
+        return method.uses.contains(Use.UNLOCK) || method.uses.contains(Use.MONITOR);
+    }
+
     private Optional<String> find() {
         for (Method method : List.of(
-                ClassUtils.getMethod(callback, "afterCommit"),
-                ClassUtils.getMethod(callback, "afterCompletion", int.class))) {
+                ClassUtils.getMethod(origin, "afterCommit"),
+                ClassUtils.getMethod(origin, "afterCompletion", int.class))) {
             scan(
                     Type.getInternalName(method.getDeclaringClass()),
                     method.getName() + Type.getMethodDescriptor(method),
@@ -92,7 +111,7 @@ final class ThreadAffinity {
         if (depth > MAX_DEPTH || NOT_FOLLOWED.matcher(owner).lookingAt() || !visited.add(owner + signature)) {
             return;
         }
-        try (InputStream bytes = new ClassPathResource(owner + ".class", callback.getClassLoader()).getInputStream()) {
+        try (InputStream bytes = new ClassPathResource(owner + ".class", origin.getClassLoader()).getInputStream()) {
             ClassVisitor methods = new ClassVisitor(SpringAsmInfo.ASM_VERSION) {
                 @Override
                 public @Nullable MethodVisitor visitMethod(
@@ -101,7 +120,13 @@ final class ThreadAffinity {
                         String descriptor,
                         @Nullable String generics,
                         String @Nullable [] thrown) {
-                    return signature.equals(name + descriptor) ? new Calls(depth) : null;
+                    if (!signature.equals(name + descriptor)) {
+                        return null;
+                    }
+                    if ((access & Opcodes.ACC_SYNCHRONIZED) != 0) {
+                        uses.add(Use.MONITOR);
+                    }
+                    return new UseCollector(depth);
                 }
             };
             new ClassReader(bytes).accept(methods, ClassReader.SKIP_DEBUG | ClassReader.SKIP_FRAMES);
@@ -112,15 +137,15 @@ final class ThreadAffinity {
 
     private boolean isA(Class<?> expected, String owner) {
         String name = ClassUtils.convertResourcePathToClassName(owner);
-        return ClassUtils.isPresent(name, callback.getClassLoader())
-                && expected.isAssignableFrom(ClassUtils.resolveClassName(name, callback.getClassLoader()));
+        return ClassUtils.isPresent(name, origin.getClassLoader())
+                && expected.isAssignableFrom(ClassUtils.resolveClassName(name, origin.getClassLoader()));
     }
 
-    private final class Calls extends MethodVisitor {
+    private final class UseCollector extends MethodVisitor {
 
         private final int depth;
 
-        Calls(int depth) {
+        UseCollector(int depth) {
             super(SpringAsmInfo.ASM_VERSION);
             this.depth = depth;
         }
@@ -133,6 +158,13 @@ final class ThreadAffinity {
                 uses.add(name.equals("unlock") ? Use.UNLOCK : Use.LOCK);
             } else {
                 scan(owner, name + descriptor, depth + 1);
+            }
+        }
+
+        @Override
+        public void visitInsn(int opcode) {
+            if (opcode == Opcodes.MONITORENTER) {
+                uses.add(Use.MONITOR);
             }
         }
 

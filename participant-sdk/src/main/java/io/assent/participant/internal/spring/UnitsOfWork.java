@@ -253,8 +253,12 @@ public final class UnitsOfWork {
      * excludes a read-only transaction of another database, for which Spring suspends only the unit's callbacks.
      */
     public boolean isDeclaredIndependent() {
-        return isInIndependentScope()
-                || current().filter(UnitOfWork::isSuspendedByPropagation).isPresent();
+        return isInIndependentScope() || isUnitSuspendedByPropagation();
+    }
+
+    /** Returns whether {@code REQUIRES_NEW} or {@code NOT_SUPPORTED} has suspended this thread's unit. */
+    public boolean isUnitSuspendedByPropagation() {
+        return current().filter(UnitOfWork::isSuspendedByPropagation).isPresent();
     }
 
     /** Returns whether this thread is in a {@code @DistributedTransactional} method, outside any local transaction. */

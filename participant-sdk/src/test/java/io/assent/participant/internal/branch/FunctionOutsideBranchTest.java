@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.assent.participant.WorkOutsideBranchException;
 import io.assent.participant.server.DatabaseServer;
 import io.assent.protocol.SystemTest;
+import io.assent.protocol.Vote;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -67,16 +68,17 @@ class FunctionOutsideBranchTest {
                                             .createStatement()
                                             .execute("INSERT INTO account (id, balance) VALUES ('a', 0)"))))
                     .hasMessageFindingMatch("(?i)read.only");
-            assertThatThrownBy(() -> bank.work()
-                            .distributed(() -> bank.work().branch(() -> {
-                                try (Connection own =
-                                        bank.accounts().jdbc().getDataSource().getConnection()) {
-                                    own.createStatement().execute("SELECT slip('a')");
-                                    own.rollback();
-                                    return "undone";
-                                }
-                            })))
-                    .hasMessageContaining("called rollback()");
+            Bank.Response rolledBack = bank.call(
+                    coordinator.transaction(),
+                    () -> bank.work().branch(() -> {
+                        try (Connection own =
+                                bank.accounts().jdbc().getDataSource().getConnection()) {
+                            own.createStatement().execute("SELECT slip('a')");
+                            own.rollback();
+                            return "undone";
+                        }
+                    }));
+            assertThat(rolledBack.member().vote()).isEqualTo(Vote.NO);
             assertThat(bank.accounts().exists("a")).isFalse();
             insertThroughFunction(bank, "c");
             assertThat(bank.accounts().exists("b")).isTrue();
