@@ -42,6 +42,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.http.HttpMethod;
+import org.springframework.util.StringUtils;
 
 /** A {@link CoordinatorClient} that uses the coordinators' REST API. */
 public final class RestCoordinatorClient implements CoordinatorClient {
@@ -284,13 +285,25 @@ public final class RestCoordinatorClient implements CoordinatorClient {
 
     @Override
     public Outcome abort(TransactionId transaction, @Nullable String message, Deadline until) {
-        return abort(transaction, new AbortRequest(message), until);
+        try {
+            return abort(transaction, new AbortRequest(shorten(message)), until);
+        } catch (CoordinatorRefusedException e) {
+            if (message == null || e.type().orElse(null) != ProblemType.INVALID_REQUEST) {
+                throw e;
+            }
+            return abort(transaction, new AbortRequest(null), until); // The coordinator has a lower limit.
+        }
+    }
+
+    /** An exception's message can exceed the coordinator's default limit of 1,024 characters. */
+    private static @Nullable String shorten(@Nullable String message) {
+        return message == null ? null : StringUtils.truncate(message, 1_000);
     }
 
     @Override
     public Outcome abort(TransactionId transaction, @Nullable String message, List<Member> branches, Deadline until) {
         try {
-            return abort(transaction, new AbortRequest(message, commitBranches(branches)), until);
+            return abort(transaction, new AbortRequest(shorten(message), commitBranches(branches)), until);
         } catch (CoordinatorRefusedException e) {
             // An older coordinator does not accept branches here, or one of them may be invalid. Abort without them.
             return abort(transaction, message, until);

@@ -205,6 +205,13 @@ class OutcomeTest extends TwoCoordinatorsFixture {
         }
 
         @Test
+        void abortRequestShortensALongReason() {
+            client.abort(TRANSACTION, "x".repeat(5_000), NO_BRANCHES, longDeadline());
+
+            assertThat(coordinator.abortBody().path("message").asString()).hasSizeBetween(1_000, 1_024);
+        }
+
+        @Test
         void retriesAbortWithoutBranchesIfAnOlderCoordinatorRejectsThem() {
             coordinator
                     .server()
