@@ -4,6 +4,7 @@ import io.assent.participant.StartupRefusedException;
 import io.assent.participant.autoconfigure.ParticipantProperties.SecondLevelCache;
 import io.assent.participant.internal.jpa.HibernateSupport;
 import io.assent.participant.internal.jpa.InheritedFilters;
+import io.assent.participant.internal.jpa.PostCommitListeners;
 import io.assent.participant.internal.spring.BranchWork;
 import io.assent.participant.internal.spring.OwnParticipants;
 import io.assent.participant.internal.spring.UnitsOfWork;
@@ -80,6 +81,14 @@ public final class HibernateAutoConfiguration {
                         .forEach(factory -> hibernate.listenTo(factory.unwrap(SessionFactoryImplementor.class)));
             }
         };
+    }
+
+    @Bean
+    SmartInitializingSingleton assentPostCommitListeners(
+            ObjectProvider<EntityManagerFactory> factories, UnitsOfWork units) {
+        return () -> factories.stream(ObjectProvider.UNFILTERED)
+                .forEach(
+                        factory -> PostCommitListeners.install(factory.unwrap(SessionFactoryImplementor.class), units));
     }
 
     private static boolean isCached(SessionFactoryImplementor factory) {

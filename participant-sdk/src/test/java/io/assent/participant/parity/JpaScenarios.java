@@ -14,6 +14,7 @@ import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
 import java.util.stream.Stream;
+import org.hibernate.Hibernate;
 import org.hibernate.Session;
 import org.springframework.data.domain.Sort;
 
@@ -23,7 +24,13 @@ final class JpaScenarios {
     private JpaScenarios() {}
 
     static List<Scenario> all() {
-        return Stream.of(repositories(), persistenceContext(), requests(), generatedIds())
+        return Stream.of(
+                        repositories(),
+                        persistenceContext(),
+                        requests(),
+                        detachedEntities(),
+                        collections(),
+                        generatedIds())
                 .flatMap(List::stream)
                 .toList();
     }
@@ -168,21 +175,6 @@ final class JpaScenarios {
                     catching(() -> tx.run(() -> steps(() -> item.quantity++, () -> fail(new IllegalStateException()))));
                     return shop.itemA().quantity;
                 }),
-                inside("an entity without a version is saved after another method has changed its row", shop -> {
-                            Part part =
-                                    (Part) shop.required(() -> shop.entities().merge(new Part()));
-                            shop.required(() -> shop.entities().find(Part.class, part.id).weight += 10);
-                            part.weight++;
-                            return shop.required(() -> shop.entities().merge(part).weight);
-                        })
-                        .differs(INITIATOR, Difference.OUTDATED_ENTITY, "would overwrite a change", "a=10"),
-                inside("an entity without a version is saved twice", shop -> {
-                    Part part = (Part) shop.required(() -> shop.entities().merge(new Part()));
-                    Callable<?> save = () -> steps(
-                            () -> part.weight++,
-                            () -> shop.required(() -> shop.entities().merge(part).weight));
-                    return steps(save, save);
-                }),
                 around("two requests load before the handler", JpaScenarios::edit, JpaScenarios::edit),
                 around("two requests query before the handler", JpaScenarios::overwrite, JpaScenarios::overwrite),
                 around(
@@ -203,6 +195,67 @@ final class JpaScenarios {
                         (shop, tx) -> steps(
                                 shop::itemA,
                                 () -> shop.notSupported(() -> shop.items().save(Item.of("log", 1)).id))));
+    }
+
+    private static List<Scenario> detachedEntities() {
+        return List.of(
+                inside("an entity without a version is saved after another method has changed its row", shop -> {
+                            Part part =
+                                    (Part) shop.required(() -> shop.entities().merge(new Part()));
+                            shop.required(() -> shop.entities().find(Part.class, part.id).weight += 10);
+                            part.weight++;
+                            return shop.required(() -> shop.entities().merge(part).weight);
+                        })
+                        .differs(INITIATOR, Difference.OUTDATED_ENTITY, "would overwrite a change", "a=10"),
+                inside("an entity without a version is saved twice", shop -> {
+                    Part part = (Part) shop.required(() -> shop.entities().merge(new Part()));
+                    Callable<?> save = () -> steps(
+                            () -> part.weight++,
+                            () -> shop.required(() -> shop.entities().merge(part).weight));
+                    return steps(save, save);
+                }),
+                inside("an unmodified entity is saved after SQL has changed its row", shop -> {
+                    Item item = shop.itemA();
+                    shop.add(5);
+                    return shop.items().save(item).id;
+                }),
+                inside(
+                        "a post-commit listener of Hibernate",
+                        shop -> shop.items().saveAndFlush(Item.of("watched", 1)).id));
+    }
+
+    private static Item withPartAndFee(Shop shop) throws Exception {
+        return (Item) shop.required(() -> {
+            Hibernate.initialize(shop.itemA().parts);
+            shop.itemA().addPart();
+            shop.itemA().fees.add(new ShopApplication.Fee());
+            shop.entities().flush();
+            return shop.itemA();
+        });
+    }
+
+    private static List<Scenario> collections() {
+        return List.of(
+                inside(
+                                "an orphan is never saved",
+                                shop -> withPartAndFee(shop).parts.removeFirst().weight)
+                        .differs(INITIATOR, Difference.UNSAVED_ENTITY, "Item.parts was modified", "a=10"),
+                inside(
+                                "an edited embeddable is never saved",
+                                shop -> withPartAndFee(shop).fees.getFirst().amount++)
+                        .differs(INITIATOR, Difference.UNSAVED_ENTITY, "Item.fees was modified", "a=10"),
+                inside("an orphan and an edited embeddable are saved", shop -> {
+                    Item item = withPartAndFee(shop);
+                    item.parts.clear();
+                    item.fees.getFirst().amount++;
+                    return shop.items().save(item).fees.getFirst().amount;
+                }),
+                inside("an entity is saved after another method has changed its collection", shop -> {
+                            Item item = withPartAndFee(shop);
+                            shop.required(() -> shop.items().findComplete("a").addPart());
+                            return shop.items().save(item).id;
+                        })
+                        .differs(INITIATOR, Difference.OUTDATED_ENTITY, "would overwrite a change", "a=10"));
     }
 
     private static List<Scenario> generatedIds() {

@@ -292,6 +292,7 @@ abstract class ParityContract {
                 .batchUpdate(
                         "DELETE FROM part",
                         "DELETE FROM item_tags",
+                        "DELETE FROM item_fees",
                         "DELETE FROM item",
                         "DELETE FROM ticket",
                         "INSERT INTO item (id, quantity, version) VALUES ('a', 10, 0)");

@@ -3,7 +3,9 @@ package io.assent.participant.parity;
 import io.assent.participant.CleanThread;
 import jakarta.persistence.CascadeType;
 import jakarta.persistence.ElementCollection;
+import jakarta.persistence.Embeddable;
 import jakarta.persistence.Entity;
+import jakarta.persistence.EntityManagerFactory;
 import jakarta.persistence.GeneratedValue;
 import jakarta.persistence.GenerationType;
 import jakarta.persistence.Id;
@@ -28,6 +30,11 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.hibernate.annotations.FilterDef;
 import org.hibernate.annotations.ParamDef;
+import org.hibernate.engine.spi.SessionFactoryImplementor;
+import org.hibernate.event.spi.EventType;
+import org.hibernate.event.spi.PostCommitInsertEventListener;
+import org.hibernate.event.spi.PostInsertEvent;
+import org.hibernate.persister.entity.EntityPersister;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.SpringBootConfiguration;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
@@ -110,6 +117,9 @@ class ShopApplication {
         @ElementCollection
         Set<String> tags = new HashSet<>();
 
+        @ElementCollection
+        List<Fee> fees = new ArrayList<>();
+
         @OneToMany(mappedBy = "item", cascade = CascadeType.ALL, orphanRemoval = true)
         List<Part> parts = new ArrayList<>();
 
@@ -132,6 +142,47 @@ class ShopApplication {
             part.item = this;
             parts.add(part);
             return part;
+        }
+    }
+
+    @Embeddable
+    static class Fee {
+        int amount;
+    }
+
+    /** Logs the outcome for the item "watched". */
+    @Component
+    static class PostCommitLog implements PostCommitInsertEventListener {
+
+        private final Shop shop;
+
+        PostCommitLog(Shop shop, EntityManagerFactory factory) {
+            this.shop = shop;
+            factory.unwrap(SessionFactoryImplementor.class)
+                    .getEventListenerRegistry()
+                    .getEventListenerGroup(EventType.POST_COMMIT_INSERT)
+                    .appendListener(this);
+        }
+
+        @Override
+        public boolean requiresPostCommitHandling(EntityPersister persister) {
+            return true;
+        }
+
+        @Override
+        public void onPostInsert(PostInsertEvent event) {
+            log(event, "inserted");
+        }
+
+        @Override
+        public void onPostInsertCommitFailed(PostInsertEvent event) {
+            log(event, "not inserted");
+        }
+
+        private void log(PostInsertEvent event, String outcome) {
+            if ("watched".equals(event.getId())) {
+                shop.log().add(outcome);
+            }
         }
     }
 

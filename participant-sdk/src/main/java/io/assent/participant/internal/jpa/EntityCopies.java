@@ -16,7 +16,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class EntityCopies {
 
+    /** The part of an entity that is not in a collection. */
+    static final String COLUMNS = "";
+
     private static final class Row {
+        /** The number of the last update of each part: {@link #COLUMNS}, or the role of a collection. */
+        private final Map<String, Long> lastUpdates = new HashMap<>();
+
         private long updates;
         private boolean deleted;
     }
@@ -43,10 +49,11 @@ final class EntityCopies {
         copies.computeIfPresent(managed, (key, copy) -> new Copy(copy.row(), copy.updates(), detached));
     }
 
-    void updated(Object entity) {
+    void updated(Object entity, String part) {
         Copy written = copies.get(entity);
         if (written != null) {
             long updates = ++written.row().updates;
+            written.row().lastUpdates.put(part, updates);
             copies.put(entity, new Copy(written.row(), updates, written.mergedFrom()));
             if (written.mergedFrom() != null) {
                 copies.computeIfPresent(written.mergedFrom(), (key, copy) -> new Copy(copy.row(), updates, null));
@@ -58,10 +65,15 @@ final class EntityCopies {
         rowOf(entity).ifPresent(row -> row.deleted = true);
     }
 
-    /** Returns whether the row has been updated through another instance since this one was loaded or saved. */
-    boolean isOutdated(Object entity) {
+    /** Returns whether the part has been updated through another instance since this one was loaded or saved. */
+    boolean isOutdated(Object entity, String part) {
         Copy copy = copies.get(entity);
-        return copy != null && copy.updates() < copy.row().updates;
+        return copy != null && copy.updates() < copy.row().lastUpdates.getOrDefault(part, 0L);
+    }
+
+    /** Returns whether the entity's row is known, and has been neither updated nor deleted. */
+    boolean isUntouched(Object entity) {
+        return rowOf(entity).filter(row -> !row.deleted && row.updates == 0).isPresent();
     }
 
     /** Brings the entities of a session that was set aside up to date. */

@@ -3,17 +3,21 @@ package io.assent.participant.internal.jpa;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.hibernate.Hibernate;
 import org.hibernate.bytecode.enhance.spi.LazyPropertyInitializer;
 import org.hibernate.collection.spi.PersistentCollection;
+import org.hibernate.persister.collection.CollectionPersister;
 import org.hibernate.persister.entity.EntityPersister;
 import org.hibernate.type.CollectionType;
 import org.hibernate.type.Type;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.BeanUtils;
 
 /**
  * The last saved state of the entities that one {@code @DistributedTransactional} method has seen. Each local
@@ -38,6 +42,7 @@ final class EntitySnapshots {
     /** An entity without a snapshot has been saved or deleted, and its later changes do not matter. */
     private final IdentityHashMap<Object, @Nullable Snapshot> snapshots = new IdentityHashMap<>();
 
+    private final Set<Object> everMerged = Collections.newSetFromMap(new IdentityHashMap<>());
     private final EntityCopies copies = new EntityCopies();
     private @Nullable Object ignoredFactory;
 
@@ -79,8 +84,10 @@ final class EntitySnapshots {
         @Nullable Object[] copy = new Object[values.length];
         for (int i = 0; i < values.length; i++) {
             Object value = values[i];
-            if (types[i] instanceof CollectionType) {
-                copy[i] = new Elements(value, saved && !isClean(value) ? elements(value) : null);
+            if (types[i] instanceof CollectionType type) {
+                CollectionPersister collection = descriptor(persister, type);
+                copy[i] = new Elements(
+                        value, saved && !isClean(value, collection) ? copyOfElements(value, collection) : null);
             } else {
                 boolean fetched = value != LazyPropertyInitializer.UNFETCHED_PROPERTY;
                 copy[i] = fetched ? types[i].deepCopy(value, persister.getFactory()) : value;
@@ -89,10 +96,53 @@ final class EntitySnapshots {
         snapshots.put(entity, persister.isMutable() ? new Snapshot(persister, Arrays.asList(copy)) : null);
     }
 
-    /** Records that the current state of a detached or new entity has been saved. */
-    void merged(Object entity) {
+    /** Returns whether saving the entity would overwrite a change that was made through another instance. */
+    boolean isOutdated(Object entity) {
         Snapshot snapshot = snapshots.get(entity);
         if (snapshot != null) {
+            Type[] types = snapshot.persister().getPropertyTypes();
+            for (int i = 0; i < types.length; i++) {
+                if (types[i] instanceof CollectionType type
+                        && copies.isOutdated(entity, type.getRole())
+                        && Hibernate.isInitialized(snapshot.persister().getValue(entity, i))) {
+                    CollectionPersister collection = descriptor(snapshot.persister(), type);
+                    if (!collection.isInverse() || collection.hasOrphanDelete()) {
+                        return true;
+                    }
+                }
+            }
+        }
+        return copies.isOutdated(entity, EntityCopies.COLUMNS);
+    }
+
+    /** One session would not write an unmodified entity, so its merge must not undo what SQL has changed meanwhile. */
+    private static void undoMerge(EntityPersister persister, Object managed, @Nullable Object[] stored) {
+        Type[] types = persister.getPropertyTypes();
+        for (int i = 0; i < types.length; i++) {
+            // Any other value may have been modified in a way that the snapshot does not show.
+            if ((types[i].isEntityType() || BeanUtils.isSimpleValueType(types[i].getReturnedClass()))
+                    && persister.getPropertyUpdateability()[i]
+                    && stored[i] != LazyPropertyInitializer.UNFETCHED_PROPERTY) {
+                persister.setValue(managed, i, types[i].deepCopy(stored[i], persister.getFactory()));
+            }
+        }
+    }
+
+    /**
+     * Records that the current state of a detached or new entity has been saved.
+     *
+     * @param stored the state in which the managed instance was loaded, or null if it is unknown
+     */
+    void merged(Object entity, Object managed, @Nullable Object @Nullable [] stored) {
+        copies.merged(entity, managed);
+        Snapshot snapshot = snapshots.get(entity);
+        if (snapshot != null) {
+            if (everMerged.add(entity)
+                    && entity != managed
+                    && stored != null
+                    && changedProperty(entity, snapshot) == null) {
+                undoMerge(snapshot.persister(), managed, stored);
+            }
             record(entity, snapshot.persister(), snapshot.persister().getValues(entity));
         } else {
             release(entity);
@@ -125,7 +175,7 @@ final class EntitySnapshots {
         for (int i = 0; i < current.length; i++) {
             Object before = snapshot.values().get(i);
             boolean changed = before instanceof Elements elements
-                    ? hasChanged(elements, current[i], isInverse(persister, (CollectionType) types[i]))
+                    ? hasChanged(elements, current[i], descriptor(persister, (CollectionType) types[i]))
                     : persister.getPropertyUpdateability()[i]
                             && !(persister.isVersioned() && i == persister.getVersionPropertyIndex())
                             && before != LazyPropertyInitializer.UNFETCHED_PROPERTY
@@ -145,26 +195,26 @@ final class EntitySnapshots {
         return entity != null && Hibernate.isInitialized(entity) ? Hibernate.unproxy(entity) : entity;
     }
 
-    private static boolean isInverse(EntityPersister owner, CollectionType type) {
-        return owner.getFactory()
-                .getMappingMetamodel()
-                .getCollectionDescriptor(type.getRole())
-                .isInverse();
+    private static CollectionPersister descriptor(EntityPersister owner, CollectionType type) {
+        return owner.getFactory().getMappingMetamodel().getCollectionDescriptor(type.getRole());
     }
 
-    private boolean hasChanged(Elements before, @Nullable Object current, boolean inverse) {
-        if (isClean(current) || before.instance() == LazyPropertyInitializer.UNFETCHED_PROPERTY) {
+    private boolean hasChanged(Elements before, @Nullable Object current, CollectionPersister collection) {
+        if (isClean(current, collection) || before.instance() == LazyPropertyInitializer.UNFETCHED_PROPERTY) {
             return false;
         }
         List<Object> elements = elements(current);
+        if (collection.hasOrphanDelete() && hasOrphan(current, elements)) {
+            return true;
+        }
         // The other side owns an inverse collection. Only an element that was never saved would be lost.
-        return inverse
+        return collection.isInverse()
                 ? snapshots.size() < LIMIT
                         && elements.stream()
                                 .anyMatch(element -> Hibernate.isInitialized(element)
                                         && !contains(Hibernate.unproxy(element))
                                         && !wasLoadedIn(current, element))
-                : !elements.equals(before.saved()) && !(current == null && before.instance() == null);
+                : !areSame(elements, before.saved(), collection) && !(current == null && before.instance() == null);
     }
 
     private static boolean wasLoadedIn(@Nullable Object collection, Object element) {
@@ -172,9 +222,55 @@ final class EntitySnapshots {
                 && elements(persistent.getStoredSnapshot()).stream().anyMatch(loaded -> loaded == element);
     }
 
-    private static boolean isClean(@Nullable Object collection) {
-        return collection instanceof PersistentCollection<?> persistent
-                && (!persistent.isDirty() || !persistent.wasInitialized());
+    private boolean hasOrphan(@Nullable Object current, List<Object> elements) {
+        return current instanceof PersistentCollection<?> persistent
+                && elements(persistent.getStoredSnapshot()).stream()
+                        .anyMatch(loaded -> copies.isUntouched(loaded) && !elements.contains(loaded));
+    }
+
+    /** Editing an embeddable does not mark its collection as dirty. */
+    private static boolean isClean(@Nullable Object value, CollectionPersister collection) {
+        if (!(value instanceof PersistentCollection<?> persistent)) {
+            return false;
+        }
+        return !persistent.wasInitialized()
+                || (!persistent.isDirty()
+                        && (!elementType(collection).isComponentType()
+                                || persistent.getStoredSnapshot() == null
+                                || areSame(elements(value), elements(persistent.getStoredSnapshot()), collection)));
+    }
+
+    @SuppressWarnings("removal") // The mapping model has no replacement for copying and comparing values.
+    private static Type elementType(CollectionPersister collection) {
+        return collection.getElementType();
+    }
+
+    private static List<Object> copyOfElements(@Nullable Object value, CollectionPersister collection) {
+        Type type = elementType(collection);
+        return type.isComponentType()
+                ? elements(value).stream()
+                        .map(each -> type.deepCopy(each, collection.getFactory()))
+                        .toList()
+                : elements(value);
+    }
+
+    private static boolean areSame(List<Object> current, @Nullable List<Object> saved, CollectionPersister collection) {
+        Type type = elementType(collection);
+        if (saved == null || !type.isComponentType()) {
+            return current.equals(saved);
+        }
+        List<Object> unmatched = new ArrayList<>(saved);
+        for (Object element : current) {
+            int index = 0;
+            while (index < unmatched.size() && !type.isSame(element, unmatched.get(index))) {
+                index++;
+            }
+            if (index == unmatched.size()) {
+                return false;
+            }
+            unmatched.remove(index);
+        }
+        return unmatched.isEmpty();
     }
 
     private static List<Object> elements(@Nullable Object collection) {

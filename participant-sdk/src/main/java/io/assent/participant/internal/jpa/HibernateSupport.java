@@ -6,6 +6,7 @@ import io.assent.participant.internal.spring.UnitsOfWork;
 import io.assent.protocol.AbortReason;
 import java.util.Optional;
 import org.hibernate.Hibernate;
+import org.hibernate.engine.spi.EntityEntry;
 import org.hibernate.engine.spi.SessionFactoryImplementor;
 import org.hibernate.engine.spi.SessionImplementor;
 import org.hibernate.event.service.spi.EventListenerRegistry;
@@ -13,6 +14,7 @@ import org.hibernate.event.spi.EventType;
 import org.hibernate.event.spi.MergeContext;
 import org.hibernate.event.spi.MergeEvent;
 import org.hibernate.event.spi.MergeEventListener;
+import org.hibernate.event.spi.PostCollectionUpdateEvent;
 import org.hibernate.persister.entity.EntityPersister;
 import org.jspecify.annotations.Nullable;
 import org.springframework.orm.jpa.EntityManagerFactoryInfo;
@@ -93,13 +95,25 @@ public final class HibernateSupport implements OrmSupport {
         listeners.getEventListenerGroup(EventType.POST_DELETE).appendListener(event -> release(event.getEntity()));
         listeners
                 .getEventListenerGroup(EventType.POST_UPDATE)
-                .appendListener(event -> copies().ifPresent(copies -> copies.updated(event.getEntity())));
+                .appendListener(
+                        event -> copies().ifPresent(copies -> copies.updated(event.getEntity(), EntityCopies.COLUMNS)));
+        listeners
+                .getEventListenerGroup(EventType.POST_COLLECTION_UPDATE)
+                .appendListener(HibernateSupport::collectionUpdated);
         listeners
                 .getEventListenerGroup(EventType.POST_DELETE)
                 .appendListener(event -> copies().ifPresent(copies -> copies.deleted(event.getEntity())));
         listeners.getEventListenerGroup(EventType.EVICT).appendListener(event -> release(event.getObject()));
         listeners.getEventListenerGroup(EventType.MERGE).appendListener(new Merges());
         listening = true;
+    }
+
+    private static void collectionUpdated(PostCollectionUpdateEvent event) {
+        Object owner = event.getAffectedOwnerOrNull();
+        String role = event.getCollection().getRole();
+        if (owner != null && role != null) {
+            copies().ifPresent(copies -> copies.updated(owner, role));
+        }
     }
 
     private static Optional<EntityCopies> copies() {
@@ -128,15 +142,16 @@ public final class HibernateSupport implements OrmSupport {
             EntitySnapshots snapshots = WATCHED.get();
             if (snapshots != null && Hibernate.isInitialized(event.getOriginal())) {
                 Object detached = Hibernate.unproxy(event.getOriginal());
-                if (snapshots.copies().isOutdated(detached)) {
+                if (snapshots.isOutdated(detached)) {
                     throw new IllegalTransactionStateException(
                             "Saving this " + detached.getClass().getSimpleName()
                                     + " would overwrite a change that the same distributed transaction has made to its row"
                                     + " since it was loaded. Add @Transactional to the @DistributedTransactional method, so"
                                     + " that all of its work shares one persistence context.");
                 }
-                snapshots.merged(detached);
-                snapshots.copies().merged(detached, Hibernate.unproxy(event.getResult()));
+                Object managed = Hibernate.unproxy(event.getResult());
+                EntityEntry entry = event.getSession().getPersistenceContext().getEntry(managed);
+                snapshots.merged(detached, managed, entry == null ? null : entry.getLoadedState());
             }
         }
 

@@ -7,6 +7,7 @@ import java.util.Collection;
 import java.util.function.Consumer;
 import org.hibernate.Filter;
 import org.hibernate.engine.spi.SessionImplementor;
+import org.hibernate.internal.FilterImpl;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.beans.factory.config.BeanPostProcessor;
@@ -59,7 +60,7 @@ public final class InheritedFilters implements BeanPostProcessor {
     }
 
     private static void copyParameters(Filter from, Filter to) {
-        for (String name : from.getFilterDefinition().getParameterNames()) {
+        for (String name : ((FilterImpl) from).getParameters().keySet()) {
             Object value = from.getParameterValue(name);
             if (value instanceof Collection<?> values) {
                 to.setParameterList(name, values);

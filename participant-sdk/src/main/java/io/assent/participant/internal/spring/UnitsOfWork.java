@@ -18,6 +18,7 @@ import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.annotation.Isolation;
+import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionSynchronizationUtils;
 
@@ -180,6 +181,13 @@ public final class UnitsOfWork {
     /** Returns whether work on this thread belongs to a unit now. */
     public boolean isInUnit() {
         return !isInIndependentScope() && active().isPresent();
+    }
+
+    /** Keeps a callback until the outcome of this thread's unit is known. Returns false if the work has no unit. */
+    public boolean addCallback(TransactionSynchronization callback) {
+        Optional<UnitOfWork> unit = active().filter(any -> !isInIndependentScope());
+        unit.ifPresent(running -> running.addCallbacks(List.of(callback)));
+        return unit.isPresent();
     }
 
     /** Returns the access of the participant's unit, if work on this thread belongs to that unit or to one inside it. */
