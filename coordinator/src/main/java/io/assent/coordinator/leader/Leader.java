@@ -71,7 +71,7 @@ final class Leader {
         table = new TransactionTable(term, context.settings().limits());
         pipeline = new AppendPipeline(context.log(), term);
         outbox = new Outbox(context.delivery(), context.mailbox(), table);
-        retention = new RetentionCheck(context.settings().limits(), context.now());
+        retention = new RetentionCheck(context.settings().limits(), state(), context.now());
         registration = new ReplicaRegistration(context.now());
         transactionsToAdopt = state().open().iterator();
         stateResponses = new StateResponses(

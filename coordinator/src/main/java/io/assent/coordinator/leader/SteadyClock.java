@@ -7,7 +7,7 @@ import java.util.function.LongSupplier;
  * A clock in epoch milliseconds that never jumps or runs backwards. It reads the wall clock once and then advances with
  * the monotonic clock.
  *
- * <p>Time affects only liveness, so drift from the wall clock is harmless.
+ * <p>A wrong start affects timestamps and timeouts, but neither outcomes nor {@linkplain RetentionCheck retention}.
  */
 public final class SteadyClock {
 

@@ -9,7 +9,7 @@ import io.assent.protocol.state.BirthMark;
 import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.Horizon;
 import java.time.Duration;
-import java.util.List;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 /** Tests the metric for how far the expiry of old outcomes lags behind the retention period. */
@@ -22,23 +22,24 @@ class HorizonMetricsTest {
         GroupState state = mock(GroupState.class);
         when(state.horizon()).thenReturn(new Horizon(1, horizonSequence));
         when(state.marks())
-                .thenReturn(
-                        List.of(new BirthMark(1_000, new Horizon(1, 10)), new BirthMark(5_000, new Horizon(1, 20))));
+                .thenReturn(LongStream.iterate(0, at -> at <= now, at -> at + CHECK_INTERVAL)
+                        .mapToObj(at -> new BirthMark(at, new Horizon(1, at == 0 ? 10 : 20)))
+                        .toList());
         RuntimeLimits limits = mock(RuntimeLimits.class);
         when(limits.retention()).thenReturn(Duration.ofMillis(DAY));
         when(limits.retentionCheckInterval()).thenReturn(Duration.ofMillis(CHECK_INTERVAL));
-        return HorizonMetrics.lagMillis(state, limits, now);
+        return HorizonMetrics.lagMillis(state, limits);
     }
 
     @Test
     void measuresLagFromWhenTheOldestRetainedOutcomeShouldHaveExpired() {
         assertThat(lag(0, DAY)).isZero();
-        assertThat(lag(0, DAY + CHECK_INTERVAL + 9_000)).isEqualTo(8_000);
-        assertThat(lag(10, DAY + CHECK_INTERVAL + 9_000)).isEqualTo(4_000);
+        assertThat(lag(0, DAY + 9 * CHECK_INTERVAL)).isEqualTo(8 * CHECK_INTERVAL);
+        assertThat(lag(10, DAY + 9 * CHECK_INTERVAL)).isEqualTo(7 * CHECK_INTERVAL);
     }
 
     @Test
     void anIdleGroupHasNoLag() {
-        assertThat(lag(20, 100 * DAY)).isZero();
+        assertThat(lag(20, 2 * DAY)).isZero();
     }
 }

@@ -6,6 +6,7 @@ import io.assent.protocol.state.Horizon;
 import io.assent.protocol.state.LogRecord;
 import io.assent.protocol.state.OpenTransaction;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -22,13 +23,12 @@ public final class Forgetting {
      * Returns the highest horizon that retention and unfinished transactions allow. The acceptors may still have to
      * seal the range before the horizon can advance (Q6).
      *
-     * @param now the current time in epoch milliseconds, according to the leader's clock
-     * @param retentionMillis the minimum age at which a transaction may be forgotten
+     * @param expired whether a mark is older than the retention period
      */
-    public static Horizon target(GroupState state, LeaderTable table, long now, long retentionMillis) {
+    public static Horizon target(GroupState state, LeaderTable table, Predicate<BirthMark> expired) {
         Horizon oldestUnfinished = oldestUnfinished(state, table);
         return state.marks().stream()
-                .filter(mark -> mark.at() <= now - retentionMillis)
+                .filter(expired)
                 .map(BirthMark::born)
                 .filter(born -> born.compareTo(oldestUnfinished) < 0)
                 .reduce((earlier, later) -> later)

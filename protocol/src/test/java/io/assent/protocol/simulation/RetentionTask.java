@@ -61,8 +61,10 @@ final class RetentionTask {
         if (future) {
             world.trace().moment("a leader finds a mark of its future");
         }
-        Horizon wanted =
-                Forgetting.target(state, leader, leader.now(), world.config().retention());
+        Horizon wanted = Forgetting.target(
+                state,
+                leader,
+                mark -> mark.at() <= leader.now() - world.config().retention());
         boolean acceptors = world.config().mix().paxos() > 0;
         Horizon allowed = acceptors ? leader.acceptorClient().allow(wanted) : wanted;
         Forgetting.record(state, leader, allowed, leader.now()).ifPresent(leader::append);

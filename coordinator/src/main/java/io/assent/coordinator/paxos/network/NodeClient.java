@@ -11,6 +11,8 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.format.DateTimeFormatter;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -111,7 +113,20 @@ public final class NodeClient implements DisposableBean {
                         .POST(BodyPublishers.ofByteArray(body)));
     }
 
+    /** Queries the system clock of a node's host. The future never fails, and yields empty without a response. */
+    public CompletableFuture<Optional<Instant>> systemTime(String url) {
+        return exchange(url, IDENTITY, HttpRequest.newBuilder())
+                .thenApply(response -> response.headers()
+                        .firstValue("Date")
+                        .map(date -> DateTimeFormatter.RFC_1123_DATE_TIME.parse(date, Instant::from)))
+                .exceptionally(failure -> Optional.empty());
+    }
+
     private CompletableFuture<byte[]> send(String url, String path, HttpRequest.Builder request) {
+        return exchange(url, path, request).thenCompose(NodeClient::bodyOf);
+    }
+
+    private CompletableFuture<HttpResponse<byte[]>> exchange(String url, String path, HttpRequest.Builder request) {
         try {
             URI target = URI.create(url + path);
             request.uri(target)
@@ -127,8 +142,7 @@ public final class NodeClient implements DisposableBean {
                     .whenComplete((response, failure) -> {
                         exchange.cancel(true);
                         tls.logIfHandshakeFailed(target, failure);
-                    })
-                    .thenCompose(NodeClient::bodyOf);
+                    });
         } catch (IllegalArgumentException e) {
             return CompletableFuture.failedFuture(new IOException("Invalid node URL: " + url, e));
         }
