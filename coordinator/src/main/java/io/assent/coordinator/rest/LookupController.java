@@ -16,6 +16,7 @@ import jakarta.servlet.http.HttpServletRequest;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -81,11 +82,21 @@ final class LookupController {
             }
         }
         SortedSet<String> horizons = new TreeSet<>(groups.horizons());
-        open.forEach((group, rest) -> queryLeader(group, rest, IncomingRequest.of(request))
-                .ifPresent(response -> {
-                    response.outcomes().forEach(item -> outcomes.put(queryOf(item), item));
-                    horizons.addAll(response.horizons());
-                }));
+        Set<String> silent = new HashSet<>();
+        open.forEach((group, pending) -> {
+            for (String url : routing.possibleLeaders(group)) {
+                pending.removeIf(query -> !query.withOutcome(Status.PENDING).equals(outcomes.get(query)));
+                if (!pending.isEmpty() && !silent.contains(url)) {
+                    queryNode(url, pending, IncomingRequest.of(request))
+                            .ifPresentOrElse(
+                                    response -> {
+                                        response.outcomes().forEach(item -> outcomes.put(queryOf(item), item));
+                                        horizons.addAll(response.horizons());
+                                    },
+                                    () -> silent.add(url));
+                }
+            }
+        });
         return new LookupAnswer(queries.stream().map(outcomes::get).toList(), highest(horizons));
     }
 
@@ -144,16 +155,13 @@ final class LookupController {
         return status;
     }
 
-    /**
-     * Queries the leader of a group. Returns empty if the leader is this node, is unknown or does not respond, or if
-     * its response does not match the queried branches exactly.
-     */
-    private Optional<LookupAnswer> queryLeader(int group, List<BranchQuery> queries, IncomingRequest request) {
+    /** Returns empty unless another node responds, with exactly the queried branches. */
+    private Optional<LookupAnswer> queryNode(String url, List<BranchQuery> queries, IncomingRequest request) {
         List<LookupRequest.@Nullable Item> items = new ArrayList<>();
         queries.forEach(query -> items.add(new LookupRequest.Item(query.transaction(), query.branch())));
         IncomingRequest rest =
                 request.part(PATH, null, () -> RestJson.STRICT.writeValueAsBytes(new LookupRequest(items)));
-        return routing.askLeader(group, rest, LEADER_TIMEOUT)
+        return routing.ask(url, rest, LEADER_TIMEOUT)
                 .filter(reply -> reply.getStatusCode().isSameCodeAs(HttpStatus.OK))
                 .flatMap(this::parse)
                 .filter(response ->

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -82,14 +83,29 @@ public final class LeaderRouting {
      *     forwarded
      */
     public Optional<ResponseEntity<byte[]>> askLeader(int group, IncomingRequest request, Duration timeout) {
-        Optional<String> url = leaderUrl(group).filter(known -> !known.equals(ownUrl.get()));
-        if (request.forwarded() || url.isEmpty()) {
+        return leaderUrl(group).flatMap(url -> ask(url, request, timeout));
+    }
+
+    /** Returns the URLs at which to find the leader: its own if this node follows it, and otherwise those of all hosts. */
+    public List<String> possibleLeaders(int group) {
+        boolean follows = groups.founded(group).isPresent() && !layout.isChangingHere(group);
+        List<String> hosts = follows || group >= layout.groups().size()
+                ? List.of()
+                : layout.others(layout.groups().get(group).replicas());
+        return Stream.concat(leaderUrl(group).stream().filter(url -> follows || hosts.contains(url)), hosts.stream())
+                .distinct()
+                .toList();
+    }
+
+    /** Forwards a request to another node once. Returns empty without a response, or if it has already been forwarded. */
+    public Optional<ResponseEntity<byte[]>> ask(String url, IncomingRequest request, Duration timeout) {
+        if (request.forwarded() || url.equals(ownUrl.get())) {
             return Optional.empty();
         }
         try {
-            return Optional.of(forwarder.forward(request, url.get(), timeout));
+            return Optional.of(forwarder.forward(request, url, timeout));
         } catch (IOException e) {
-            LOG.debug("No response from the leader: url={} group={}", url.get(), group, e);
+            LOG.debug("No response to a forwarded query: url={}", url, e);
             return Optional.empty();
         }
     }
