@@ -68,6 +68,24 @@ tests:
           - {value: 1, labels: '{alertname="AssentLogLags"}'}
           - {value: 1, labels: '{alertname="AssentDiskFills"}'}
 
+  - name: snapshots, clocks and foreign peers
+    interval: 1m
+    input_series:
+      - {series: 'assent_leader{job="assent", instance="n1", group="0"}', values: '1x20'}
+      - {series: 'assent_snapshot_failing{job="assent", instance="n1", group="0"}', values: '1x20'}
+      - {series: 'assent_snapshot_failing{job="assent", instance="n2", group="0"}', values: '0x20'}
+      - {series: 'assent_clock_skew_seconds{job="assent", instance="n1"}', values: '-60x20'}
+      - {series: 'assent_clock_skew_seconds{job="assent", instance="n2"}', values: '2x20'}
+      - {series: 'assent_raft_rejections_total{job="assent", instance="n1"}', values: '0+100x20'}
+      - {series: 'assent_raft_rejections_total{job="assent", instance="n2"}', values: '3x20'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {value: 1, labels: '{alertname="AssentSnapshotsFail"}'}
+          - {value: 1, labels: '{alertname="AssentClockSkew"}'}
+          - {value: 1, labels: '{alertname="AssentRejectsRaftRequests"}'}
+
   # Of the 503 responses, neither the single nor the batched ones reach the threshold alone.
   - name: rejections inside batches
     interval: 1m

@@ -98,6 +98,30 @@ groups:
           summary: "{{ $labels.instance }} has not applied {{ $value }} committed entries of group {{ $labels.group }}."
           runbook: docs/operating/runbook.md#the-cluster-has-no-leader
 
+      - alert: AssentSnapshotsFail
+        expr: assent_snapshot_failing == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot write a snapshot of group {{ $labels.group }}, so its log keeps growing."
+          runbook: docs/operating/runbook.md#snapshots-fail
+
+      - alert: AssentClockSkew
+        expr: abs(assent_clock_skew_seconds) > 10
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The clock of {{ $labels.instance }} differs from the cluster's by {{ $value | humanizeDuration }}."
+          runbook: docs/operating/runbook.md#a-clock-was-wrong
+
+      - alert: AssentRejectsRaftRequests
+        expr: rate(assent_raft_rejections_total[2m]) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} receives Raft requests from another cluster, or with another secret."
+          runbook: docs/operating/runbook.md#a-node-rejects-raft-requests
+
       # An earlier release has neither metric, so the counts differ until every node is upgraded.
       - alert: AssentVersionNotRaised
         expr: |

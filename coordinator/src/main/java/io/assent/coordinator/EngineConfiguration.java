@@ -25,12 +25,14 @@ import io.assent.coordinator.paxos.network.AcceptorsByGroup;
 import io.assent.coordinator.paxos.network.OwnAcceptors;
 import io.assent.coordinator.raft.LogProperties;
 import io.assent.coordinator.raft.MarkerVersion;
+import io.assent.coordinator.raft.PeerCredentials;
 import io.assent.coordinator.raft.RaftNode;
 import io.assent.coordinator.raft.Topology;
 import io.assent.coordinator.routing.ClusterLayout;
 import io.assent.coordinator.routing.ClusterProperties;
 import io.assent.coordinator.routing.HostedGroups;
 import io.assent.coordinator.routing.NodeProperties;
+import io.assent.coordinator.security.Credentials;
 import io.assent.transport.Tls;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
@@ -73,10 +75,15 @@ class EngineConfiguration {
     /** Creates the Raft node. {@link EngineLifecycle} closes it after the web server has stopped. */
     @Bean(destroyMethod = "")
     RaftNode raftNode(
-            LogProperties properties, ProcessEnd end, MeterRegistry meters, SslBundles bundles, Topology topology) {
+            LogProperties properties,
+            ProcessEnd end,
+            MeterRegistry meters,
+            SslBundles bundles,
+            Topology topology,
+            Credentials credentials) {
         String name = properties.sslBundle();
         Tls tls = name == null ? null : Tls.of("assent.raft.ssl-bundle", name, bundles);
-        return new RaftNode(topology, properties, end, meters, tls);
+        return new RaftNode(topology, properties, end, meters, new PeerCredentials(tls, credentials::nodeSecrets));
     }
 
     /** Determines the groups of this node, for which it may have to ask other nodes. */

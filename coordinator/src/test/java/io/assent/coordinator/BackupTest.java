@@ -62,6 +62,7 @@ class BackupTest {
         Api.Reply reply = api.post(SNAPSHOT + "?consistency=local", "").expect(200);
 
         assertThat(reply.response().body()).isEqualTo("group 0 up to 17");
+        assertThat(reply.header("Assent-Backup-Warning").orElseThrow()).contains("every entry up to index 17");
     }
 
     @Test

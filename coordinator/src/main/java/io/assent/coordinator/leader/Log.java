@@ -5,6 +5,7 @@ import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.LogRecord;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletionStage;
@@ -46,6 +47,16 @@ public interface Log {
 
     /** Returns the index of the last applied entry. */
     long appliedIndex();
+
+    /** Returns the index of the last entry that this replica has and knows to be committed. */
+    default long commitIndex() {
+        return appliedIndex();
+    }
+
+    /** Returns why the latest attempt to write a snapshot failed, if it did. The log is not purged meanwhile. */
+    default Optional<String> snapshotFailure() {
+        return Optional.empty();
+    }
 
     /**
      * Returns the milliseconds, by the local clock, since this replica received the last entry that it has applied from

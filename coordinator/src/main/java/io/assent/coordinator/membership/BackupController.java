@@ -22,6 +22,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.core.io.InputStreamResource;
@@ -42,6 +43,7 @@ final class BackupController {
 
     private static final String LINEARIZABLE = "linearizable";
     private static final String LOCAL = "local";
+    private static final String WARNING = "Assent-Backup-Warning";
 
     private final ClusterLayout layout;
     private final Logs logs;
@@ -69,7 +71,9 @@ final class BackupController {
         ClusterLayout.Group groupLayout = layout.namedGroup(group);
         Log log = logs.of(groupLayout.id()).orElseThrow(() -> notHosted(groupLayout));
         if (consistency.equalsIgnoreCase(LOCAL)) {
-            return createBackup(log, log.appliedIndex(), request);
+            long committed = log.commitIndex();
+            return createBackup(
+                    log, committed, ResponseEntity.ok().header(WARNING, limitsOfLocalBackup(log, committed)), request);
         } else if (!consistency.equalsIgnoreCase(LINEARIZABLE)) {
             throw RefusedRequestException.ofField("consistency", "must be " + LINEARIZABLE + " or " + LOCAL);
         }
@@ -82,7 +86,18 @@ final class BackupController {
         String index = leaderResponse.getHeaders().getFirst(Headers.INDEX);
         return incoming.forwarded() || !leaderResponse.getStatusCode().is2xxSuccessful() || index == null
                 ? leaderResponse
-                : createBackup(log, Long.parseLong(index), request);
+                : createBackup(log, Long.parseLong(index), ResponseEntity.ok(), request);
+    }
+
+    private String limitsOfLocalBackup(Log log, long committed) {
+        long last = log.status().replicas().stream()
+                .filter(replica -> replica.node().equals(layout.self().id()))
+                .flatMap(replica -> Stream.ofNullable(replica.lastIndex()))
+                .findFirst()
+                .orElse(committed);
+        return "No leader has confirmed this backup. It has every entry up to index " + committed + ". This node has "
+                + Math.max(0, last - committed)
+                + " later entries that it cannot prove to be committed, and other nodes may have committed more.";
     }
 
     private static RefusedRequestException notHosted(ClusterLayout.Group groupLayout) {
@@ -122,13 +137,14 @@ final class BackupController {
                 && leader.state().read(id) instanceof TransactionStatus.Absent;
     }
 
-    private ResponseEntity<?> createBackup(Log log, long index, HttpServletRequest request) {
+    private ResponseEntity<?> createBackup(
+            Log log, long index, ResponseEntity.BodyBuilder response, HttpServletRequest request) {
         int group = log.state().group();
         if (!wait.holds(() -> log.appliedIndex() >= index)) {
             throw RefusedRequestException.of(
                     ProblemType.NOT_READY,
-                    "This node has applied index " + log.appliedIndex() + ", but the leader is at index " + index
-                            + ". Retry after the Retry-After delay, or send the request to another node.");
+                    "This node has applied index " + log.appliedIndex() + ", but the log is committed up to index "
+                            + index + ". Retry after the Retry-After delay, or send the request to another node.");
         }
         try {
             Backups.Backup backup = backups.take(group, index);
@@ -138,8 +154,7 @@ final class BackupController {
                     index,
                     backup.length(),
                     Caller.of(request).description());
-            return ResponseEntity.ok()
-                    .contentType(MediaType.APPLICATION_OCTET_STREAM)
+            return response.contentType(MediaType.APPLICATION_OCTET_STREAM)
                     .contentLength(backup.length())
                     .header(HttpHeaders.CONTENT_DISPOSITION, "attachment; filename=\"group-" + group + ".backup\"")
                     .body(new InputStreamResource(backup.content()));
@@ -147,7 +162,7 @@ final class BackupController {
             LOG.error("Failed to create a backup: group={}", group, e);
             throw RefusedRequestException.of(
                     ProblemType.NOT_READY,
-                    "This node failed to write the snapshot; see its log for the cause. Free space on its disk, or"
+                    "This node failed to write the snapshot; see its log for the cause. Check its disk, or"
                             + " send the request to another node.");
         }
     }

@@ -61,12 +61,13 @@ class HealthConfiguration {
         return CompositeHealthContributor.fromMap(byNumber);
     }
 
-    /** Reports a group as UP if this node knows its leader and has the disk space for new transactions. */
+    /** Reports a group as UP if this node knows its leader, has disk space and can write snapshots. */
     private static Health of(Log log) {
         Log.Status status = log.status();
         Log.Leadership leadership = status.leadership();
         String leader = leadership.leader();
         Health.Builder health = leader != null && status.accepting() ? Health.up() : Health.down();
+        log.snapshotFailure().ifPresent(failure -> health.down().withDetail("snapshotFailure", failure));
         return health.withDetail("leader", leader == null ? "(none)" : leader)
                 .withDetail("leads", leadership.ready())
                 .withDetail("term", leadership.term())

@@ -6,9 +6,7 @@ import io.assent.protocol.state.ClusterNode;
 import io.assent.protocol.state.GroupPlacement;
 import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.LogRecord;
-import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.micrometer.core.instrument.Timer;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
@@ -16,7 +14,6 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.GroupManagementRequest;
@@ -56,12 +53,13 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
     private final Membership membership;
     private final GroupStateMachine machine;
     private final BatchSubmitter submitter;
-    private final Timer appendTimer;
+    private final LogMetrics metrics;
     private final ClientId client = ClientId.randomId();
     private final StalenessEstimator freshness = new StalenessEstimator();
     private final Object leadershipLock = new Object();
     private final LogWatermark watermark = new LogWatermark();
 
+    private volatile Optional<CommitRecord> commits = Optional.empty();
     private volatile @Nullable GroupFiles files;
     private volatile @Nullable ChangingReplica changing;
     private volatile RaftServer.@Nullable Division division;
@@ -88,27 +86,7 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
         this.machine = new GroupStateMachine(group.number(), this, node.storeSettings());
         String number = Integer.toString(group.number());
         this.submitter = new BatchSubmitter(number, origin, limits.pendingBatches(), this, this::reportVerdict);
-        this.appendTimer = Timer.builder("assent.log.append")
-                .description("Time from submitting a batch to the log until it is applied")
-                .tag("group", number)
-                .register(meters);
-        Gauge.builder("assent.log.lag", this, GroupLog::lag)
-                .description("Committed entries that this replica has not applied")
-                .tag("group", number)
-                .register(meters);
-        Gauge.builder("assent.log.queue", submitter, BatchSubmitter::size)
-                .description("Submitted batches whose result is not known yet")
-                .tag("group", number)
-                .register(meters);
-        Gauge.builder("assent.store.size", machine, GroupStateMachine::storeSize)
-                .description("Disk space used by the retained outcomes and idempotency keys")
-                .baseUnit("bytes")
-                .tag("group", number)
-                .register(meters);
-        Gauge.builder("assent.leader", this, log -> log.leadership().ready() ? 1 : 0)
-                .description("1 if this node leads the group and is ready, otherwise 0")
-                .tag("group", number)
-                .register(meters);
+        this.metrics = new LogMetrics(this, submitter, meters);
     }
 
     static RaftGroupId idOf(int group) {
@@ -166,6 +144,7 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
 
     /** Closes the files that Ratis does not own. Called once Ratis has stopped writing the log. */
     void closeFiles() {
+        commits.ifPresent(CommitRecord::close);
         try {
             watermark.close();
         } catch (IOException e) {
@@ -175,6 +154,7 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
 
     /** Starts accepting batches. Called once Ratis is running the group. */
     void open(RaftServer.Division opened, Thread.UncaughtExceptionHandler crashHandler) {
+        commits.ifPresent(record -> opened.getRaftLog().updateCommitIndex(record.recoveredIndex(), 0, false));
         division = opened;
         guardChange(opened);
         submitter.start(crashHandler);
@@ -324,9 +304,31 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
         return new Status(leadership(), caughtUp, accepting && node.hasDiskRoom(), replicas);
     }
 
-    private long lag() {
+    @Override
+    public long commitIndex() {
         RaftServer.Division current = division;
-        return current == null ? 0 : Math.max(0, current.getRaftLog().getLastCommittedIndex() - appliedIndex());
+        return current == null ? appliedIndex() : current.getRaftLog().getLastCommittedIndex();
+    }
+
+    @Override
+    public Optional<String> snapshotFailure() {
+        return machine.snapshotFailure();
+    }
+
+    CatchUpTracker progress() {
+        return progress;
+    }
+
+    /** Returns the group's incarnation, which identifies its cluster, or 0 if this replica does not know it yet. */
+    long incarnation() {
+        LogRecord.Founded founded = state().founded();
+        return founded != null
+                ? founded.incarnation()
+                : commits.map(CommitRecord::incarnation).orElse(0L);
+    }
+
+    void syncCommitRecord() {
+        commits.ifPresent(record -> record.sync(incarnation()));
     }
 
     private static long lastIndex(RaftServer.Division division) {
@@ -396,6 +398,7 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
         SnapshotInfo snapshot = machine.getLatestSnapshot();
         long nextIndex = files().recover(replica(), snapshot == null ? null : snapshot.getTermIndex());
         watermark.open(files().directory(), nextIndex);
+        commits = Optional.of(new CommitRecord(files().directory(), nextIndex));
     }
 
     @Override
@@ -419,9 +422,10 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
 
     @Override
     public void onApplied(LogEntry entry, TermIndex position, List<ApplyResult> results) {
+        commits.ifPresent(record -> record.applied(position.getIndex()));
         PendingBatch batch = submitter.completeApplied(entry);
         if (batch != null) {
-            appendTimer.record(System.nanoTime() - batch.createdAtNanos(), TimeUnit.NANOSECONDS);
+            metrics.applied(batch);
             Listener currentListener = listener;
             if (currentListener != null) {
                 currentListener.applied(batch.id(), position.getIndex(), position.getTerm(), results);

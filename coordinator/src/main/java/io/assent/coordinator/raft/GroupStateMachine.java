@@ -11,6 +11,7 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
@@ -392,6 +393,10 @@ final class GroupStateMachine extends BaseStateMachine implements SnapshotWriter
     /** Starts a checkpoint in the background, which frees log segments and expired facts. */
     void requestCheckpoint() {
         writer().requestCheckpoint();
+    }
+
+    Optional<String> snapshotFailure() {
+        return Optional.ofNullable(writer).flatMap(SnapshotWriter::failure);
     }
 
     /** Returns the size of the store on disk in bytes, or 0 if it is not open. */

@@ -101,7 +101,8 @@ public record LogProperties(
     /**
      * Storage and caching of each group's log segments.
      *
-     * @param size Maximum size of a log segment file.
+     * @param size Maximum size of a log segment file. A segment is also limited to 4MB divided by the node's
+     *     replicas, or 128KB if that is more.
      * @param preallocated Amount of disk space that is preallocated at a time for a segment.
      * @param writeBuffer Size of a segment's write buffer. Must be at least assent.raft.append.buffer-size.
      * @param cachedSegments Maximum number of segments cached in memory per group, in addition to the open segment.
@@ -147,7 +148,7 @@ public record LogProperties(
     }
 
     /**
-     * Storage of the retained outcomes and idempotency keys. The node's groups share both sizes equally.
+     * Storage of the retained outcomes and idempotency keys. The node's groups share both sizes.
      *
      * @param cacheSize Size of the cache for the store's files. It is allocated outside the heap.
      * @param bufferSize Maximum heap for outcomes and keys that have not been written to the store yet. They are written

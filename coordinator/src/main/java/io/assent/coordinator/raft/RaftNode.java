@@ -9,7 +9,6 @@ import io.assent.coordinator.node.StartupRefusedException;
 import io.assent.protocol.cluster.ReplicaChange;
 import io.assent.protocol.state.Catalog;
 import io.assent.protocol.state.ClusterNode;
-import io.assent.transport.Tls;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
@@ -17,9 +16,9 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
+import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executors;
@@ -46,15 +45,17 @@ public final class RaftNode implements Logs, Backups, ReplicaSets, AutoCloseable
     private volatile Topology topology;
     private final LogProperties properties;
     private final ProcessEnd processEnd;
-    private final @Nullable Tls tls;
-    private final SortedMap<Integer, GroupLog> groups = new ConcurrentSkipListMap<>();
+    private final PeerCredentials credentials;
+    private final IncomingRaftCalls incoming;
+    private final StoreSettings storeSettings;
+    private final NavigableMap<Integer, GroupLog> groups = new ConcurrentSkipListMap<>();
     private final Function<Topology.Group, GroupLog> logFactory;
     private final LocalReplica localReplica;
     private final Membership membership;
     private final DiskSpace space;
     /** Has one thread per periodic task, so that a task that blocks on Ratis does not delay the others. */
     private final ScheduledExecutorService scheduler = Executors.newScheduledThreadPool(
-            3, Thread.ofPlatform().name("assent-log-watch-", 0).daemon().factory());
+            4, Thread.ofPlatform().name("assent-log-watch-", 0).daemon().factory());
 
     private final AtomicBoolean failed = new AtomicBoolean();
     private final AtomicBoolean closing = new AtomicBoolean();
@@ -65,21 +66,19 @@ public final class RaftNode implements Logs, Backups, ReplicaSets, AutoCloseable
     private boolean wasLow;
     private long nextCleanupAt;
 
-    /**
-     * Creates a node without starting it.
-     *
-     * @param tls this node's certificate and the cluster's authority, or {@code null} to replicate without TLS
-     */
+    /** Creates a node without starting it. */
     public RaftNode(
             Topology topology,
             LogProperties properties,
             ProcessEnd processEnd,
             MeterRegistry meters,
-            @Nullable Tls tls) {
+            PeerCredentials credentials) {
         this.topology = topology;
         this.properties = properties;
         this.processEnd = processEnd;
-        this.tls = tls;
+        this.credentials = credentials;
+        this.incoming = new IncomingRaftCalls(this, groups, credentials, meters);
+        this.storeSettings = StoreSettings.of(topology, properties, groups::size);
         this.localReplica = LocalReplica.of(topology, properties.marker());
         this.membership = new Membership(this::topology, properties);
         this.space = new DiskSpace(topology.dataDir(), properties.space());
@@ -107,7 +106,7 @@ public final class RaftNode implements Logs, Backups, ReplicaSets, AutoCloseable
     }
 
     StoreSettings storeSettings() {
-        return StoreSettings.of(topology, properties);
+        return storeSettings;
     }
 
     @Override
@@ -168,10 +167,11 @@ public final class RaftNode implements Logs, Backups, ReplicaSets, AutoCloseable
         try {
             directory = DataDirectory.open(topology, localReplica, properties.marker());
             checkSpace();
-            server = starter().run(directory, groups);
+            server = starter().run(directory, groups, incoming);
             directory.updateMarker(topology);
             schedule(this::checkGroups, Duration.ofMillis(CHECK_INTERVAL_MILLIS));
             schedule(this::checkNode, properties.space().checkInterval());
+            schedule(() -> groups.values().forEach(GroupLog::syncCommitRecord), Duration.ofSeconds(1));
             LeaderCrashDetector detector = new LeaderCrashDetector(this::topology, properties.election());
             schedule(() -> detector.check(groups.values()), LeaderCrashDetector.CHECK_INTERVAL);
             started = true;
@@ -183,7 +183,7 @@ public final class RaftNode implements Logs, Backups, ReplicaSets, AutoCloseable
     }
 
     private RaftServerStarter starter() {
-        return new RaftServerStarter(topology, localReplica, properties, tls, this::onEngineCrash);
+        return new RaftServerStarter(topology, localReplica, properties, credentials, this::onEngineCrash);
     }
 
     // Changes of the hosted groups. One thread at a time may call these methods, after start.

@@ -1,7 +1,6 @@
 package io.assent.coordinator.raft;
 
 import io.assent.coordinator.node.StartupRefusedException;
-import io.assent.transport.Tls;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -13,7 +12,6 @@ import java.util.Optional;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.grpc.GrpcConfigKeys;
-import org.apache.ratis.grpc.GrpcTlsConfig;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.GroupManagementRequest;
 import org.apache.ratis.protocol.RaftGroup;
@@ -22,7 +20,6 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.util.ExitUtils;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.core.NestedExceptionUtils;
@@ -35,7 +32,7 @@ final class RaftServerStarter {
     private final Topology topology;
     private final LocalReplica localReplica;
     private final LogProperties properties;
-    private final @Nullable Tls tls;
+    private final PeerCredentials credentials;
     private final Thread.UncaughtExceptionHandler crashHandler;
 
     /**
@@ -47,12 +44,12 @@ final class RaftServerStarter {
             Topology topology,
             LocalReplica localReplica,
             LogProperties properties,
-            @Nullable Tls tls,
+            PeerCredentials credentials,
             Thread.UncaughtExceptionHandler crashHandler) {
         this.topology = topology;
         this.localReplica = localReplica;
         this.properties = properties;
-        this.tls = tls;
+        this.credentials = credentials;
         this.crashHandler = crashHandler;
     }
 
@@ -61,13 +58,14 @@ final class RaftServerStarter {
      *
      * @throws StartupRefusedException if the server cannot be started
      */
-    RaftServer run(DataDirectory directory, Map<Integer, GroupLog> groups) {
+    RaftServer run(DataDirectory directory, Map<Integer, GroupLog> groups, IncomingRaftCalls incoming) {
         Topology.Peer peer = topology.localPeer();
         checkExposure(peer);
         RaftServer server = null;
         boolean started = false;
         try {
-            server = build(directory, groups);
+            server = build(directory, groups, incoming);
+            new OutgoingRaftCalls(credentials, groups).install(server);
             start(server, peer);
             introducePeers(server);
             for (GroupLog group : groups.values()) {
@@ -100,8 +98,8 @@ final class RaftServerStarter {
     }
 
     /**
-     * Requires TLS or {@code assent.raft.open} for a non-loopback address, because anyone who can reach the port can
-     * modify the log and remove groups.
+     * Requires TLS or {@code assent.raft.open} for a non-loopback address, because anyone who can read the traffic
+     * can replay its credentials and modify the log.
      */
     private void checkExposure(Topology.Peer peer) {
         boolean loopback;
@@ -113,7 +111,7 @@ final class RaftServerStarter {
                     "Correct the raft address of node " + peer.node() + " in assent.cluster.nodes.",
                     e);
         }
-        if (!loopback && tls == null && !properties.open()) {
+        if (!loopback && credentials.tls() == null && !properties.open()) {
             throw new StartupRefusedException(
                     "The replicated log would listen on " + peer.address()
                             + ", which is not a loopback address, without TLS. Anyone who can reach it could modify"
@@ -123,7 +121,8 @@ final class RaftServerStarter {
         }
     }
 
-    private RaftServer build(DataDirectory directory, Map<Integer, GroupLog> groups) throws IOException {
+    private RaftServer build(DataDirectory directory, Map<Integer, GroupLog> groups, IncomingRaftCalls incoming)
+            throws IOException {
         Files.createDirectories(directory.groupsDirectory());
 
         RaftProperties settings = RatisSettings.of(properties, topology.localPeer());
@@ -139,18 +138,17 @@ final class RaftServerStarter {
                         .machine())
                 .setOption(RaftStorage.StartupOption.RECOVER)
                 .setProperties(settings)
-                .setParameters(parameters())
+                .setParameters(parameters(incoming))
                 .setThreadGroup(createThreadGroup())
                 .build();
         RatisSettings.configureDirectories(settings, directory.groupsDirectory(), directory.removedDirectory());
         return server;
     }
 
-    private Parameters parameters() {
+    private Parameters parameters(IncomingRaftCalls incoming) {
         Parameters parameters = new Parameters();
-        if (tls != null) {
-            GrpcConfigKeys.TLS.setConf(parameters, new GrpcTlsConfig(tls.keyManager(), tls.trustManager(), true));
-        }
+        credentials.tlsConfig().ifPresent(tls -> GrpcConfigKeys.TLS.setConf(parameters, tls));
+        GrpcConfigKeys.Server.setServicesCustomizer(parameters, (server, types) -> server.intercept(incoming));
         return parameters;
     }
 
@@ -196,6 +194,7 @@ final class RaftServerStarter {
         // Set for each group, because a single node may have grown into a cluster since it started.
         RatisSettings.configureFirstElection(
                 server.getProperties(), properties.election(), topology.peers().size() == 1);
+        RatisSettings.configureSegmentSize(server.getProperties(), properties.segment(), topology.expectedReplicas());
         RaftGroup group = RaftGroup.valueOf(log.id(), replaces ? List.of() : initialMembers(log.group()));
         var request = GroupManagementRequest.newAdd(ClientId.randomId(), server.getId(), 0, group, false);
         Optional<Throwable> failure =

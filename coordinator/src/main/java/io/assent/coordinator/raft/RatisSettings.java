@@ -17,6 +17,8 @@ final class RatisSettings {
     /** Disables the close threshold. Ratis silently closes the server after a JVM pause that exceeds it. */
     private static final TimeDuration NEVER = TimeDuration.valueOf(3_650, TimeUnit.DAYS);
 
+    private static final long OPEN_SEGMENTS_BYTES = 4 * 1024 * 1024;
+    private static final long MIN_SEGMENT_SHARE = 128 * 1024;
     private static final int PURGE_GAP = 1_024;
 
     private static final int FRAME_BYTES = 8;
@@ -110,9 +112,19 @@ final class RatisSettings {
         RaftServerConfigKeys.RetryCache.setExpiryTime(settings, toTimeDuration(append.retryCacheExpiry()));
     }
 
+    /**
+     * Divides a budget among the open segments of a node's replicas. Ratis keeps every entry of an open segment in the
+     * heap, where a heartbeat takes seven times its size on disk. It reads the setting when a replica opens.
+     */
+    static void configureSegmentSize(RaftProperties settings, LogProperties.Segment segment, long replicas) {
+        long size = Math.min(segment.size().toBytes(), Math.max(MIN_SEGMENT_SHARE, OPEN_SEGMENTS_BYTES / replicas));
+        RaftServerConfigKeys.Log.setSegmentSizeMax(settings, SizeInBytes.valueOf(size));
+        RaftServerConfigKeys.Log.setPreallocatedSize(
+                settings,
+                SizeInBytes.valueOf(Math.min(size, segment.preallocated().toBytes())));
+    }
+
     private static void configureSegments(RaftProperties settings, LogProperties.Segment segment) {
-        RaftServerConfigKeys.Log.setSegmentSizeMax(settings, toSizeInBytes(segment.size()));
-        RaftServerConfigKeys.Log.setPreallocatedSize(settings, toSizeInBytes(segment.preallocated()));
         // Ratis requires the write buffer to hold a whole message to a follower plus the framing of an entry.
         RaftServerConfigKeys.Log.setWriteBufferSize(
                 settings, SizeInBytes.valueOf(segment.writeBuffer().toBytes() + FRAME_BYTES));

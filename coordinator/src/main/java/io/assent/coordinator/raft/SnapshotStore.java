@@ -1,6 +1,7 @@
 package io.assent.coordinator.raft;
 
 import io.assent.coordinator.node.DurableFiles;
+import io.assent.coordinator.store.StoredFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -148,6 +149,16 @@ final class SnapshotStore implements StateMachineStorage {
                 .mapToLong(Snapshot::getIndex)
                 .min()
                 .orElse(Long.MAX_VALUE);
+    }
+
+    /** Fails if the latest snapshot is being sent and lacks a file or a part of one. Ratis would only retry. */
+    synchronized void verifyTransfer(long nanoTime) throws IOException {
+        Snapshot snapshot = latest;
+        if (!installing && snapshot != null && snapshot.isInTransfer(nanoTime)) {
+            for (StoredFile file : snapshot.files()) {
+                file.verifySize(snapshot.directory());
+            }
+        }
     }
 
     /** Deletes all snapshots except the given number of latest ones and those that are being transferred. */

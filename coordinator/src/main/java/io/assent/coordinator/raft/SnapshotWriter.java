@@ -5,6 +5,7 @@ import io.assent.coordinator.store.BufferedFacts;
 import io.assent.protocol.state.ClusterVersion;
 import java.io.IOException;
 import java.time.Instant;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -44,6 +45,7 @@ final class SnapshotWriter implements AutoCloseable {
     private final LogPurge purge = new LogPurge();
     private final Set<GroupStore> retired = ConcurrentHashMap.newKeySet();
     private volatile GroupStore store;
+    private volatile @Nullable String failure;
 
     /** The {@link System#nanoTime} before which no automatic snapshot is attempted. */
     private volatile long retryAt = System.nanoTime();
@@ -86,7 +88,7 @@ final class SnapshotWriter implements AutoCloseable {
                         .factory(),
                 new ThreadPoolExecutor.DiscardPolicy());
         thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
-        repeat(this::cleanUp, CLEANUP_INTERVAL_MILLIS);
+        repeat(this::maintain, CLEANUP_INTERVAL_MILLIS);
         if (settings.snapshot().interval().isPositive()) {
             repeat(
                     () -> runInBackground(true),
@@ -106,6 +108,7 @@ final class SnapshotWriter implements AutoCloseable {
     synchronized void replace(Loader loader) throws IOException {
         GroupStore old = store;
         store = loader.load();
+        failure = null;
         retired.add(old);
         var unused = thread.schedule(
                 () -> {
@@ -191,12 +194,16 @@ final class SnapshotWriter implements AutoCloseable {
         if (capture != null && publish) {
             try {
                 Snapshot snapshot = snapshots.publish(store.write(capture, snapshots.stagingDirectory()));
+                failure = null;
                 LOG.debug(
                         "Took a snapshot: group={} position={} bytes={} millis={}",
                         store.state().group(),
                         capture.position(),
                         snapshot.size(),
                         TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start));
+            } catch (IOException | RuntimeException e) {
+                failure = e.toString();
+                throw e;
             } finally {
                 FileSystemUtils.deleteRecursively(snapshots.stagingDirectory());
             }
@@ -222,6 +229,24 @@ final class SnapshotWriter implements AutoCloseable {
         }
         if (reclaiming) {
             var unused = thread.schedule(this::reclaim, RECLAIM_PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+        }
+    }
+
+    /** Returns why the latest attempt to write a snapshot failed, if it did. */
+    Optional<String> failure() {
+        return Optional.ofNullable(failure);
+    }
+
+    private void maintain() {
+        try {
+            snapshots.verifyTransfer(System.nanoTime());
+        } catch (IOException e) {
+            source.onStoreFailed(e);
+        }
+        if (failure != null && System.nanoTime() - retryAt >= 0) {
+            runInBackground(true);
+        } else {
+            cleanUp();
         }
     }
 

@@ -1,25 +1,35 @@
 package io.assent.coordinator.raft;
 
+import io.assent.coordinator.store.BlockCache;
 import io.assent.coordinator.store.DiskFacts;
 import java.nio.file.Path;
 import java.util.function.Consumer;
+import java.util.function.IntSupplier;
 
 /**
  * The settings for the store and the snapshots of each group on this node.
  *
  * @param directory the directory that contains the working directories of the stores
- * @param cacheBytes each group's share of the node's cache
- * @param bufferBytes each group's share of the node's write buffer
+ * @param cache the cache that all groups share
+ * @param groups supplies the number of open groups
  */
-record StoreSettings(Path directory, long cacheBytes, long bufferBytes, LogProperties.Snapshot snapshot) {
+record StoreSettings(Path directory, BlockCache cache, LogProperties properties, IntSupplier groups) {
 
-    static StoreSettings of(Topology topology, LogProperties properties) {
-        long groups = Math.max(1, topology.hosted().count());
+    static StoreSettings of(Topology topology, LogProperties properties, IntSupplier groups) {
         return new StoreSettings(
                 directoryOf(topology),
-                properties.store().cacheSize().toBytes() / groups,
-                properties.store().bufferSize().toBytes() / groups,
-                properties.snapshot());
+                new BlockCache(properties.store().cacheSize().toBytes()),
+                properties,
+                groups);
+    }
+
+    /** Returns each group's current share of the node's write buffer. */
+    long bufferBytes() {
+        return properties.store().bufferSize().toBytes() / Math.max(1, groups.getAsInt());
+    }
+
+    LogProperties.Snapshot snapshot() {
+        return properties.snapshot();
     }
 
     static Path directoryOf(Topology topology) {
@@ -27,6 +37,6 @@ record StoreSettings(Path directory, long cacheBytes, long bufferBytes, LogPrope
     }
 
     DiskFacts.Settings forDisk(Consumer<Throwable> onFailure) {
-        return new DiskFacts.Settings(directory, cacheBytes, onFailure);
+        return new DiskFacts.Settings(directory, cache, onFailure);
     }
 }

@@ -160,6 +160,12 @@ public record Topology(
         return peers.stream().filter(peer -> peer.node().equals(node)).findFirst();
     }
 
+    /** Returns the number of replicas that this node hosts, or its even share of all replicas if that is more. */
+    long expectedReplicas() {
+        long all = groups.stream().mapToLong(group -> group.nodes().size()).sum();
+        return Math.max(hosted().count(), Math.ceilDiv(all, peers.size()));
+    }
+
     /** Returns the groups that this node hosts. */
     Stream<Group> hosted() {
         return groups.stream().filter(group -> group.nodes().contains(self));

@@ -186,12 +186,15 @@ public final class Callers {
      * of the first {@code NODE} client that has one.
      */
     Optional<String> nodeAuthorization() {
-        return Optional.ofNullable(shared)
-                .map(secret -> secret.primary().authorization())
-                .or(() -> clients.stream()
+        return nodeSecrets().findFirst().map(BearerToken::authorization);
+    }
+
+    /** Returns the values of the shared secret, and then those of the {@code NODE} clients. */
+    Stream<BearerToken> nodeSecrets() {
+        return Stream.concat(
+                Stream.ofNullable(shared).flatMap(secret -> secret.values().stream()),
+                clients.stream()
                         .filter(client -> client.caller().is(Role.NODE))
-                        .flatMap(client -> client.bearerTokens().stream())
-                        .findFirst()
-                        .map(BearerToken::authorization));
+                        .flatMap(client -> client.bearerTokens().stream()));
     }
 }

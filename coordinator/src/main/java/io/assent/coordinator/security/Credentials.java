@@ -93,6 +93,11 @@ public final class Credentials {
         return callers.nodeAuthorization();
     }
 
+    /** Returns every current secret that identifies a node. */
+    public List<BearerToken> nodeSecrets() {
+        return callers.nodeSecrets().toList();
+    }
+
     /**
      * Checks that this node can authenticate to other nodes.
      *

@@ -11,12 +11,10 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.BloomFilter;
-import org.rocksdb.Cache;
 import org.rocksdb.CompressionType;
 import org.rocksdb.Filter;
 import org.rocksdb.IndexType;
 import org.rocksdb.InfoLogLevel;
-import org.rocksdb.LRUCache;
 import org.rocksdb.Options;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
@@ -42,7 +40,7 @@ final class Database implements AutoCloseable {
     private final Path directory;
     private final Consumer<Throwable> onFailure;
     private final ReadWriteLock closeLock = new ReentrantReadWriteLock();
-    private final Cache cache;
+    private final BlockCache cache;
     private final Filter filter;
     private final Options options;
     private final WriteOptions writeOptions;
@@ -61,10 +59,10 @@ final class Database implements AutoCloseable {
     }
 
     /** Opens the database in the directory, or creates one if {@code create} is set. The library must be loaded. */
-    Database(Path directory, boolean create, long cacheBytes, Consumer<Throwable> onFailure) throws IOException {
+    Database(Path directory, boolean create, BlockCache cache, Consumer<Throwable> onFailure) throws IOException {
         this.directory = directory;
         this.onFailure = onFailure;
-        cache = new LRUCache(cacheBytes);
+        this.cache = cache;
         filter = new BloomFilter(10);
         options = options().setCreateIfMissing(create);
         writeOptions = new WriteOptions().setDisableWAL(true);
@@ -79,7 +77,7 @@ final class Database implements AutoCloseable {
     private Options options() {
         // Partitioned indexes and filters are loaded on demand into the cache, which therefore bounds the memory.
         BlockBasedTableConfig tables = new BlockBasedTableConfig()
-                .setBlockCache(cache)
+                .setBlockCache(cache.acquire())
                 .setBlockSize(16 * 1024)
                 .setFilterPolicy(filter)
                 .setIndexType(IndexType.kTwoLevelIndexSearch)
@@ -228,6 +226,6 @@ final class Database implements AutoCloseable {
         writeOptions.close();
         options.close();
         filter.close();
-        cache.close();
+        cache.release();
     }
 }

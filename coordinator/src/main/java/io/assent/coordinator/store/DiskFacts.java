@@ -42,10 +42,16 @@ public final class DiskFacts implements RetainedFacts, AutoCloseable {
      * The settings of a store.
      *
      * @param libraryDirectory the directory into which the native library is unpacked
-     * @param cacheBytes the size of the cache, which is outside the heap
+     * @param cache the cache for the store's files
      * @param onFailure notified if the store cannot be read or written, before the call throws
      */
-    public record Settings(Path libraryDirectory, long cacheBytes, Consumer<Throwable> onFailure) {}
+    public record Settings(Path libraryDirectory, BlockCache cache, Consumer<Throwable> onFailure) {
+
+        /** Creates the settings of a store with a cache of its own. */
+        public Settings(Path libraryDirectory, long cacheBytes, Consumer<Throwable> onFailure) {
+            this(libraryDirectory, new BlockCache(cacheBytes), onFailure);
+        }
+    }
 
     private DiskFacts(Path directory, Database database, @Nullable Checkpoint origin) {
         this.directory = directory;
@@ -67,7 +73,7 @@ public final class DiskFacts implements RetainedFacts, AutoCloseable {
         if (origin != null) {
             origin.linkInto(directory);
         }
-        Database database = new Database(directory, origin == null, settings.cacheBytes(), settings.onFailure());
+        Database database = new Database(directory, origin == null, settings.cache(), settings.onFailure());
         DiskFacts facts = new DiskFacts(directory, database, origin);
         try {
             if (origin != null) {

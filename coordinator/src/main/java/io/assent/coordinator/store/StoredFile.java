@@ -26,7 +26,8 @@ public record StoredFile(String name, long size, String md5) {
         }
     }
 
-    void verifySize(Path directory) throws IOException {
+    /** Fails if the file with this name in the directory is missing or has another size. */
+    public void verifySize(Path directory) throws IOException {
         Path file = directory.resolve(name);
         if (!Files.isRegularFile(file)) {
             throw new IOException("the file " + name + " is missing");

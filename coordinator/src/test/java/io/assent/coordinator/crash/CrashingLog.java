@@ -6,6 +6,7 @@ import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.LogRecord;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
@@ -21,6 +22,16 @@ final class CrashingLog implements Log {
     CrashingLog(Log log, CrashPoints points) {
         this.log = log;
         this.points = points;
+    }
+
+    @Override
+    public long commitIndex() {
+        return log.commitIndex();
+    }
+
+    @Override
+    public Optional<String> snapshotFailure() {
+        return log.snapshotFailure();
     }
 
     @Override

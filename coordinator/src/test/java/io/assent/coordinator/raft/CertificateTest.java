@@ -70,11 +70,13 @@ class CertificateTest {
         DefaultSslBundleRegistry bundles = new DefaultSslBundleRegistry("nodes", expiring);
         Tls tls = Tls.of("assent.raft.ssl-bundle", "nodes", bundles);
         try (LogCluster cluster = new LogCluster(directory, 1, 1, Map.of(), tls).startAll()) {
-            listGroups(cluster, expiring, expiring);
+            assertThatThrownBy(() -> listGroups(cluster, expiring, expiring))
+                    .hasMessageContaining("serves only replication");
 
             bundles.updateBundle("nodes", renewed);
 
-            listGroups(cluster, renewed, renewed);
+            assertThatThrownBy(() -> listGroups(cluster, renewed, renewed))
+                    .hasMessageContaining("serves only replication");
             assertThatThrownBy(() -> listGroups(cluster, expiring, renewed)).hasMessageContaining("UNAVAILABLE");
             assertThat(output).contains("The TLS handshake with the owner of the certificate \"CN=node\" failed");
         }
@@ -104,8 +106,7 @@ class CertificateTest {
                 .setRetryPolicy(RetryPolicies.noRetry())
                 .setRaftGroup(RaftGroup.valueOf(GroupLog.idOf(0), peer))
                 .build()) {
-            assertThat(client.getGroupManagementApi(peer.getId()).list().getGroupIds())
-                    .hasSize(1);
+            client.getGroupManagementApi(peer.getId()).list();
         }
     }
 

@@ -1,6 +1,7 @@
 package io.assent.coordinator.raft;
 
 import static io.assent.coordinator.raft.LogCluster.MAX_WAIT;
+import static io.assent.coordinator.raft.LogCluster.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatIOException;
@@ -9,6 +10,7 @@ import static org.awaitility.Awaitility.await;
 import io.assent.coordinator.leader.Backups;
 import io.assent.coordinator.node.StartupRefusedException;
 import io.assent.coordinator.raft.LogCluster.Node;
+import io.assent.coordinator.store.StoredFile;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.SystemTest;
 import io.assent.protocol.TransactionId;
@@ -21,6 +23,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -134,8 +137,91 @@ class CheckpointTest {
 
             assertThat(node.log(0).division().getRaftLog().getStartIndex()).isZero();
             assertIntact(node);
+            assertThat(gauge(node, "assent.snapshot.failing")).isOne();
             Files.delete(snapshots);
+            eventually().until(() -> node.log(0).snapshotFailure().isEmpty());
             assertIntact(restart(cluster));
+        }
+    }
+
+    private static double gauge(Node node, String name) {
+        return node.meters().get(name).gauge().value();
+    }
+
+    @Test
+    void restartedSurvivorReplaysItsLogWithoutALeader() {
+        try (LogCluster cluster = new LogCluster(directory, 3, 1, Map.of()).startAll()) {
+            cluster.commit(0, Records.founded());
+            commit(cluster, 10);
+            long index = cluster.commit(0).index();
+            cluster.awaitSameState(0, cluster.commit(0).index());
+            List.of(1, 2, 3).forEach(cluster::kill);
+
+            Node survivor = cluster.start(1);
+
+            assertThat(survivor.log(0).commitIndex()).isGreaterThanOrEqualTo(index);
+            eventually().until(() -> survivor.log(0).appliedIndex() >= index);
+            assertIntact(survivor);
+        }
+    }
+
+    /** Stops a follower until the others have purged the entries that it needs, and returns its number. */
+    private int leaveBehind(LogCluster cluster) {
+        commit(cluster, 25);
+        int away = cluster.awaitLeader(0) % 3 + 1;
+        cluster.stop(away);
+        long left = cluster.commit(0).index();
+        commit(cluster, 100);
+        cluster.running().forEach(node -> awaitPurge(node, left + 1));
+        return away;
+    }
+
+    @Test
+    void followerIsNotCaughtUpUntilItHasInstalledTheSnapshot() throws IOException {
+        try (LogCluster cluster = start(directory, 3, ClusterVersion.RETENTION)) {
+            int away = leaveBehind(cluster);
+            Path obstacle = groupDirectory(cluster.dataDir(away)).resolve("tmp");
+            FileSystemUtils.deleteRecursively(obstacle);
+            Files.createFile(obstacle);
+
+            Node follower = cluster.start(away);
+
+            eventually().until(() -> gauge(follower, "assent.log.lag") > 50);
+            eventually()
+                    .during(Duration.ofSeconds(1))
+                    .until(() -> !follower.log(0).status().caughtUp());
+            Files.delete(obstacle);
+            eventually().until(() -> follower.log(0).status().caughtUp());
+        }
+    }
+
+    @ParameterizedTest(name = "deleted: {0}")
+    @ValueSource(booleans = {false, true})
+    void leaderThatCannotSendAnIntactSnapshotStopsSoThatAnotherNodeSendsOne(boolean deleted) throws IOException {
+        try (LogCluster cluster = start(directory, 3, ClusterVersion.RETENTION)) {
+            int away = leaveBehind(cluster);
+            int leader = cluster.pinLeader(0);
+            Node sender = cluster.node(leader);
+            sender.raft().take(0, 0).content().close();
+            Snapshot snapshot = awaitSnapshot(sender, true);
+            String table = snapshot.files().stream()
+                    .map(StoredFile::name)
+                    .filter(name -> name.endsWith(".sst"))
+                    .findFirst()
+                    .orElseThrow();
+            Path file = snapshot.path().resolve(table);
+            byte[] content = Files.readAllBytes(file);
+            Files.delete(file); // Ends the hard link to the working store, so that only the transfer reads the damage.
+            if (!deleted) {
+                Files.write(file, flipped(content));
+            }
+
+            cluster.start(away);
+
+            eventually().until(() -> !sender.fatalErrors().isEmpty());
+            assertThat(cluster.kill(leader).fatalErrors().getFirst()).contains(table);
+            cluster.awaitSameState(0, cluster.commit(0).index());
+            assertIntact(cluster.node(away));
         }
     }
 
@@ -144,12 +230,7 @@ class CheckpointTest {
     void aFollowerInstallsASnapshotEvenIfTheDataDirectoryIsRelative(int version) {
         Path relative = Path.of("").toAbsolutePath().relativize(directory);
         try (LogCluster cluster = start(relative, 3, version)) {
-            commit(cluster, 25);
-            int away = cluster.awaitLeader(0) % 3 + 1;
-            cluster.stop(away);
-            long left = cluster.commit(0).index();
-            commit(cluster, 100);
-            cluster.running().forEach(node -> awaitPurge(node, left + 1));
+            int away = leaveBehind(cluster);
 
             cluster.start(away);
             commit(cluster, 25);

@@ -2,6 +2,7 @@ package io.assent.coordinator.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.assent.coordinator.store.BlockCache;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.state.ApplyResult;
 import io.assent.protocol.state.TransactionStatus;
@@ -32,8 +33,7 @@ class GroupStateMachineTest {
     private final GroupStateMachine machine = new GroupStateMachine(
             0,
             new RecordingHooks(),
-            new StoreSettings(
-                    Path.of("unused"), 1, 1, LogCluster.properties(Map.of()).snapshot()));
+            new StoreSettings(Path.of("unused"), new BlockCache(1), LogCluster.properties(Map.of()), () -> 1));
 
     @Test
     void appliesAnEntryThatAnotherNodeProposed() {

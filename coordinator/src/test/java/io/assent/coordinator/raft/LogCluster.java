@@ -8,7 +8,9 @@ import io.assent.coordinator.leader.Log.BatchId;
 import io.assent.launcher.Ports;
 import io.assent.protocol.state.GroupStateCodec;
 import io.assent.protocol.state.LogRecord;
+import io.assent.transport.BearerToken;
 import io.assent.transport.Tls;
+import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
@@ -25,6 +27,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.awaitility.core.ConditionFactory;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.bind.Binder;
@@ -44,9 +47,10 @@ final class LogCluster implements AutoCloseable {
     private final @Nullable Tls certificates;
     private final Map<Integer, Node> nodes = new HashMap<>();
     private final Map<Integer, LeaderPin> pins = new HashMap<>();
+    private volatile List<BearerToken> secrets = List.of();
 
     /** A node, with the recorder of each group and the reasons for which the node tried to end its process. */
-    record Node(RaftNode raft, List<Recorder> recorders, List<String> fatalErrors) {
+    record Node(RaftNode raft, List<Recorder> recorders, List<String> fatalErrors, MeterRegistry meters) {
 
         GroupLog log(int group) {
             return (GroupLog) raft.hosted().get(group);
@@ -84,6 +88,11 @@ final class LogCluster implements AutoCloseable {
         map.put("assent.raft.election.step-down-wait", "10s");
         settings.forEach((key, value) -> map.put("assent.raft." + key, value));
         return new Binder(new MapConfigurationPropertySource(map)).bindOrCreate("assent.raft", LogProperties.class);
+    }
+
+    LogCluster withSecrets(String... values) {
+        secrets = Stream.of(values).map(BearerToken::of).toList();
+        return this;
     }
 
     LogCluster startAll() {
@@ -140,19 +149,20 @@ final class LogCluster implements AutoCloseable {
 
     private Node create(Topology topology, LogProperties settings) {
         List<String> fatalErrors = new CopyOnWriteArrayList<>();
+        MeterRegistry meters = new SimpleMeterRegistry();
         RaftNode raft = new RaftNode(
                 topology,
                 settings,
                 (reason, cause) -> fatalErrors.add(reason),
-                new SimpleMeterRegistry(),
-                certificates);
+                meters,
+                new PeerCredentials(certificates, () -> secrets));
         List<Recorder> recorders = new ArrayList<>();
         for (Log log : raft.hosted()) {
             Recorder recorder = new Recorder();
             log.listen(recorder);
             recorders.add(recorder);
         }
-        return new Node(raft, recorders, fatalErrors);
+        return new Node(raft, recorders, fatalErrors, meters);
     }
 
     List<Topology.Peer> peers() {

@@ -1,0 +1,173 @@
+package io.assent.coordinator.raft;
+
+import io.assent.protocol.state.ClusterNode;
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.MeterRegistry;
+import java.util.HexFormat;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
+import org.apache.ratis.thirdparty.com.google.protobuf.Message;
+import org.apache.ratis.thirdparty.io.grpc.Context;
+import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import org.apache.ratis.thirdparty.io.grpc.Grpc;
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
+import org.apache.ratis.thirdparty.io.grpc.ServerCall;
+import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
+import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
+import org.apache.ratis.thirdparty.io.grpc.Status;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Admits only the requests of this cluster's nodes to the Raft server. Ratis itself follows any leader with a higher
+ * term, so another cluster that still has this node's address would overwrite its log.
+ */
+final class IncomingRaftCalls implements ServerInterceptor {
+
+    private static final Logger LOG = LoggerFactory.getLogger(IncomingRaftCalls.class);
+    private static final long LOG_PAUSE_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+    private final RaftNode node;
+    private final Map<Integer, GroupLog> groups;
+    private final PeerCredentials credentials;
+    private final EarlierReleases earlierReleases;
+    private final Map<Integer, Object> installLocks = new ConcurrentHashMap<>();
+    private final Counter rejections;
+    private volatile long nextLogAt = System.nanoTime();
+
+    IncomingRaftCalls(RaftNode node, Map<Integer, GroupLog> groups, PeerCredentials credentials, MeterRegistry meters) {
+        this.node = node;
+        this.groups = groups;
+        this.credentials = credentials;
+        this.earlierReleases = new EarlierReleases(node::topology, credentials);
+        this.rejections = Counter.builder("assent.raft.rejections")
+                .description("Raft requests that were rejected because of their secret, cluster or addressee")
+                .register(meters);
+    }
+
+    @Override
+    public <Q, R> ServerCall.Listener<Q> interceptCall(
+            ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+        if (!RaftServerProtocolServiceGrpc.SERVICE_NAME.equals(
+                call.getMethodDescriptor().getServiceName())) {
+            call.close(Status.PERMISSION_DENIED.withDescription("This port serves only replication"), new Metadata());
+            return new ServerCall.Listener<>() {};
+        }
+        return new CheckingListener<>(call, headers.get(PeerCredentials.HEADER), next.startCall(call, headers));
+    }
+
+    /** Checks the credentials of a call once, and the identity in each of its messages. */
+    private final class CheckingListener<Q> extends SimpleForwardingServerCallListener<Q> {
+
+        private final ServerCall<Q, ?> call;
+        private final @Nullable String proofs;
+        private boolean authenticated;
+        private boolean rejected;
+
+        CheckingListener(ServerCall<Q, ?> call, @Nullable String proofs, ServerCall.Listener<Q> ratis) {
+            super(ratis);
+            this.call = call;
+            this.proofs = proofs;
+        }
+
+        @Override
+        public void onMessage(Q request) {
+            if (rejected) {
+                return;
+            }
+            RaftMessage message = new RaftMessage((Message) request);
+            GroupLog log = groups.get(message.group());
+            // Until the group is open, its incarnation is unknown.
+            if (log == null || log.division() == null) {
+                close(Status.UNAVAILABLE.withDescription("Group " + message.group() + " is not open on this node"));
+                return;
+            }
+            String reason = findObjection(message, log.incarnation());
+            if (reason != null) {
+                reject(message, log, reason);
+                return;
+            }
+            log.progress().leaderHasCommitted(message.commitIndex());
+            if (request instanceof InstallSnapshotRequestProto) {
+                installChunk(request, log);
+            } else {
+                super.onMessage(request);
+            }
+        }
+
+        /**
+         * Ratis rewrites the file of the group's members for each chunk, without a lock. A chunk of an abandoned transfer,
+         * or the replay of the log, could write it at the same time and damage it.
+         */
+        private void installChunk(Q request, GroupLog log) {
+            while (log.appliedIndex() < log.commitIndex()) {
+                if (Context.current().isCancelled() || log.isClosed()) {
+                    close(Status.UNAVAILABLE.withDescription("The replica is replaying its log"));
+                    return;
+                }
+                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
+            }
+            synchronized (installLocks.computeIfAbsent(log.group().number(), group -> new Object())) {
+                super.onMessage(request);
+            }
+        }
+
+        private @Nullable String findObjection(RaftMessage message, long own) {
+            authenticated = authenticated
+                    || (proofs == null
+                            ? earlierReleases.includes(ClusterNode.nodeOf(message.sender()))
+                            : credentials.accepts(proofs));
+            if (!authenticated) {
+                return proofs == null
+                        ? "it has no credentials, and no node of that name runs an earlier release in this cluster"
+                        : "its sender does not hold this cluster's secret";
+            }
+            // A replica that has not yet applied its group's first entry knows no incarnation, and must still take
+            // part.
+            if (own != 0 && message.incarnation() != 0 && message.incarnation() != own) {
+                return "its sender belongs to another cluster";
+            }
+            return message.isAddressedTo(node.replica()) ? null : "it is addressed to another replica";
+        }
+
+        private void reject(RaftMessage message, GroupLog log, String reason) {
+            rejections.increment();
+            if (System.nanoTime() - nextLogAt >= 0) {
+                nextLogAt = System.nanoTime() + LOG_PAUSE_NANOS;
+                LOG.warn(
+                        "Rejected a Raft request, because {}. Check the secret, and whether another cluster uses this node's address:"
+                                + " group={} from={} sender={} senderIncarnation={} replica={} incarnation={}",
+                        reason,
+                        message.group(),
+                        call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR),
+                        message.sender(),
+                        HexFormat.of().toHexDigits(message.incarnation()),
+                        node.replica(),
+                        HexFormat.of().toHexDigits(log.incarnation()));
+            }
+            close(Status.PERMISSION_DENIED.withDescription(
+                    "Replica " + node.replica() + " rejected the request, because " + reason));
+            if (credentials.accepts(Objects.requireNonNullElse(proofs, ""))) {
+                node.failIfStandalone();
+            }
+        }
+
+        private void close(Status status) {
+            rejected = true;
+            call.close(status, new Metadata());
+        }
+
+        @Override
+        public void onHalfClose() {
+            if (!rejected) {
+                super.onHalfClose();
+            }
+        }
+    }
+}

@@ -1,0 +1,97 @@
+package io.assent.coordinator.raft;
+
+import java.io.IOException;
+import java.security.MessageDigest;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.Objects;
+import org.apache.ratis.grpc.server.GrpcServicesImpl;
+import org.apache.ratis.proto.RaftProtos.FileChunkProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.thirdparty.com.google.protobuf.Message;
+import org.apache.ratis.thirdparty.io.grpc.CallOptions;
+import org.apache.ratis.thirdparty.io.grpc.Channel;
+import org.apache.ratis.thirdparty.io.grpc.ClientCall;
+import org.apache.ratis.thirdparty.io.grpc.ClientInterceptor;
+import org.apache.ratis.thirdparty.io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
+import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
+import org.apache.ratis.thirdparty.io.grpc.stub.AbstractStub;
+import org.apache.ratis.util.MD5FileUtil;
+import org.apache.ratis.util.function.CheckedFunction;
+import org.springframework.beans.DirectFieldAccessor;
+import org.springframework.util.ReflectionUtils;
+
+/** Adds this node's credentials and identity to its Raft requests, and verifies the snapshot files that it sends. */
+final class OutgoingRaftCalls implements ClientInterceptor {
+
+    private final PeerCredentials credentials;
+    private final Map<Integer, GroupLog> groups;
+
+    OutgoingRaftCalls(PeerCredentials credentials, Map<Integer, GroupLog> groups) {
+        this.credentials = credentials;
+        this.groups = groups;
+    }
+
+    /** Ratis has no hook for the channels to its peers, so this wraps its private factory of clients. */
+    @SuppressWarnings("unchecked")
+    void install(RaftServer server) {
+        DirectFieldAccessor proxies = new DirectFieldAccessor(((GrpcServicesImpl) server.getServerRpc()).getProxies());
+        var factory = (CheckedFunction<RaftPeer, Object, IOException>)
+                Objects.requireNonNull(proxies.getPropertyValue("createProxy"));
+        CheckedFunction<RaftPeer, Object, IOException> intercepting = peer -> interceptStubs(factory.apply(peer));
+        proxies.setPropertyValue("createProxy", intercepting);
+    }
+
+    private Object interceptStubs(Object client) {
+        ReflectionUtils.doWithLocalFields(client.getClass(), field -> {
+            ReflectionUtils.makeAccessible(field);
+            if (field.get(client) instanceof AbstractStub<?> stub) {
+                field.set(client, stub.withInterceptors(this));
+            }
+        });
+        return client;
+    }
+
+    @Override
+    public <Q, R> ClientCall<Q, R> interceptCall(MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
+        return new Call<>(next.newCall(method, options));
+    }
+
+    private final class Call<Q, R> extends SimpleForwardingClientCall<Q, R> {
+
+        private final MessageDigest digest = MD5FileUtil.newMD5();
+
+        Call(ClientCall<Q, R> call) {
+            super(call);
+        }
+
+        @Override
+        public void start(ClientCall.Listener<R> listener, Metadata headers) {
+            headers.put(PeerCredentials.HEADER, credentials.proofs());
+            super.start(listener, headers);
+        }
+
+        @Override
+        @SuppressWarnings("unchecked")
+        public void sendMessage(Q request) {
+            RaftMessage message = new RaftMessage((Message) request);
+            GroupLog log = groups.get(message.group());
+            if (log != null && request instanceof InstallSnapshotRequestProto install) {
+                install.getSnapshotChunk().getFileChunksList().forEach(chunk -> verify(chunk, log));
+            }
+            super.sendMessage(log == null ? request : (Q) message.withIncarnation(log.incarnation()));
+        }
+
+        /** The receiver would reject a damaged file, and Ratis would send it again forever. */
+        private void verify(FileChunkProto chunk, GroupLog log) {
+            digest.update(chunk.getData().asReadOnlyByteBuffer());
+            if (chunk.getDone()
+                    && !Arrays.equals(digest.digest(), chunk.getFileDigest().toByteArray())) {
+                log.onStoreFailed(new IOException("the file " + chunk.getFilename() + " does not match its checksum"));
+            }
+        }
+    }
+}
