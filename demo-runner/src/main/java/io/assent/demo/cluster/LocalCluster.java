@@ -33,14 +33,14 @@ public final class LocalCluster implements AutoCloseable {
      */
     public record Host(String address, List<String> prefix) {
 
-        static final Host LOOPBACK = new Host("127.0.0.1", List.of());
+        public static final Host LOOPBACK = new Host("127.0.0.1", List.of());
 
-        URI freeUrl() {
+        public URI freeUrl() {
             return URI.create("http://" + address + ":" + Ports.free());
         }
 
         /** Creates a Spring Boot application on this host. */
-        Server server(String name, URI url, List<String> program, List<String> arguments, Path logDirectory) {
+        public Server server(String name, URI url, List<String> program, List<String> arguments, Path logDirectory) {
             List<String> command = new ArrayList<>(prefix);
             command.addAll(Jvm.springBoot(program, arguments, url));
             return new Server(name, url, command, logDirectory);
@@ -76,7 +76,8 @@ public final class LocalCluster implements AutoCloseable {
         this(coordinators, bank, Databases.EMBEDDED, directory, name -> Host.LOOPBACK);
     }
 
-    private LocalCluster(
+    /** Creates a cluster around given coordinators, with its banks on the given hosts. */
+    public LocalCluster(
             List<Server> coordinators,
             List<String> bank,
             Databases databases,

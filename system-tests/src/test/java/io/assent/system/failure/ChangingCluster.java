@@ -3,6 +3,7 @@ package io.assent.system.failure;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.demo.cluster.ClusterClient;
+import io.assent.demo.cluster.LocalCluster;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Ports;
 import io.assent.launcher.Server;
@@ -41,6 +42,7 @@ final class ChangingCluster implements AutoCloseable {
     /** A change consists of many steps, each of which may wait for a restart. */
     private static final Duration CHANGE_TIMEOUT = Duration.ofMinutes(10);
 
+    private final Function<String, LocalCluster.Host> hosts;
     private final Path directory;
     private final List<String> program;
     private final ClusterClient client = new ClusterClient(Duration.ofSeconds(10));
@@ -53,6 +55,11 @@ final class ChangingCluster implements AutoCloseable {
     private int requests;
 
     ChangingCluster(Path directory, List<String> program) {
+        this(directory, program, id -> LocalCluster.Host.LOOPBACK);
+    }
+
+    ChangingCluster(Path directory, List<String> program, Function<String, LocalCluster.Host> hosts) {
+        this.hosts = hosts;
         this.directory = directory;
         this.program = program;
     }
@@ -81,11 +88,11 @@ final class ChangingCluster implements AutoCloseable {
     // Processes
 
     private URI urlOf(String id) {
-        return urls.computeIfAbsent(id, any -> Ports.freeUrl());
+        return urls.computeIfAbsent(id, any -> hosts.apply(id).freeUrl());
     }
 
     private String raftOf(String id) {
-        return raftAddresses.computeIfAbsent(id, any -> "127.0.0.1:" + Ports.free());
+        return raftAddresses.computeIfAbsent(id, any -> hosts.apply(id).address() + ":" + Ports.free());
     }
 
     /** Gives a node another URL from its next definition on. */
@@ -114,7 +121,7 @@ final class ChangingCluster implements AutoCloseable {
         earlier.forEach(Server::close);
         List<String> all = new ArrayList<>(arguments);
         all.addAll(List.of("--assent.node.id=" + id, "--assent.node.data-dir=" + dataOf(id)));
-        Server node = Server.springBoot(id, urlOf(id), nodeProgram, all, directory);
+        Server node = hosts.apply(id).server(id, urlOf(id), nodeProgram, all, directory);
         members.add(node);
         members.removeAll(earlier); // Last, so that a running load never sees an empty list.
         created.add(node);

@@ -4,9 +4,11 @@ import io.assent.demo.cluster.LocalCluster;
 import io.assent.launcher.Command;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -34,7 +36,8 @@ final class Network implements AutoCloseable {
     private final String uplink = "assent" + ProcessHandle.current().pid();
     private final String subnet;
     private final Map<String, String> addresses = new TreeMap<>();
-    private final List<Cut> cuts = new ArrayList<>();
+    private final Set<Cut> cuts = new LinkedHashSet<>();
+    private final Set<String> delayed = new LinkedHashSet<>();
     private final Thread shutdownHook = new Thread(this::remove);
 
     /** A blocked direction between two hosts. */
@@ -133,6 +136,22 @@ final class Network implements AutoCloseable {
         }
     }
 
+    /** Drops the packets from one host to another, but not those in the other direction. */
+    void cutOneWay(String from, String to) {
+        cut(new Cut(from, to));
+    }
+
+    /** Limits the bandwidth of a host until {@link #heal} is called, so that its packets queue for up to a second. */
+    void delay(String host) {
+        delayed.add(host);
+        queueing(host, "replace dev eth root tbf rate 256kbit burst 4kb latency 1s");
+    }
+
+    private void queueing(String host, String arguments) {
+        Command.of(("tc -n " + namespacePrefix + host + " qdisc " + arguments).split(" "))
+                .output();
+    }
+
     private void cut(Cut cut) {
         cuts.add(cut);
         ipInNamespace(
@@ -153,6 +172,8 @@ final class Network implements AutoCloseable {
         cuts.forEach(
                 cut -> ipInNamespace(namespacePrefix + cut.from(), "neigh", "del", address(cut.to()), "dev", "eth"));
         cuts.clear();
+        delayed.forEach(host -> queueing(host, "del dev eth root"));
+        delayed.clear();
     }
 
     /** Removes the network and kills the processes that still run on its hosts. */

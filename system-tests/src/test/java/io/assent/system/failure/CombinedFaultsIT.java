@@ -1,0 +1,125 @@
+package io.assent.system.failure;
+
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.assent.demo.cluster.ClusterClient;
+import io.assent.demo.cluster.Databases;
+import io.assent.demo.cluster.LocalCluster;
+import io.assent.launcher.Polling;
+import io.assent.launcher.Server;
+import io.assent.protocol.SystemTest;
+import io.assent.system.ExtractedJar;
+import io.assent.system.RequiredProgram;
+import io.assent.system.TestJars;
+import io.assent.system.Timeouts;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+import org.springframework.boot.convert.DurationStyle;
+
+/**
+ * Transfers money under all protocols while {@link RandomFaults} are combined, and then leaves the cluster idle for the
+ * last third of the run, in which its use of resources must stay level. By default, there is one round of faults.
+ */
+@SystemTest
+class CombinedFaultsIT {
+
+    private static final long SEED = Long.getLong("assent.faults.seed", 1);
+    private static final Duration DURATION =
+            DurationStyle.detectAndParse(System.getProperty("assent.faults.duration", "15s"));
+
+    /** With the snapshot interval, this makes an hour stand for four days. The heartbeat is at its minimum. */
+    private static final Duration RETENTION = Duration.ofMinutes(15);
+
+    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+    private Path directory;
+
+    @Test
+    @Timeout(value = 4, unit = TimeUnit.HOURS)
+    void outcomesStayAtomicAndFinalAndResourcesStayLevel() throws IOException {
+        Optional<String> unavailableReason = Network.unavailableReason();
+        assumeTrue(unavailableReason.isEmpty(), () -> "No network to cut: " + unavailableReason.orElse(""));
+        new RequiredProgram("faketime", "faketime").assumeInstalled();
+        RunHistory history = new RunHistory(Path.of("target", "faults-" + SEED + ".history"));
+        Files.deleteIfExists(history.file());
+        history.announce("seed=" + SEED + " duration=" + DURATION + " logs=" + directory);
+        try (FaultyHosts hosts = new FaultyHosts(directory);
+                ChangingCluster nodes = new ChangingCluster(directory, coordinator(hosts.network()), hosts::host)) {
+            hosts.mountDisks();
+            List<String> initial = new ArrayList<>(nodes.listing("n1", "n2", "n3"));
+            initial.add("--assent.cluster.groups=2");
+            List.of("n1", "n2", "n3").forEach(id -> nodes.start(id, initial));
+            run(hosts, nodes, history);
+        }
+    }
+
+    private void run(FaultyHosts hosts, ChangingCluster nodes, RunHistory history) throws IOException {
+        try (LocalCluster cluster = new LocalCluster(
+                        nodes.members(), bank(hosts.network()), Databases.EMBEDDED, directory, hosts.network()::host);
+                KeyedTransfers transfers = new KeyedTransfers(cluster, history, RETENTION)) {
+            cluster.start();
+            cluster.all().forEach(new ClusterClient(Timeouts.REQUEST)::awaitReady);
+            transfers.start();
+            transfers.awaitRecovery();
+            RandomFaults faults = new RandomFaults(SEED, hosts, nodes, cluster, history);
+            long end = System.nanoTime() + DURATION.toNanos() * 2 / 3;
+            do {
+                faults.inject();
+                faults.repair();
+                transfers.awaitRecovery();
+            } while (System.nanoTime() - end < 0);
+            transfers.verify();
+            stayIdle(hosts, nodes, history);
+        }
+    }
+
+    private static void stayIdle(FaultyHosts hosts, ChangingCluster nodes, RunHistory history) {
+        Map<Server, ResourceUse> before =
+                nodes.members().stream().collect(Collectors.toMap(node -> node, node -> ResourceUse.of(node, hosts)));
+        Polling.pause(DURATION.dividedBy(3));
+        before.forEach((node, earlier) -> {
+            ResourceUse later = ResourceUse.of(node, hosts);
+            history.announce(node.name() + " from " + earlier + " to " + later);
+            later.assertLevelWith(earlier);
+        });
+    }
+
+    /** The network is local to this machine, so the open ports are not exposed. */
+    private static List<String> coordinator(Network network) {
+        String[] options = {
+            "-Dassent.security.open=true",
+            "-Dassent.raft.open=true",
+            "-Dassent.delivery.allowed-hosts=" + network.range(),
+            "-Dassent.log.retention=" + RETENTION,
+            "-Dassent.raft.snapshot.interval=38s",
+            "-Dassent.log.heartbeat=50ms",
+            "-Dassent.raft.space.low=64MB",
+            "-Dassent.raft.election.timeout-min=1500ms",
+            "-Dassent.raft.election.timeout-max=3s"
+        };
+        String jar = System.getProperty("assent.faults.jar");
+        return (jar == null ? TestJars.coordinator() : new ExtractedJar(Path.of(jar), List.of())).program(options);
+    }
+
+    private static List<String> bank(Network network) {
+        return TestJars.bank()
+                .program(
+                        "-Dassent.security.open=true",
+                        "-Dassent.initiator.timeout=10s",
+                        "-Dassent.participant.lookup.longest=3s",
+                        "-Dbank.transfer.allowed-hosts="
+                                + network.host("bank-a").address() + ","
+                                + network.host("bank-b").address());
+    }
+}
