@@ -85,6 +85,9 @@ antiAffinity: required
 # Spreads the pods over zones, and passes each pod's label topology.kubernetes.io/zone to assent.node.zone.
 # Kubernetes 1.35 and later copy that label from the host. Without the label, the coordinator has no zone.
 zones: false
+# Applies if zones is true. "preferred" permits an uneven spread. "required" forbids it and needs Kubernetes 1.26 or later.
+# With "required", a restarted pod can stay pending after a zone is added, because its volume cannot move.
+zoneSpread: preferred
 nodeSelector: {}
 tolerations: []
 

@@ -4,6 +4,10 @@
 {{- if not (has .Values.antiAffinity (list "required" "preferred")) }}
 {{- fail "antiAffinity must be required or preferred." }}
 {{- end }}
+{{- $zoneSpread := .Values.zoneSpread | default "preferred" }}
+{{- if not (has $zoneSpread (list "required" "preferred")) }}
+{{- fail "zoneSpread must be required or preferred." }}
+{{- end }}
 {{- $strategy := .Values.updateStrategy | default "OnDelete" }}
 {{- if not (has $strategy (list "OnDelete" "RollingUpdate")) }}
 {{- fail "updateStrategy must be OnDelete or RollingUpdate." }}
@@ -72,7 +76,13 @@ spec:
       topologySpreadConstraints:
         - topologyKey: topology.kubernetes.io/zone
           maxSkew: 1
+          {{- if eq $zoneSpread "required" }}
           whenUnsatisfiable: DoNotSchedule
+          nodeTaintsPolicy: Honor
+          {{- else }}
+          # A zonal volume ties a pod to its zone, so the pod must be able to return there even if the spread is uneven.
+          whenUnsatisfiable: ScheduleAnyway
+          {{- end }}
           labelSelector:
             matchLabels: {{- include "assent.labels" . | nindent 14 }}
       {{- end }}

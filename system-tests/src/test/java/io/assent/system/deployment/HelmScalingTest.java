@@ -84,6 +84,27 @@ class HelmScalingTest {
     }
 
     @ParameterizedTest
+    @CsvSource({
+        "'', ScheduleAnyway, ''",
+        "zoneSpread: null, ScheduleAnyway, ''",
+        "zoneSpread: required, DoNotSchedule, Honor"
+    })
+    void unevenZonesBlockAPodOnlyIfTheSpreadIsRequired(String value, String action, String taintsPolicy) {
+        JsonNode constraint = RenderedChart.withValuesFile(VALUES + "zones: true\n" + value)
+                .pod()
+                .at("/topologySpreadConstraints/0");
+
+        assertThat(constraint.path("whenUnsatisfiable").asString()).isEqualTo(action);
+        assertThat(constraint.path("nodeTaintsPolicy").asString("")).isEqualTo(taintsPolicy);
+    }
+
+    @Test
+    void rejectsAnUnknownZoneSpread() {
+        assertThatThrownBy(() -> RenderedChart.withValuesFile(VALUES, "zones=true", "zoneSpread=strict"))
+                .hasMessageContaining("zoneSpread must be required or preferred");
+    }
+
+    @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             false | 3 |     | nodes=3
             false | 0 |     | nodes=3
