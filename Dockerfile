@@ -16,8 +16,11 @@ COPY --from=layers /layers/application/ /assent/
 COPY deploy/jvm.options /assent/options
 # A training run creates an ahead-of-time class cache, which halves the startup time. The sample bank has no
 # training run and gets no cache.
-RUN if java @/assent/options -XX:AOTCacheOutput=/assent/assent.aot -cp /assent/assent.jar io.assent.coordinator.TrainingRun; \
-    then echo -XX:AOTCache=/assent/assent.aot >> /assent/options; else rm -f /assent/assent.aot*; fi; rm -rf /tmp/*
+# With AOTAdapterCaching, the cache would hold machine code that crashes on a processor with fewer features.
+RUN if java @/assent/options -XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching -XX:AOTCacheOutput=/assent/assent.aot \
+        -cp /assent/assent.jar io.assent.coordinator.TrainingRun; \
+    then echo -XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching -XX:AOTCache=/assent/assent.aot >> /assent/options; \
+    else rm -f /assent/assent.aot*; fi; rm -rf /tmp/*
 USER 10001:10001
 WORKDIR /data
 VOLUME /data
