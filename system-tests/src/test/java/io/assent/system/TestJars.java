@@ -3,6 +3,8 @@ package io.assent.system;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.demo.cluster.ClusterClient;
+import io.assent.launcher.Command;
+import io.assent.launcher.Jvm;
 import io.assent.launcher.Server;
 import io.assent.protocol.Protocol;
 import io.assent.system.BankRequests.Account;
@@ -106,12 +108,23 @@ public final class TestJars {
     }
 
     private static List<String> trainingProgram(Path executable) {
-        return ExtractedJar.extract(executable, directoryOf(executable))
-                .program((AOT ? "-XX:AOTCacheOutput=" : "-XX:ArchiveClassesAtExit=") + cacheOf(executable));
+        String option = (AOT ? "-XX:AOTCacheOutput=" : "-XX:ArchiveClassesAtExit=") + cacheOf(executable);
+        return ExtractedJar.extract(executable, directoryOf(executable)).program(withoutMachineCode(option));
     }
 
     private static ExtractedJar withCache(Path executable) {
         String option = (AOT ? "-XX:AOTCache=" : "-XX:SharedArchiveFile=") + cacheOf(executable);
-        return new ExtractedJar(directoryOf(executable).resolve(executable.getFileName()), List.of(option));
+        return new ExtractedJar(
+                directoryOf(executable).resolve(executable.getFileName()), List.of(withoutMachineCode(option)));
+    }
+
+    /** Adds the options that make a cache independent of the processor, if the JVM has them, as deploy/unpack does. */
+    private static String[] withoutMachineCode(String cacheOption) {
+        String unlock = "-XX:+UnlockDiagnosticVMOptions";
+        String noAdapters = "-XX:-AOTAdapterCaching";
+        boolean accepted = Command.of(Jvm.tool("java"), unlock, noAdapters, "-version")
+                .run()
+                .succeeded();
+        return accepted ? new String[] {unlock, noAdapters, cacheOption} : new String[] {cacheOption};
     }
 }

@@ -23,17 +23,31 @@ class JvmOptionsTest {
     private static final Path DEPLOY = Path.of("..", "deploy").toAbsolutePath();
     private static final Path OPTIONS = DEPLOY.resolve("jvm.options");
     private static final String TRIM = "-XX:TrimNativeHeapInterval=10000";
+    private static final String UNLOCK = "-XX:+UnlockDiagnosticVMOptions";
+    private static final String NO_ADAPTERS = "-XX:-AOTAdapterCaching";
 
-    /** A Java 21 launcher that rejects the option in REJECTED and creates the directory that extraction would create. */
+    /**
+     * A launcher that rejects one option, and a diagnostic option that is not unlocked. It creates the directory that
+     * extraction would create, and writes the arguments of a training run into the cache.
+     */
     private static final String JAVA_STUB = """
             #!/bin/sh
-            for argument; do
-                [ "$argument" != "$REJECTED" ] || exit 1
+            arguments=$(for word; do case $word in @*) grep ^- "${word#@}" ;; *) echo "$word" ;; esac; done)
+            for argument in $arguments; do
+                case $argument in
+                    '%s') exit 1 ;;
+                    -XX:+UnlockDiagnosticVMOptions) unlocked=true ;;
+                    -XX:-AOTAdapterCaching) [ "$unlocked" ] || exit 1 ;;
+                    -XX:AOTCacheOutput=*) echo "$arguments" >"${argument#*=}" ;;
+                esac
                 [ "$previous" != --destination ] || mkdir "$argument"
                 previous=$argument
             done
-            echo 'openjdk version "21" 2023-09-19' >&2
+            echo 'openjdk version "%d"' >&2
             """;
+
+    @TempDir
+    Path home;
 
     private static List<String> optionsIn(Path file) throws IOException {
         return Files.readAllLines(file).stream()
@@ -70,22 +84,54 @@ class JvmOptionsTest {
     @ParameterizedTest
     @ValueSource(strings = {TRIM, "-XX:+UseTransparentHugePages"})
     @SystemTest
-    void unpackOmitsOnlyTheOptionThatTheJvmRejects(String rejected, @TempDir Path home) throws IOException {
-        Path java = Files.writeString(Files.createDirectory(home.resolve("bin")).resolve("java"), JAVA_STUB);
-        Files.setPosixFilePermissions(java, PosixFilePermissions.fromString("rwx------"));
-        Path jar = Files.createFile(home.resolve("coordinator.jar"));
-        Path unpacked = home.resolve("unpacked");
+    void unpackOmitsOnlyTheOptionThatTheJvmRejects(String rejected) throws IOException {
+        String output = unpack(21, rejected);
 
-        String output = Command.of(DEPLOY.resolve("unpack").toString(), jar.toString(), unpacked.toString())
-                .environment(variables -> {
-                    variables.put("JAVA_HOME", home.toString());
-                    variables.put("REJECTED", rejected);
-                })
-                .output();
-
-        assertThat(optionsIn(unpacked.resolve("options")))
+        assertThat(optionsIn(home.resolve("unpacked/options")))
                 .doesNotContain(rejected)
                 .hasSameSizeAs(optionsIn(OPTIONS));
         assertThat(output).contains("Omitting " + rejected);
+    }
+
+    @Test
+    @SystemTest
+    void unpackCreatesAndUsesTheCacheWithoutMachineCode() throws IOException {
+        unpack(25, "");
+
+        assertThat(optionsIn(home.resolve("unpacked/assent.aot"))).containsSubsequence(UNLOCK, NO_ADAPTERS);
+        assertThat(optionsIn(home.resolve("unpacked/options"))).containsSubsequence(UNLOCK, NO_ADAPTERS);
+    }
+
+    @Test
+    @SystemTest
+    void unpackCreatesTheCacheOnAJvmWithoutAdapterCaching() throws IOException {
+        String output = unpack(25, NO_ADAPTERS);
+
+        assertThat(home.resolve("unpacked/options"))
+                .content()
+                .contains("-XX:AOTCache=")
+                .doesNotContain(UNLOCK, NO_ADAPTERS);
+        assertThat(output).contains("Omitting " + NO_ADAPTERS);
+    }
+
+    @Test
+    void theImageCreatesAndUsesTheCacheWithoutMachineCode() throws IOException {
+        assertThat(Files.readAllLines(DEPLOY.resolveSibling("Dockerfile")))
+                .filteredOn(line -> line.contains("-XX:AOTCache"))
+                .hasSize(2)
+                .allSatisfy(line -> assertThat(line).contains(UNLOCK + " " + NO_ADAPTERS));
+    }
+
+    private String unpack(int javaVersion, String rejected) throws IOException {
+        Path java = Files.createDirectory(home.resolve("bin")).resolve("java");
+        Files.writeString(java, JAVA_STUB.formatted(rejected, javaVersion));
+        Files.setPosixFilePermissions(java, PosixFilePermissions.fromString("rwx------"));
+        Path jar = Files.createFile(home.resolve("coordinator.jar"));
+        return Command.of(
+                        DEPLOY.resolve("unpack").toString(),
+                        jar.toString(),
+                        home.resolve("unpacked").toString())
+                .environment(variables -> variables.put("JAVA_HOME", home.toString()))
+                .output();
     }
 }
