@@ -16,6 +16,10 @@ nodes: 3
 # change nodes, and keep it from then on. With this value, a pod without data always joins the running cluster.
 initialNodes: null
 
+# Creates the cluster from backups, which you copy into pod 0 while it waits. Requires empty volumes, and initialNodes equal
+# to nodes. Set it back to false once all pods are ready. See "Restoring from backups" in docs/operating/kubernetes.md.
+restore: false
+
 # A secret of at least 32 characters that coordinators, participants and clients share. It grants every permission.
 # Prefer existingSecret, the name of a Secret with the key "secret". Leave both empty to use roles only.
 secret: ""

@@ -17,6 +17,7 @@
 {{- $installed = lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
 {{- end }}
 {{- include "assent.checkScaling" (list . $installed) }}
+{{- include "assent.checkRestore" . }}
 {{- $scheme := include "assent.scheme" . | upper }}
 apiVersion: apps/v1
 kind: StatefulSet
@@ -92,10 +93,28 @@ spec:
       {{- with .Values.tolerations }}
       tolerations: {{- toYaml . | nindent 8 }}
       {{- end }}
+      {{- if .Values.restore }}
+      initContainers:
+        - name: restore
+          {{- include "assent.container" . | nindent 10 }}
+          command:
+            - sh
+            - -ec
+            - |
+              {{- include "assent.awaitBackups" . | nindent 14 }}
+            - restore
+            - /data
+            - /restore
+          env:
+            - name: POD
+              valueFrom: {fieldRef: {fieldPath: metadata.name}}
+          volumeMounts:
+            - {name: data, mountPath: /data, readOnly: true}
+            - {name: restore, mountPath: /restore}
+      {{- end }}
       containers:
         - name: coordinator
-          image: "{{ required "Set image.repository." .Values.image.repository }}:{{ include "assent.scalar" (list "image.tag" (.Values.image.tag | default .Chart.AppVersion)) }}"
-          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          {{- include "assent.container" . | nindent 10 }}
           args:
             {{- include "assent.arguments" . | trim | nindent 12 }}
           env:
@@ -126,16 +145,14 @@ spec:
             httpGet: {path: /actuator/health/readiness, port: http, scheme: {{ $scheme }}}
             periodSeconds: 5
             timeoutSeconds: 5
-          resources: {{- toYaml .Values.resources | nindent 12 }}
-          securityContext:
-            readOnlyRootFilesystem: true
-            allowPrivilegeEscalation: false
-            capabilities: {drop: [ALL]}
           # No mount uses subPath, because Kubernetes does not update such a mount when its Secret changes.
           volumeMounts:
             - {name: data, mountPath: /data}
             - {name: tmp, mountPath: /tmp}
             - {name: join, mountPath: /join, readOnly: true}
+            {{- if .Values.restore }}
+            - {name: restore, mountPath: /restore, readOnly: true}
+            {{- end }}
             {{- if include "assent.secret" . }}
             - {name: secret, mountPath: /secret, readOnly: true}
             {{- end }}
@@ -158,6 +175,11 @@ spec:
           emptyDir: {}
         - name: join
           configMap: {name: {{ .Release.Name }}-join}
+        {{- if .Values.restore }}
+        # The backups are deleted with the pod, so a pod that gets a new volume later cannot restore outdated ones.
+        - name: restore
+          emptyDir: {}
+        {{- end }}
         {{- with include "assent.secret" . }}
         - name: secret
           secret: {secretName: {{ quote . }}}

@@ -18,7 +18,9 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
@@ -31,8 +33,8 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Tests the scaling of a cluster of processes that run with the chart's arguments and files. The pods' names resolve to
- * the loopback address, and each pod has ports of its own.
+ * Tests the scaling and the restore of a cluster of processes that run with the chart's arguments and files. The pods'
+ * names resolve to the loopback address, and each pod has ports of its own.
  */
 @EnabledOnOs(
         value = OS.LINUX,
@@ -89,6 +91,57 @@ class HelmScalingIT {
         }
     }
 
+    @Test
+    void threePodsRestoreABackupAfterADamagedCopyAndThenSurviveALostVolume() throws IOException {
+        RenderedChart restoring = RenderedChart.withValuesFile(VALUES, "restore=true", "initialNodes=3");
+        Path data = directory.resolve("data-tx-0");
+        Path backups = Files.createDirectories(directory.resolve("pod/restore"));
+        Command init = RestoreContainer.command(restoring, "tx-0", data, backups);
+        try (ServerGroup servers = new ServerGroup(directory)) {
+            Server lost = start(servers, RenderedChart.withValuesFile(VALUES, "nodes=1"), 0);
+            awaitReady(lost);
+            await("", cluster -> cluster.at("/groups/0/incarnation").isString());
+            String transaction = "/v1/transactions/"
+                    + json("POST", "/v1/transactions", "{}").path("id").asString();
+            send("POST", transaction + "/commit", "{\"branches\":[]}");
+            awaitCommitted(transaction);
+            byte[] backup = send("POST", "/v1/cluster/groups/0/snapshot", "");
+            lost.kill();
+            FileSystemUtils.deleteRecursively(data);
+
+            List<Server> others = List.of(start(servers, restoring, 1), start(servers, restoring, 2));
+            upload(init, backups, Arrays.copyOf(backup, backup.length / 2));
+            Server first = start(servers, restoring, 0);
+            assertThat(first.awaitExit(Timeouts.CONDITION)).isTrue();
+            assertThat(first.log()).content().contains("cannot be used");
+
+            upload(init, backups, backup);
+            first.start();
+            awaitReady(first);
+            others.forEach(HelmScalingIT::awaitReady);
+            awaitCommitted(transaction);
+
+            first.kill();
+            assertThat(init.output()).contains("Skipping the restore");
+            FileSystemUtils.deleteRecursively(data);
+            awaitReady(start(servers, RenderedChart.withValuesFile(VALUES, "initialNodes=3"), 0));
+            awaitCommitted(transaction);
+        }
+    }
+
+    private static void upload(Command init, Path backups, byte[] backup) throws IOException {
+        Files.write(backups.resolve("group-0.backup"), backup);
+        Files.createFile(backups.resolve("ready"));
+        assertThat(init.output()).contains("Waiting for the backups");
+    }
+
+    private void awaitCommitted(String transaction) {
+        Polling.until(
+                transaction + " is committed",
+                Timeouts.CONDITION,
+                () -> json("GET", transaction, "").path("outcome").asString("").equals("COMMITTED"));
+    }
+
     private Command.Result scaleDown() throws IOException {
         return ScaleDownScript.run(directory, 1, url(0).toString(), Timeouts.CONDITION.toSeconds());
     }
@@ -100,7 +153,9 @@ class HelmScalingIT {
         volumes.put("shared", Map.of("secret", ScaleDownScript.SECRET));
         Path join = Files.createDirectories(root.resolve("join"));
         for (Map.Entry<String, String> file : chart.joinFiles().entrySet()) {
-            Files.writeString(join.resolve(file.getKey()), withLocalPorts(file.getValue()));
+            String content = withLocalPorts(file.getValue()).replace("=/restore", "=" + root.resolve("restore"));
+            Path update = Files.writeString(join.resolve("update"), content);
+            Files.move(update, join.resolve(file.getKey()), StandardCopyOption.ATOMIC_MOVE);
         }
         Path hosts = Files.writeString(
                 directory.resolve("hosts-" + pod), "127.0.0.1 localhost " + host(0) + " " + host(1) + " " + host(2));
@@ -149,17 +204,24 @@ class HelmScalingIT {
     }
 
     private JsonNode call(String method, String path, String body) {
-        HttpRequest request = HttpRequest.newBuilder(url(0).resolve("/v1/cluster" + path))
+        return json(method, "/v1/cluster" + path, body);
+    }
+
+    private JsonNode json(String method, String path, String body) {
+        return JsonMapper.shared().readTree(send(method, path, body));
+    }
+
+    private byte[] send(String method, String path, String body) {
+        HttpRequest request = HttpRequest.newBuilder(url(0).resolve(path))
                 .header("Authorization", "Bearer " + ScaleDownScript.SECRET)
                 .header("Content-Type", "application/json")
                 .method(method, HttpRequest.BodyPublishers.ofString(body))
                 .timeout(Timeouts.CONDITION)
                 .build();
         try (HttpClient client = HttpClient.newHttpClient()) {
-            return JsonMapper.shared()
-                    .readTree(client.sendAsync(request, HttpResponse.BodyHandlers.ofString())
-                            .join()
-                            .body());
+            return client.sendAsync(request, HttpResponse.BodyHandlers.ofByteArray())
+                    .join()
+                    .body();
         }
     }
 }
