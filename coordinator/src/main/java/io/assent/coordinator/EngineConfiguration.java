@@ -3,6 +3,7 @@ package io.assent.coordinator;
 import io.assent.coordinator.catalog.CatalogBootstrap;
 import io.assent.coordinator.catalog.CatalogTasks;
 import io.assent.coordinator.catalog.ReplicaHost;
+import io.assent.coordinator.catalog.ReplicaSizes;
 import io.assent.coordinator.delivery.HorizonSource;
 import io.assent.coordinator.leader.Archive;
 import io.assent.coordinator.leader.Capacity;
@@ -27,6 +28,7 @@ import io.assent.coordinator.raft.LogProperties;
 import io.assent.coordinator.raft.MarkerVersion;
 import io.assent.coordinator.raft.PeerCredentials;
 import io.assent.coordinator.raft.RaftNode;
+import io.assent.coordinator.raft.ReplicaFootprint;
 import io.assent.coordinator.raft.Topology;
 import io.assent.coordinator.routing.ClusterLayout;
 import io.assent.coordinator.routing.ClusterProperties;
@@ -106,6 +108,11 @@ class EngineConfiguration {
     @Bean
     MarkerVersion storedVersion(NodeProperties node, LogProperties properties) {
         return new MarkerVersion(node.dataDir(), properties.marker());
+    }
+
+    @Bean
+    ReplicaSizes replicaSizes(NodeProperties node) {
+        return new ReplicaFootprint(node.dataDir())::bytesOf;
     }
 
     /** Exposes only the logs, so that transaction processing does not depend on the Raft node. */

@@ -4,6 +4,7 @@ import static org.mockito.Mockito.mock;
 import static org.mockito.Mockito.when;
 
 import io.assent.coordinator.catalog.ReplicaHost;
+import io.assent.coordinator.catalog.ReplicaSizes;
 import io.assent.coordinator.leader.Backups;
 import io.assent.coordinator.leader.Logs;
 import io.assent.coordinator.leader.ReplicaSets;
@@ -88,6 +89,11 @@ class FakeCoordinator {
     @Bean
     ReplicaSets replicaSets() {
         return mock(ReplicaSets.class);
+    }
+
+    @Bean
+    ReplicaSizes replicaSizes() {
+        return group -> 1_000;
     }
 
     @Bean
