@@ -1029,6 +1029,100 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+  /v1/cluster/plan:
+    post:
+      tags:
+      - cluster
+      summary: Plan a change without making it
+      description: The body names exactly one change. Returns 409 if the cluster would
+        reject that change.
+      operationId: planChange
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/PlanRequest"
+            example:
+              drain: n3
+        required: false
+      responses:
+        "200":
+          description: The steps that the cluster would take
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/PlanView"
+        "400":
+          description: "urn:assent:problem:invalid-request: Invalid request; urn:assent:problem:malformed-id:\
+            \ Malformed transaction ID; urn:assent:problem:endpoint-not-allowed: Endpoint\
+            \ not allowed"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "401":
+          description: "urn:assent:problem:unauthenticated: Authentication required"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "403":
+          description: "urn:assent:problem:forbidden: Permission denied"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "404":
+          description: "urn:assent:problem:not-found: Transaction not found"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "409":
+          description: "urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+            \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
+            \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
+            \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
+            \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
+            \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
+            \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "410":
+          description: "urn:assent:problem:expired: Transaction outcome expired"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "413":
+          description: "urn:assent:problem:too-large: Request too large"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "422":
+          description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
+            \ used"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "429":
+          description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "503":
+          description: "urn:assent:problem:no-quorum: No leader reachable; urn:assent:problem:not-ready:\
+            \ Node not ready"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
   /v1/cluster/nodes:
     post:
       tags:
@@ -2460,6 +2554,92 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+  /v1/cluster/measurements:
+    get:
+      tags:
+      - cluster
+      summary: Get the clock and the disk usage of each node
+      description: Needs no leader. The size of a new replica approaches that of its
+        leader while the group is copied.
+      operationId: getMeasurements
+      responses:
+        "200":
+          description: The measurements of the nodes that responded
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/MeasurementsView"
+        "400":
+          description: "urn:assent:problem:invalid-request: Invalid request; urn:assent:problem:malformed-id:\
+            \ Malformed transaction ID; urn:assent:problem:endpoint-not-allowed: Endpoint\
+            \ not allowed"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "401":
+          description: "urn:assent:problem:unauthenticated: Authentication required"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "403":
+          description: "urn:assent:problem:forbidden: Permission denied"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "404":
+          description: "urn:assent:problem:not-found: Transaction not found"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "409":
+          description: "urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+            \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
+            \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
+            \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
+            \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
+            \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
+            \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "410":
+          description: "urn:assent:problem:expired: Transaction outcome expired"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "413":
+          description: "urn:assent:problem:too-large: Request too large"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "422":
+          description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
+            \ used"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "429":
+          description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "503":
+          description: "urn:assent:problem:no-quorum: No leader reachable; urn:assent:problem:not-ready:\
+            \ Node not ready"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
   /v1/cluster/layout:
     get:
       tags:
@@ -3006,6 +3186,34 @@ components:
             type: string
       required:
       - transactions
+    PlanRequest:
+      type: object
+      properties:
+        drain:
+          type: string
+          description: the id of a node to drain
+        cancelDrain:
+          type: string
+          description: the id of a node whose drain to cancel
+        remove:
+          type: string
+          description: the id of a node to remove
+        force:
+          type: boolean
+          description: whether to remove a node that does not respond; only together
+            with remove
+        groups:
+          type: integer
+          format: int32
+          description: the number of groups; may be combined with replicas
+        replicas:
+          type: integer
+          format: int32
+          description: the number of replicas of each group
+        version:
+          type: integer
+          format: int32
+          description: the cluster version
     JoinForm:
       type: object
       properties:
@@ -3425,6 +3633,74 @@ components:
       required:
       - slots
       - version
+    MeasurementsNode:
+      type: object
+      properties:
+        id:
+          type: string
+          description: the node id
+        clockMillis:
+          type: integer
+          format: int64
+          description: "the time of the clock that the node uses, in epoch milliseconds"
+        clockOffsetMillis:
+          type: integer
+          format: int64
+          description: how far that clock is ahead of the first node's
+        clockErrorMillis:
+          type: integer
+          format: int64
+          description: "the maximum error of the offset, which is half of the round\
+            \ trip"
+        roomBytes:
+          type: integer
+          format: int64
+          description: the free disk space above the node's reserve
+        replicas:
+          type: array
+          description: the node's replicas
+          items:
+            $ref: "#/components/schemas/MeasurementsReplica"
+      required:
+      - clockErrorMillis
+      - clockMillis
+      - clockOffsetMillis
+      - id
+      - replicas
+      - roomBytes
+    MeasurementsReplica:
+      type: object
+      properties:
+        group:
+          type: integer
+          format: int32
+          description: the group number
+        bytes:
+          type: integer
+          format: int64
+          description: "the size of the latest snapshot and the log files after it,\
+            \ or the received part of a new snapshot"
+      required:
+      - bytes
+      - group
+    MeasurementsView:
+      type: object
+      properties:
+        nodes:
+          type: array
+          description: "the nodes that responded, starting with the one that received\
+            \ the request"
+          items:
+            $ref: "#/components/schemas/MeasurementsNode"
+        missing:
+          type: array
+          description: the nodes that did not contribute their data; empty if all
+            nodes responded
+          items:
+            $ref: "#/components/schemas/MissingNodeView"
+      required:
+      - missing
+      - nodes
     ActivityAbortCount:
       type: object
       properties:
@@ -4091,6 +4367,46 @@ components:
       - node
       - transaction
       - type
+    PlanStep:
+      type: object
+      properties:
+        action:
+          type: string
+          description: "CREATE_REPLICA, COPY_REPLICA, REMOVE_REPLICA, MOVE_SLOTS,\
+            \ DRAIN_NODE, ACTIVATE_NODE, REMOVE_NODE, SET_REPLICAS or RAISE_VERSION;\
+            \ later versions may add values"
+        group:
+          type: integer
+          format: int32
+          description: "the affected group, which for MOVE_SLOTS is the source; null\
+            \ if there is none"
+        node:
+          type: string
+          description: the affected node; null if there is none
+        description:
+          type: string
+          description: a human-readable description of the step
+      required:
+      - action
+      - description
+    PlanView:
+      type: object
+      properties:
+        steps:
+          type: array
+          description: "the steps, including those that remain of earlier requests;\
+            \ steps of different groups may overlap"
+          items:
+            $ref: "#/components/schemas/PlanStep"
+        waitingFor:
+          type: string
+          description: an obstacle that would halt the change after it is accepted;
+            null if none is known
+        layout:
+          $ref: "#/components/schemas/LayoutView"
+          description: the layout after the last step; null for a change of the version
+      required:
+      - steps
     AttentionCode:
       type: string
       enum:

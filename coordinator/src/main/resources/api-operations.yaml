@@ -265,6 +265,28 @@ GET /v1/cluster/layout:
       description: The layout
       content: {application/json: {schema: {$ref: "#/components/schemas/LayoutView"}}}
 
+GET /v1/cluster/measurements:
+  operationId: getMeasurements
+  tags: [cluster]
+  summary: Get the clock and the disk usage of each node
+  description: >-
+    Needs no leader. The size of a new replica approaches that of its leader while the group is copied.
+  responses:
+    "200":
+      description: The measurements of the nodes that responded
+      content: {application/json: {schema: {$ref: "#/components/schemas/MeasurementsView"}}}
+
+POST /v1/cluster/plan:
+  operationId: planChange
+  tags: [cluster]
+  summary: Plan a change without making it
+  description: >-
+    The body names exactly one change. Returns 409 if the cluster would reject that change.
+  responses:
+    "200":
+      description: The steps that the cluster would take
+      content: {application/json: {schema: {$ref: "#/components/schemas/PlanView"}}}
+
 POST /v1/cluster/nodes:
   operationId: registerNode
   tags: [cluster]

@@ -101,6 +101,8 @@ class ApiDescriptionTest {
                         "getCluster",
                         "changeCluster",
                         "getLayout",
+                        "getMeasurements",
+                        "planChange",
                         "registerNode",
                         "drainNode",
                         "cancelDrain",

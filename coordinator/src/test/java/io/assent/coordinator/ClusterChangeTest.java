@@ -1,5 +1,6 @@
 package io.assent.coordinator;
 
+import static com.github.tomakehurst.wiremock.client.WireMock.get;
 import static com.github.tomakehurst.wiremock.client.WireMock.okJson;
 import static com.github.tomakehurst.wiremock.client.WireMock.post;
 import static com.github.tomakehurst.wiremock.core.WireMockConfiguration.options;
@@ -10,6 +11,7 @@ import com.github.tomakehurst.wiremock.WireMockServer;
 import io.assent.coordinator.catalog.CatalogTasks;
 import io.assent.coordinator.leader.Log;
 import io.assent.protocol.api.LayoutView;
+import io.assent.protocol.api.MeasurementsView;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.cluster.NodeReport;
 import io.assent.protocol.state.ClusterCodec;
@@ -57,6 +59,7 @@ class ClusterChangeTest {
     private static final String LAYOUT = CLUSTER + "/layout";
     private static final String NODES = CLUSTER + "/nodes";
     private static final String CATALOG = CLUSTER + "/catalog";
+    private static final String PLAN = CLUSTER + "/plan";
     private static final String KEYS = CLUSTER + "/keys";
     private static final SlotPart PART = new SlotPart(1, new SlotRange(0, 9));
     private static final String PAGE = ClusterCodec.toText(new LogRecord.Imported(PART, null, List.of(), true));
@@ -162,6 +165,63 @@ class ClusterChangeTest {
     }
 
     @Test
+    void planListsTheStepsAndChangesNothing() {
+        LayoutView before = layoutIn(api.get(LAYOUT));
+
+        Api.Reply plan = api.post(PLAN, "{'groups':4}").expect(200);
+
+        assertThat(plan.body().findValuesAsString("description"))
+                .contains("Create group 3 on node n1", "Move 4096 slots from group 0 to group 3");
+        assertThat(plan.text("/layout/groups/3/slots")).isEqualTo("4096");
+        assertThat(layoutIn(api.get(LAYOUT)).groups()).isEqualTo(before.groups());
+    }
+
+    @Test
+    void planOfAnUnsafeChangeIsRejectedLikeTheChange() {
+        assertThat(api.post(PLAN, "{'drain':'n1'}")
+                        .expect(ProblemType.CLUSTER_CONFLICT)
+                        .text("/detail"))
+                .isEqualTo(detailOf(api.post(NODES + "/n1/drain", "")));
+        assertThat(detailOf(api.post(PLAN, "{'groups':1000}"))).contains("the maximum is 64 per node");
+    }
+
+    @Test
+    void planRequiresExactlyOneValidChange() {
+        for (String body : List.of(
+                "",
+                "{}",
+                "{'drain':'n1','groups':2}",
+                "{'drain':'n1','force':true}",
+                "{'remove':'n~'}",
+                "{'groups':0}",
+                "{'version':-1}")) {
+            api.post(PLAN, body).expect(ProblemType.INVALID_REQUEST);
+        }
+    }
+
+    @Test
+    void measurementsCompareTheClocksOfTheNodes() {
+        String path = CLUSTER + "/measurements";
+        long ahead = System.currentTimeMillis() + Duration.ofDays(2).toMillis();
+        MeasurementsView other =
+                new MeasurementsView(List.of(new MeasurementsView.Node("n2", ahead, 0, 0, 0, List.of())), List.of());
+        OTHER.stubFor(get(path).willReturn(okJson(JsonMapper.shared().writeValueAsString(other))));
+        otherHosts();
+        register().expect(202);
+
+        await().atMost(Duration.ofMinutes(1)).untilAsserted(() -> {
+            Api.Reply reply = api.get(path).expect(200);
+            assertThat(reply.text("/nodes/0/replicas/0/bytes")).isEqualTo("1000");
+            assertThat(Duration.ofMillis(
+                            reply.body().at("/nodes/1/clockOffsetMillis").asLong(0)))
+                    .isBetween(Duration.ofHours(47), Duration.ofHours(49));
+        });
+
+        api.post(NODES + "/n2/drain", "").expect(202);
+        api.delete(NODES + "/n2").expect(202);
+    }
+
+    @Test
     void rejectsAnUnsafeChangeAndNamesTheObstacle(CapturedOutput output) {
         long epoch = layoutIn(api.get(LAYOUT)).epoch();
         int logged = output.getAll().length();
@@ -208,6 +268,7 @@ class ClusterChangeTest {
         group.loseLeader();
 
         register().expect(ProblemType.NO_QUORUM);
+        api.post(PLAN, "{'groups':4}").expect(ProblemType.NO_QUORUM);
         api.post(NODES + "/n1/drain", "").expect(ProblemType.NO_QUORUM);
         api.delete(NODES + "/n1/drain").expect(ProblemType.NO_QUORUM);
         api.delete(NODES + "/n1").expect(ProblemType.NO_QUORUM);

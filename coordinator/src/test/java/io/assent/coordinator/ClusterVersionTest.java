@@ -89,6 +89,15 @@ class ClusterVersionTest {
     }
 
     @Test
+    void planOfAVersionPersistsNothing() {
+        assertThat(api.post(CLUSTER + "/plan", "{'version':2}").expect(200).text("/steps/0/description"))
+                .isEqualTo("Raise the cluster version from 0 to 2");
+        api.post(CLUSTER + "/plan", "{'version':3}").expect(ProblemType.CLUSTER_CONFLICT);
+
+        assertThat(stored.get()).isZero();
+    }
+
+    @Test
     void rejectsAnInvalidVersion() {
         for (String body : new String[] {"{}", "{'version':-1}", "{'version':'one'}", "{'version':1,'groups':2}"}) {
             api.patch(CLUSTER, body).expect(ProblemType.INVALID_REQUEST);

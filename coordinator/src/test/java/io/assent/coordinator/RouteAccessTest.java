@@ -82,6 +82,8 @@ class RouteAccessTest {
             Map.entry("PATCH /v1/cluster", "OPERATOR"),
             Map.entry("GET /v1/cluster/slots", EVERY_CLIENT),
             Map.entry("GET /v1/cluster/layout", "OPERATOR VIEWER"),
+            Map.entry("GET /v1/cluster/measurements", "OPERATOR VIEWER"),
+            Map.entry("POST /v1/cluster/plan", "OPERATOR"),
             Map.entry("POST /v1/cluster/nodes", "NODE"),
             Map.entry("DELETE /v1/cluster/nodes/{id}", "OPERATOR"),
             Map.entry("POST /v1/cluster/nodes/{id}/drain", "OPERATOR"),

@@ -5,6 +5,7 @@ import io.assent.coordinator.catalog.CatalogForms.SyncForm;
 import io.assent.coordinator.leader.Log;
 import io.assent.coordinator.leader.Logs;
 import io.assent.coordinator.routing.ClusterLayout;
+import io.assent.protocol.api.PlanView;
 import io.assent.protocol.cluster.ClusterRequests;
 import io.assent.protocol.cluster.NodeReport;
 import io.assent.protocol.cluster.Planner;
@@ -100,18 +101,11 @@ final class CatalogLeader {
      * @throws UnsafeRequestException if the request is rejected
      */
     Optional<Catalog> change(Log log, BiFunction<Catalog, Survey, Catalog> request) {
-        if (log.state().version() < ClusterVersion.MEMBERSHIP) {
-            throw new UnsafeRequestException("The cluster has version "
-                    + log.state().version() + ", but changing it"
-                    + " requires version " + ClusterVersion.MEMBERSHIP + ". Upgrade all nodes, and raise the version"
-                    + " with PATCH /v1/cluster.");
-        }
+        requireVersion(log);
         Survey survey = survey(latest(), node -> SyncForm.PROBE);
         for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
             Catalog current = latest();
-            Catalog base = current.isStored()
-                    ? current
-                    : ClusterRequests.seed(current, new SecureRandom().nextLong() | 1, survey);
+            Catalog base = seeded(current, survey);
             Catalog changed = request.apply(base, survey);
             if (changed.equals(base) && current.isStored()) {
                 return Optional.of(current);
@@ -122,6 +116,33 @@ final class CatalogLeader {
             }
         }
         return Optional.empty();
+    }
+
+    /**
+     * Returns the steps that would follow a request, and stores nothing.
+     *
+     * @throws UnsafeRequestException if {@link #change} would reject the request
+     */
+    PlanView plan(Log log, BiFunction<Catalog, Survey, Catalog> request) {
+        requireVersion(log);
+        Survey survey = survey(latest(), node -> SyncForm.PROBE);
+        Catalog base = seeded(latest(), survey);
+        Catalog changed = request.apply(base, survey);
+        requireRoom(base, changed);
+        return PlanViews.of(base, changed.withNextEpoch(), survey);
+    }
+
+    private static Catalog seeded(Catalog current, Survey survey) {
+        return current.isStored() ? current : ClusterRequests.seed(current, new SecureRandom().nextLong() | 1, survey);
+    }
+
+    private static void requireVersion(Log log) {
+        if (log.state().version() < ClusterVersion.MEMBERSHIP) {
+            throw new UnsafeRequestException("The cluster has version "
+                    + log.state().version() + ", but changing it"
+                    + " requires version " + ClusterVersion.MEMBERSHIP + ". Upgrade all nodes, and raise the version"
+                    + " with PATCH /v1/cluster.");
+        }
     }
 
     private static void requireRoom(Catalog before, Catalog after) {

@@ -11,6 +11,7 @@ import io.assent.coordinator.routing.NodeProperties;
 import io.assent.coordinator.routing.RefusedRequestException;
 import io.assent.coordinator.security.Caller;
 import io.assent.protocol.api.LayoutView;
+import io.assent.protocol.api.PlanRequest;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.cluster.ClusterRequests;
 import io.assent.protocol.cluster.NodeReport;
@@ -136,17 +137,49 @@ public final class ChangeRequests {
 
     /** Sets the number of groups, the number of replicas, or both. */
     public ResponseEntity<?> resize(@Nullable Integer groups, @Nullable Integer replicas, HttpServletRequest request) {
-        requireBetweenOneAnd(Catalog.MAX_GROUPS, groups, "groups");
-        requireBetweenOneAnd(ClusterRequests.MAX_REPLICAS, replicas, "replicas");
         return change(
                 request,
                 "An operator resizes the cluster: groups=" + Objects.toString(groups, "unchanged") + " replicas="
                         + Objects.toString(replicas, "unchanged"),
-                (catalog, survey) -> ClusterRequests.resize(
-                        catalog,
-                        Objects.requireNonNullElse(groups, catalog.groups().size()),
-                        Objects.requireNonNullElse(replicas, catalog.replicas()),
-                        survey));
+                resizing(groups, replicas));
+    }
+
+    /** Returns the plan of a request that names one change of the nodes, groups or replicas. Changes nothing. */
+    public ResponseEntity<?> plan(PlanRequest body, HttpServletRequest request) {
+        BiFunction<Catalog, Survey, Catalog> change = changeOf(body);
+        return routing.atLeader(0, IncomingRequest.of(request), Duration.ZERO, group -> {
+            try {
+                return logs.of(0).map(log -> ResponseEntity.ok(leader.plan(log, change)));
+            } catch (UnsafeRequestException e) {
+                throw RefusedRequestException.of(ProblemType.CLUSTER_CONFLICT, String.valueOf(e.getMessage()));
+            }
+        });
+    }
+
+    private static BiFunction<Catalog, Survey, Catalog> changeOf(PlanRequest body) {
+        if (body.drain() != null) {
+            String id = checked(body.drain(), "drain");
+            return (catalog, survey) -> ClusterRequests.drain(catalog, id, survey);
+        }
+        if (body.cancelDrain() != null) {
+            String id = checked(body.cancelDrain(), "cancelDrain");
+            return (catalog, survey) -> ClusterRequests.cancelDrain(catalog, id);
+        }
+        if (body.remove() != null) {
+            String id = checked(body.remove(), "remove");
+            return (catalog, survey) -> ClusterRequests.remove(catalog, id, Boolean.TRUE.equals(body.force()), survey);
+        }
+        return resizing(body.groups(), body.replicas());
+    }
+
+    private static BiFunction<Catalog, Survey, Catalog> resizing(@Nullable Integer groups, @Nullable Integer replicas) {
+        requireBetweenOneAnd(Catalog.MAX_GROUPS, groups, "groups");
+        requireBetweenOneAnd(ClusterRequests.MAX_REPLICAS, replicas, "replicas");
+        return (catalog, survey) -> ClusterRequests.resize(
+                catalog,
+                Objects.requireNonNullElse(groups, catalog.groups().size()),
+                Objects.requireNonNullElse(replicas, catalog.replicas()),
+                survey);
     }
 
     private static void requireBetweenOneAnd(int maximum, @Nullable Integer value, String field) {
@@ -156,9 +189,13 @@ public final class ChangeRequests {
     }
 
     private static String checked(@Nullable String id) {
+        return checked(id, "id");
+    }
+
+    private static String checked(@Nullable String id, String field) {
         if (id == null || !NodeProperties.ID.matcher(id).matches()) {
             throw RefusedRequestException.ofField(
-                    "id", "must be a node ID of 1 to 64 letters, digits, dots, dashes or underscores");
+                    field, "must be a node ID of 1 to 64 letters, digits, dots, dashes or underscores");
         }
         return id;
     }

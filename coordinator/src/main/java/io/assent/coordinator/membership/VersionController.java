@@ -69,13 +69,16 @@ final class VersionController {
             throw notPersisted(e);
         }
         if (obstacle.isPresent()) {
-            throw RefusedRequestException.of(
-                    ProblemType.CLUSTER_CONFLICT,
-                    "The cluster version cannot be set to " + version + ": " + obstacle.get()
-                            + ". A version can only be raised, and every node must be running a release that"
-                            + " supports it.");
+            throw conflict(version, obstacle.get());
         }
         return ResponseEntity.accepted().build();
+    }
+
+    static RefusedRequestException conflict(int version, String obstacle) {
+        return RefusedRequestException.of(
+                ProblemType.CLUSTER_CONFLICT,
+                "The cluster version cannot be set to " + version + ": " + obstacle
+                        + ". A version can only be raised, and every node must be running a release that supports it.");
     }
 
     /** Persists a version at another node's request, and reports this node's versions. */
@@ -89,7 +92,7 @@ final class VersionController {
         }
     }
 
-    private static int versionOf(@Nullable VersionForm body) {
+    static int versionOf(@Nullable VersionForm body) {
         Integer version = body == null ? null : body.version();
         if (version == null || version < 0) {
             throw RefusedRequestException.ofField(

@@ -84,6 +84,16 @@ final class VersionGate {
      * @return a clause that explains why nothing was changed, or empty if the version was accepted
      */
     Optional<String> raise(int version) throws IOException {
+        boolean needed = version > versionInUse();
+        Optional<String> obstacle = obstacleTo(version);
+        if (needed && obstacle.isEmpty()) {
+            persist(version);
+        }
+        return obstacle;
+    }
+
+    /** Returns a clause that explains why the cluster cannot be raised to a version, or empty. Changes nothing. */
+    Optional<String> obstacleTo(int version) {
         if (version < stored.get()) {
             return Optional.of("node " + layout.self().id() + " has already persisted version " + stored.get()
                     + ", and a version cannot be lowered");
@@ -91,12 +101,7 @@ final class VersionGate {
         if (version <= versionInUse()) {
             return Optional.empty();
         }
-        Optional<String> obstacle =
-                survey(ClusterVersion.ORIGINAL).obstacle(version, NodeVersion::supported, "supports");
-        if (obstacle.isEmpty()) {
-            persist(version);
-        }
-        return obstacle;
+        return survey(ClusterVersion.ORIGINAL).obstacle(version, NodeVersion::supported, "supports");
     }
 
     /** Persists a version if this release supports it, and returns this node's report. */

@@ -6,6 +6,7 @@ import io.assent.protocol.api.ConfirmationView;
 import io.assent.protocol.api.EventsView;
 import io.assent.protocol.api.LayoutView;
 import io.assent.protocol.api.LiveEventView;
+import io.assent.protocol.api.PlanView;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.api.TransactionsView;
 import io.swagger.v3.core.converter.ModelConverters;
@@ -60,6 +61,7 @@ class ApiDescription {
             EventsView.class,
             LayoutView.class,
             LiveEventView.class,
+            PlanView.class,
             TransactionsView.class);
 
     @Bean

@@ -15,6 +15,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -61,14 +63,25 @@ public final class OtherNodes implements DisposableBean {
      * @param timeout the timeout for each node
      */
     public <T> Responses<T> query(IncomingRequest request, Class<T> type, Duration timeout) {
-        Map<ClusterLayout.Node, CompletableFuture<T>> pending = new LinkedHashMap<>();
+        return query(request, type, timeout, Supplier::get);
+    }
+
+    /**
+     * Queries all other nodes, and lets the caller observe each call.
+     *
+     * @param caller makes the call to one node on a thread of its own, and returns the result for that node
+     */
+    public <T, R> Responses<R> query(
+            IncomingRequest request, Class<T> type, Duration timeout, Function<Supplier<T>, R> caller) {
+        Map<ClusterLayout.Node, CompletableFuture<R>> pending = new LinkedHashMap<>();
         for (ClusterLayout.Node node : layout.nodes()) {
             String url = node.url();
             if (url != null && !node.equals(layout.self()) && !request.forwarded()) {
-                pending.put(node, CompletableFuture.supplyAsync(() -> query(url, request, type, timeout), executor));
+                Supplier<T> call = () -> query(url, request, type, timeout);
+                pending.put(node, CompletableFuture.supplyAsync(() -> caller.apply(call), executor));
             }
         }
-        Responses<T> results = new Responses<>(new LinkedHashMap<>(), new ArrayList<>());
+        Responses<R> results = new Responses<>(new LinkedHashMap<>(), new ArrayList<>());
         pending.forEach((node, response) -> {
             try {
                 results.answers().put(node.id(), response.join());

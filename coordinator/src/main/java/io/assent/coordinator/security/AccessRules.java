@@ -55,6 +55,8 @@ public final class AccessRules {
             rule("PATCH", "/v1/cluster", OPERATOR),
             rule(GET, "/v1/cluster/slots", Role.values()),
             rule(GET, "/v1/cluster/layout", OPERATOR, VIEWER),
+            rule(GET, "/v1/cluster/measurements", OPERATOR, VIEWER),
+            rule(POST, "/v1/cluster/plan", OPERATOR),
             rule(POST, "/v1/cluster/nodes", NODE), // The nodes send their credential to the URL in the request.
             rule("DELETE", "/v1/cluster/nodes/{id}", OPERATOR),
             rule(POST, "/v1/cluster/nodes/{id}/drain", OPERATOR),
