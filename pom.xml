@@ -43,6 +43,7 @@
         <module>launcher</module>
         <module>transport</module>
         <module>coordinator</module>
+        <module>cli</module>
         <module>participant-sdk</module>
         <module>test-support</module>
         <module>sample-bank</module>
@@ -73,6 +74,7 @@
         <jdbi.version>3.49.5</jdbi.version>
         <mybatis.version>3.5.19</mybatis.version>
         <mybatis-spring.version>4.0.0</mybatis-spring.version>
+        <picocli.version>4.7.7</picocli.version>
         <ratis.version>3.3.0</ratis.version>
         <resilience4j.version>2.4.0</resilience4j.version>
         <rocksdb.version>10.10.1.1</rocksdb.version>
@@ -186,6 +188,11 @@
                 <groupId>org.apache.ratis</groupId>
                 <artifactId>ratis-metrics-dropwizard3</artifactId>
                 <version>${ratis.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>info.picocli</groupId>
+                <artifactId>picocli</artifactId>
+                <version>${picocli.version}</version>
             </dependency>
             <dependency>
                 <groupId>org.rocksdb</groupId>

@@ -1,0 +1,49 @@
+package io.assent.cli.change;
+
+import io.assent.cli.options.GlobalOptions;
+import io.assent.cli.output.ExitCode;
+import io.assent.protocol.api.LayoutView;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Implements {@code assent wait}. */
+@Command(name = "wait", description = "Show the progress of the running changes until they are complete.")
+public final class WaitCommand implements Callable<Integer> {
+
+    @Parameters(
+            paramLabel = "NODE",
+            converter = NodeIdConverter.class,
+            description = "New nodes that must have joined.")
+    List<String> nodes = new ArrayList<>();
+
+    @Option(names = "--timeout", paramLabel = "DURATION", description = "How long to wait. Default: 1h.")
+    Duration timeout = Duration.ofHours(1);
+
+    private final GlobalOptions options;
+
+    public WaitCommand(GlobalOptions options) {
+        this.options = options;
+    }
+
+    @Override
+    public Integer call() {
+        Progress result = new Waiter(options.printer(), timeout).await(this::progress);
+        options.printer().result(result, List.of(result.message()));
+        return ExitCode.OK.code();
+    }
+
+    private Progress progress() {
+        LayoutView layout = options.client().layout();
+        List<String> absent = nodes.stream()
+                .filter(node -> LayoutProgress.stateOf(layout, node).isEmpty())
+                .toList();
+        return absent.isEmpty()
+                ? new LayoutProgress(options.client()).of(layout, "The layout is settled.")
+                : Progress.pending("The nodes " + absent + " have not joined yet.");
+    }
+}

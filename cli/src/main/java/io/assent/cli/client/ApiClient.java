@@ -1,0 +1,127 @@
+package io.assent.cli.client;
+
+import io.assent.cli.output.CommandException;
+import io.assent.cli.output.ExitCode;
+import io.assent.protocol.api.ClusterView;
+import io.assent.protocol.api.LayoutView;
+import io.assent.protocol.api.MeasurementsView;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.net.http.HttpHeaders;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/** Sends requests to the first configured coordinator that can serve them. Every request is safe to retry. */
+public final class ApiClient implements AutoCloseable {
+
+    private static final int MAX_JSON_BYTES = 32 * 1024 * 1024;
+    private static final int ROUNDS = 2;
+    private static final Duration RETRY_PAUSE = Duration.ofSeconds(1);
+
+    private final Endpoints endpoints;
+    private final Transport transport;
+    private final Duration timeout;
+
+    /** The endpoints, starting with the one that responded last. */
+    private final LinkedHashSet<String> order;
+
+    public ApiClient(Endpoints endpoints, CredentialFiles credentials, Duration timeout) {
+        if (credentials.configuresTls() && !endpoints.secure()) {
+            throw new CommandException(
+                    ExitCode.USAGE, "TLS files are configured, but the endpoints use http. Use https URLs.");
+        }
+        this.endpoints = endpoints;
+        this.transport = new Transport(credentials, timeout);
+        this.timeout = timeout;
+        this.order = new LinkedHashSet<>(endpoints.urls());
+    }
+
+    public List<String> urls() {
+        return List.copyOf(order);
+    }
+
+    public ClusterView cluster() {
+        return send(Request.get("/v1/cluster")).as(ClusterView.class);
+    }
+
+    public LayoutView layout() {
+        return send(Request.get("/v1/cluster/layout")).as(LayoutView.class);
+    }
+
+    public MeasurementsView measurements() {
+        return send(Request.get("/v1/cluster/measurements")).as(MeasurementsView.class);
+    }
+
+    /** Returns the result of a call, or empty if the coordinator's release lacks the route. */
+    public static <T> Optional<T> ifSupported(Supplier<T> call) {
+        try {
+            return Optional.of(call.get());
+        } catch (ErrorResponseException e) {
+            if (e.isUnsupported()) {
+                return Optional.empty();
+            }
+            throw e;
+        }
+    }
+
+    /** Tries each endpoint, and then once more those that were overloaded or had no leader. */
+    public Response send(Request request) {
+        Map<String, String> failures = new LinkedHashMap<>();
+        List<String> candidates = new ArrayList<>(order);
+        for (int round = 0; round < ROUNDS && !candidates.isEmpty(); round++) {
+            Deadline.after(timeout).pause(RETRY_PAUSE.multipliedBy(round));
+            for (String url : List.copyOf(candidates)) {
+                try {
+                    return sendTo(url, request);
+                } catch (CommandException e) {
+                    if (e.exitCode() != ExitCode.UNAVAILABLE) {
+                        throw e;
+                    }
+                    failures.put(url, e.getMessage());
+                    if (!(e instanceof ErrorResponseException response && response.isTemporary())) {
+                        candidates.remove(url);
+                    }
+                }
+            }
+        }
+        String effect = request.changes() ? " The request may have taken effect, and is safe to repeat." : "";
+        throw new CommandException(ExitCode.UNAVAILABLE, String.join(" ", failures.values()) + effect);
+    }
+
+    private Response sendTo(String url, Request request) {
+        ByteArrayOutputStream body = new ByteArrayOutputStream();
+        TransferLimits limits =
+                new TransferLimits(Deadline.after(timeout), timeout, MAX_JSON_BYTES, "Request fewer results.");
+        try {
+            int status = transport.exchange(url, request, limits, body).statusCode();
+            order.addFirst(url);
+            return new Response(url, status, body.toString(StandardCharsets.UTF_8));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /**
+     * Streams a response from one node, whose URL the cluster may have reported, and returns its headers.
+     *
+     * @throws IOException if the sink fails
+     */
+    public HttpHeaders download(String url, Request request, TransferLimits limits, OutputStream sink)
+            throws IOException {
+        return transport.exchange(endpoints.admit(url), request, limits, sink).headers();
+    }
+
+    @Override
+    public void close() {
+        transport.close();
+    }
+}

@@ -1,0 +1,23 @@
+package io.assent.cli.output;
+
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.Nulls;
+import java.util.List;
+import tools.jackson.core.json.JsonWriteFeature;
+import tools.jackson.databind.json.JsonMapper;
+
+/** The JSON mapping of responses, results and backup manifests. */
+public final class Json {
+
+    /** Ignores the additional fields of later releases, rejects a missing list, and writes only ASCII. */
+    public static final JsonMapper MAPPER = JsonMapper.builder()
+            .enable(JsonWriteFeature.ESCAPE_NON_ASCII)
+            .withConfigOverride(List.class, lists -> lists.setNullHandling(JsonSetter.Value.forValueNulls(Nulls.FAIL)))
+            .build();
+
+    private Json() {}
+
+    public static String indented(Object value) {
+        return MAPPER.writerWithDefaultPrettyPrinter().writeValueAsString(value);
+    }
+}

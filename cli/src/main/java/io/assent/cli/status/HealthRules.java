@@ -1,0 +1,62 @@
+package io.assent.cli.status;
+
+import io.assent.cli.output.Text;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Determines the problems of a cluster, each with its remedy. */
+record HealthRules(long maxLag, Duration maxSkew) {
+
+    List<String> problems(List<StatusReport.Node> nodes, List<StatusReport.Group> groups) {
+        List<String> problems = new ArrayList<>();
+        groups.forEach(group -> problemOf(group).ifPresent(text -> problems.add("Group " + group.id() + " " + text)));
+        for (StatusReport.Node node : nodes) {
+            problemsOf(node, groups).forEach(text -> problems.add("Node " + node.id() + " " + text));
+        }
+        return problems;
+    }
+
+    private static boolean lacksQuorum(StatusReport.Group group) {
+        return 2 * group.responding().size() <= group.nodes().size();
+    }
+
+    private static Optional<String> problemOf(StatusReport.Group group) {
+        if (lacksQuorum(group)) {
+            return Optional.of("has no quorum. Start its nodes. If their data is lost, run \"assent backup"
+                    + " create --allow-local\" and restore.");
+        }
+        return group.leader() == null
+                ? Optional.of("has no leader. If this lasts, check the connections between the Raft addresses.")
+                : Optional.empty();
+    }
+
+    private List<String> problemsOf(StatusReport.Node node, List<StatusReport.Group> groups) {
+        if (!node.state().equals("UP")) {
+            // A removal needs a quorum.
+            return groups.stream().anyMatch(HealthRules::lacksQuorum)
+                    ? List.of("does not respond. Start it, or check the network.")
+                    : List.of("does not respond. Start it, or run \"assent remove " + node.id()
+                            + " --force\" if it will never return.");
+        }
+        List<String> problems = new ArrayList<>();
+        for (StatusReport.Group group : groups) {
+            if (group.nodes().contains(node.id()) && !group.responding().contains(node.id())) {
+                problems.add("does not serve its replica of group " + group.id() + ". If this lasts, read its log.");
+            }
+        }
+        if (node.lag() != null && node.lag() > maxLag) {
+            problems.add("lags by " + node.lag() + " entries. If this lasts, check its disk and its network.");
+        }
+        StatusReport.Skew skew = node.clockSkew();
+        if (skew != null && Math.abs(skew.millis()) - skew.errorMillis() > maxSkew.toMillis()) {
+            problems.add("has a clock skew of " + Text.duration(Duration.ofMillis(skew.millis()))
+                    + ". Correct the wrong clock, and restart its node.");
+        }
+        if (node.roomBytes() != null && node.roomBytes() <= 0) {
+            problems.add("is short of disk space. Enlarge its volume.");
+        }
+        return problems;
+    }
+}

@@ -1,0 +1,94 @@
+package io.assent.cli.status;
+
+import io.assent.cli.output.Table;
+import io.assent.cli.output.Text;
+import io.assent.protocol.api.LayoutView;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The result of {@code assent status}. A null value is unknown.
+ *
+ * @param problems the reasons why the cluster is not healthy, each with its remedy
+ */
+record StatusReport(
+        boolean healthy,
+        @Nullable Integer version,
+        List<Node> nodes,
+        List<Group> groups,
+        @Nullable LayoutView layout,
+        List<String> problems) {
+
+    /**
+     * One node.
+     *
+     * @param lag the largest number of entries by which one of its replicas trails the leader
+     */
+    record Node(
+            String id,
+            String url,
+            String state,
+            @Nullable String membership,
+            @Nullable String zone,
+            @Nullable String release,
+            List<Integer> groups,
+            List<Integer> leads,
+            @Nullable Long lag,
+            @Nullable Skew clockSkew,
+            @Nullable Long roomBytes) {}
+
+    /** How far a clock is ahead of the median of all clocks, and the maximum error of that figure. */
+    record Skew(long millis, long errorMillis) {}
+
+    /** One group. Its leader is null unless that node itself confirms the role. */
+    record Group(
+            int id,
+            @Nullable String leader,
+            long term,
+            List<String> nodes,
+            List<String> responding,
+            @Nullable Long bytes) {}
+
+    List<String> lines() {
+        Table nodeTable = new Table(
+                "NODE", "STATE", "MEMBERSHIP", "REPLICAS", "LEADS", "LAG", "SKEW", "ROOM", "ZONE", "RELEASE", "URL");
+        for (Node node : nodes) {
+            Skew skew = node.clockSkew();
+            nodeTable.row(
+                    node.id(),
+                    node.state(),
+                    node.membership(),
+                    node.groups().size(),
+                    node.leads().size(),
+                    node.lag(),
+                    skew == null ? null : Text.duration(Duration.ofMillis(skew.millis())),
+                    Text.bytes(node.roomBytes()),
+                    node.zone(),
+                    node.release(),
+                    node.url());
+        }
+        Table groupTable = new Table("GROUP", "LEADER", "TERM", "UP", "SIZE", "NODES");
+        for (Group group : groups) {
+            groupTable.row(
+                    group.id(),
+                    group.leader(),
+                    group.term(),
+                    group.responding().size() + "/" + group.nodes().size(),
+                    Text.bytes(group.bytes()),
+                    group.nodes());
+        }
+        List<String> lines = new ArrayList<>(nodeTable.lines());
+        lines.add("");
+        lines.addAll(groupTable.lines());
+        lines.add("");
+        lines.add("Cluster version: " + Objects.toString(version, "unknown"));
+        if (layout != null && !layout.settled()) {
+            lines.add("The layout is not settled. " + RemainingWork.of(layout));
+        }
+        lines.addAll(healthy ? List.of("The cluster is healthy.") : problems);
+        return lines;
+    }
+}

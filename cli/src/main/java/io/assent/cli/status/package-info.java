@@ -1,0 +1,5 @@
+/** The state and the health of the nodes and groups. */
+@NullMarked
+package io.assent.cli.status;
+
+import org.jspecify.annotations.NullMarked;

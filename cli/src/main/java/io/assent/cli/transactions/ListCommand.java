@@ -1,0 +1,70 @@
+package io.assent.cli.transactions;
+
+import io.assent.cli.client.Request;
+import io.assent.cli.options.GlobalOptions;
+import io.assent.cli.output.Printer;
+import io.assent.cli.output.Table;
+import io.assent.cli.output.Text;
+import io.assent.protocol.api.AttentionView;
+import io.assent.protocol.api.BranchView;
+import io.assent.protocol.api.FoundTransactionView;
+import io.assent.protocol.api.TransactionsView;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.stream.Stream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/** Implements {@code assent transactions list}. */
+@Command(name = "list", description = "Search the transactions of the whole cluster, newest first.")
+public final class ListCommand implements Callable<Integer> {
+
+    @Mixin
+    private final SearchOptions search = new SearchOptions();
+
+    private final GlobalOptions options;
+
+    public ListCommand(GlobalOptions options) {
+        this.options = options;
+    }
+
+    @Override
+    public Integer call() {
+        TransactionsView found = options.client()
+                .send(Request.get("/v1/transactions?" + search.query()))
+                .as(TransactionsView.class);
+        Printer printer = options.printer();
+        printer.result(found, lines(found));
+        if (found.next() != null) {
+            printer.progress("For the next page, add --cursor=" + found.next());
+        }
+        return printer.warn(found.missing().stream()
+                .map(missing -> "The list may be incomplete. " + missing.node() + ": " + missing.reason())
+                .toList());
+    }
+
+    private static List<String> lines(TransactionsView found) {
+        Table table = new Table("ID", "STATE", "PROTOCOL", "AGE", "ATTENTION", "PARTICIPANTS", "NAME");
+        List<String> advice = new ArrayList<>();
+        for (FoundTransactionView each : found.transactions()) {
+            AttentionView attention = each.attention();
+            table.row(
+                    each.id(),
+                    each.state(),
+                    each.protocol(),
+                    each.age() == null
+                            ? null
+                            : Text.duration(Duration.parse(each.age()).truncatedTo(ChronoUnit.SECONDS)),
+                    attention == null ? null : attention.code(),
+                    each.branches().stream().map(BranchView::participant).toList(),
+                    each.name());
+            if (attention != null) {
+                advice.addAll(List.of("", each.id() + ": " + attention.message(), "  " + attention.remedy()));
+            }
+        }
+        return Stream.concat(table.lines().stream(), advice.stream()).toList();
+    }
+}

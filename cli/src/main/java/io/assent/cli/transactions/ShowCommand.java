@@ -1,0 +1,53 @@
+package io.assent.cli.transactions;
+
+import io.assent.cli.client.Request;
+import io.assent.cli.options.GlobalOptions;
+import io.assent.cli.output.CommandException;
+import io.assent.protocol.api.EventsView;
+import io.assent.protocol.api.TransactionView;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Implements {@code assent transactions show}. */
+@Command(name = "show", description = "Show a transaction with its branches and its timeline.")
+public final class ShowCommand implements Callable<Integer> {
+
+    @Parameters(paramLabel = "ID", converter = TransactionIdConverter.class, description = "The transaction ID.")
+    String id = "";
+
+    @Option(names = "--local", description = "Read the endpoint's own replica, without the timeline. Needs no quorum.")
+    boolean local;
+
+    private final GlobalOptions options;
+
+    public ShowCommand(GlobalOptions options) {
+        this.options = options;
+    }
+
+    @Override
+    public Integer call() {
+        String path = "/v1/transactions/" + id;
+        TransactionView transaction = options.client()
+                .send(Request.get(path + (local ? "?consistency=local" : "")))
+                .as(TransactionView.class);
+        List<String> warnings = new ArrayList<>();
+        if (transaction.state().equals("PENDING")) {
+            warnings.add("The node cannot determine the state. Retry, and do not assume an outcome.");
+        }
+        EventsView timeline = null;
+        try {
+            timeline = local
+                    ? null
+                    : options.client().send(Request.get(path + "/events")).as(EventsView.class);
+        } catch (CommandException e) {
+            warnings.add("The timeline is not available. " + e.getMessage());
+        }
+        TransactionReport report = new TransactionReport(transaction, timeline);
+        options.printer().result(report, report.lines());
+        return options.printer().warn(warnings);
+    }
+}

@@ -1,0 +1,5 @@
+/** The commands that list, show and resolve transactions. */
+@NullMarked
+package io.assent.cli.transactions;
+
+import org.jspecify.annotations.NullMarked;

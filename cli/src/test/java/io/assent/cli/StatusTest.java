@@ -1,0 +1,69 @@
+package io.assent.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.assent.cli.output.ExitCode;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+
+/** Tests the table and the verdict of {@code assent status} against a scripted node. */
+class StatusTest {
+
+    @AutoClose
+    private final ScriptedNode node = new ScriptedNode();
+
+    @Test
+    void showsADeadNodeAndNoLeaderAlthoughTheLayoutIsSettled() {
+        roles("UNKNOWN", "FOLLOWER", "UNKNOWN");
+        node.respond(Responses.LAYOUT, 200, Responses.layout("ACTIVE"));
+
+        assertThat(node.run("status").expect(ExitCode.DEGRADED).out())
+                .containsPattern("n1 +DOWN +ACTIVE +1 +0")
+                .containsPattern("0 +- +1 +1/3")
+                .contains("Group 0 has no quorum")
+                .doesNotContain("assent remove");
+    }
+
+    @Test
+    void attributesTheSkewToTheQueriedNodeIfTheOthersAgree() {
+        roles("LEADER", "FOLLOWER", "FOLLOWER");
+        node.respond(
+                Responses.MEASUREMENTS,
+                200,
+                Responses.measurements(
+                        Responses.measured("n1", 0, 0, 0),
+                        Responses.measured("n2", -60_000, 1, 0),
+                        Responses.measured("n3", -60_000, 1, 0)));
+
+        assertThat(node.run("status").expect(ExitCode.DEGRADED).out())
+                .contains("Node n1 has a clock skew of 1m")
+                .doesNotContain("Node n2", "Node n3");
+    }
+
+    @Test
+    void doesNotMistakeASlowResponseForSkew() {
+        roles("LEADER", "FOLLOWER");
+        node.respond(
+                Responses.MEASUREMENTS,
+                200,
+                Responses.measurements(Responses.measured("n1", 0, 0, 0), Responses.measured("n2", 900, 900, 0)));
+
+        node.run("status --max-skew=100ms").expect(ExitCode.OK);
+    }
+
+    @Test
+    void reportsLagOnAReleaseWithoutLayoutAndMeasurements() {
+        roles("LEADER", "FOLLOWER");
+
+        assertThat(node.run("-o json status").expect(ExitCode.OK).json("/healthy"))
+                .isEqualTo("true");
+        assertThat(node.run("status --max-lag=6 -o json")
+                        .expect(ExitCode.DEGRADED)
+                        .json("/problems/0"))
+                .contains("n2 lags by 7");
+    }
+
+    private void roles(String... roles) {
+        node.respond(Responses.CLUSTER, 200, Responses.cluster(node.url(), roles));
+    }
+}

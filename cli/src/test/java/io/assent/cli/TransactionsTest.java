@@ -1,0 +1,85 @@
+package io.assent.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.assent.cli.output.ExitCode;
+import io.assent.protocol.api.ConfirmationView;
+import io.assent.protocol.api.MissingNodeView;
+import io.assent.protocol.api.TransactionsView;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+
+/** Tests the transaction commands against a scripted node. */
+class TransactionsTest {
+
+    private static final String ID = "0".repeat(40);
+    private static final String NAME = "a\n" + (char) 0x1b + "[2J" + (char) 0x202e + "%s";
+    private static final Map<String, Object> TRANSACTION = Map.of(
+            "id",
+            ID,
+            "state",
+            "PENDING",
+            "name",
+            NAME,
+            "branches",
+            List.of(),
+            "heuristics",
+            List.of(),
+            "group",
+            0,
+            "term",
+            1,
+            "fieldOfALaterRelease",
+            1);
+
+    @AutoClose
+    private final ScriptedNode node = new ScriptedNode();
+
+    @Test
+    void escapesControlCharactersInTablesAndKeepsThemInJson() {
+        node.respond(
+                "GET /v1/transactions?limit=50",
+                200,
+                Map.of("transactions", List.of(TRANSACTION), "missing", List.of()));
+
+        assertThat(node.run("transactions list").expect(ExitCode.OK).out())
+                .hasLineCount(2)
+                .contains("a\\u000a\\u001b[2J\\u202e%s");
+        assertThat(node.run("transactions list -o json").json("/transactions/0/name"))
+                .isEqualTo(NAME);
+    }
+
+    @Test
+    void encodesFiltersAndReportsAnIncompleteList() {
+        node.respond(
+                "GET /v1/transactions?limit=50&attention=ANY&label=a%3Ab%26c",
+                200, new TransactionsView(List.of(), "more", List.of(new MissingNodeView("n2", "Down."))));
+
+        assertThat(node.run("transactions list --attention --label a:b&c")
+                        .expect(ExitCode.DEGRADED)
+                        .err())
+                .contains("n2: Down.", "--cursor=more");
+    }
+
+    @Test
+    void warnsOfAnUndeterminedState() {
+        node.respond("GET /v1/transactions/" + ID + "?consistency=local", 202, TRANSACTION);
+
+        assertThat(node.run("transactions show --local", ID)
+                        .expect(ExitCode.DEGRADED)
+                        .err())
+                .contains("do not assume");
+    }
+
+    @Test
+    void resolutionThatNeedsASecondOperatorIsPending() {
+        node.respond("POST /v1/transactions/" + ID + "/resolution", 202, new ConfirmationView("anna", "noon"));
+
+        node.run("transactions resolve --branch b --outcome ABORTED --reason @pom.xml", ID)
+                .expect(ExitCode.PENDING);
+
+        assertThat(node.requests.getFirst()).contains("\"reason\":\"@pom.xml\"");
+    }
+}
