@@ -21,6 +21,9 @@ RUN if java @/assent/options -XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCachi
         -cp /assent/assent.jar io.assent.coordinator.TrainingRun; \
     then echo -XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching -XX:AOTCache=/assent/assent.aot >> /assent/options; \
     else rm -f /assent/assent.aot*; fi; rm -rf /tmp/*
+# The command-line tool.
+COPY cli/assent cli/target/assent.jar /opt/assent-cli/
+RUN chmod -R a+rx /opt/assent-cli && ln -s /opt/assent-cli/assent /usr/local/bin/assent
 USER 10001:10001
 WORKDIR /data
 VOLUME /data
