@@ -63,7 +63,20 @@
                     <artifactId>context-propagation</artifactId>
                     <scope>test</scope>
                 </dependency>
-                <!-- The tests start the executable jars. These two dependencies only order the build. -->
+                <!-- The tests start the executable jars. These three dependencies only order the build. -->
+                <dependency>
+                    <groupId>io.assent</groupId>
+                    <artifactId>assent-cli</artifactId>
+                    <version>${project.version}</version>
+                    <type>pom</type>
+                    <exclusions>
+                        <exclusion>
+                            <groupId>*</groupId>
+                            <artifactId>*</artifactId>
+                        </exclusion>
+                    </exclusions>
+                    <scope>test</scope>
+                </dependency>
                 <dependency>
                     <groupId>io.assent</groupId>
                     <artifactId>assent-sample-checkout</artifactId>
