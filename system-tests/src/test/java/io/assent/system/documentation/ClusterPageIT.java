@@ -8,7 +8,6 @@ import io.assent.launcher.Polling;
 import io.assent.launcher.Ports;
 import io.assent.launcher.Server;
 import io.assent.protocol.SystemTest;
-import io.assent.protocol.api.ClusterView;
 import io.assent.system.RequiredProgram;
 import io.assent.system.ServerGroup;
 import io.assent.system.TestJars;
@@ -22,7 +21,6 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Tests that the manual's cluster setup works as written. The test starts the three-node cluster of the manual from the
@@ -60,7 +58,10 @@ class ClusterPageIT {
                 servers.start(install(node));
             }
             servers.awaitReady();
-            Polling.until("the cluster has formed", Timeouts.CONDITION, () -> hasFormed(run(checks.getFirst(), first)));
+            Polling.until(
+                    "the cluster has formed",
+                    Timeouts.CONDITION,
+                    () -> shell(checks.getFirst(), first).run().succeeded());
 
             assertThat(run(checks.getLast(), first)).contains("\"outcome\":\"COMMITTED\"");
         }
@@ -91,14 +92,16 @@ class ClusterPageIT {
                 directory);
     }
 
-    private static boolean hasFormed(String response) {
-        ClusterView cluster = JsonMapper.shared().readValue(response, ClusterView.class);
-        return cluster.nodes().stream().map(ClusterView.Node::state).toList().equals(List.of("UP", "UP", "UP"))
-                && cluster.groups().getFirst().leader() != null;
+    private String run(String script, Node host) {
+        return shell(script, host).output();
     }
 
-    private String run(String script, Node host) {
-        return Command.of("sh", "-ec", localize(script, host)).output();
+    /** Returns a shell that has the command-line tool's script on its path. */
+    private Command shell(String script, Node host) {
+        return Command.of("sh", "-ec", localize(script, host)).environment(variables -> {
+            variables.put("PATH", Path.of("..", "cli").toAbsolutePath() + ":" + variables.get("PATH"));
+            variables.put("JAVA_HOME", System.getProperty("java.home"));
+        });
     }
 
     /** Replaces the example's host names, ports and directories with those of the test, as seen from one host. */
