@@ -15,8 +15,8 @@ import org.springframework.transaction.annotation.Isolation;
  *
  * <p>Failures and uncertain results are reported through return values, unless a method names an exception.
  * Only one thread calls an instance at a time.
- * While a unit of work runs, only {@link #connection}, {@link #isIntact} and {@link #restart} are
- * called.
+ * While a unit of work runs, only {@link #connection}, {@link #isIntact}, {@link #restart} and
+ * {@link #preventReuse} are called.
  */
 public interface ResourceBranch {
 
@@ -59,6 +59,9 @@ public interface ResourceBranch {
     default boolean restart(Deadline until) {
         return false;
     }
+
+    /** Makes the branch close its connection when it ends, instead of returning it to the pool. */
+    default void preventReuse() {}
 
     /** Ends and prepares the branch. Keeps the connection until the decision if the engine requires it (P8). */
     PrepareResult prepare();

@@ -87,7 +87,7 @@ final class JdbcScenarios {
                         .on("postgres")
                         .differsEverywhere(Difference.SWALLOWED_ERROR, "duplicate key", "a=10"),
                 around("a write in a read-only transaction", (shop, tx) -> tx.readOnly(() -> shop.add(1)))
-                        .on("postgres")
+                        .on("postgres", "mariadb")
                         .differs(BRANCH, Difference.READ_ONLY_WRITE, "declared read-only", "a=10")
                         .differsInInitiators(Difference.READ_ONLY_WRITE, "declared read-only", "a=10"));
     }

@@ -185,6 +185,17 @@ abstract class ParityContract {
         assertThat(state().getFirst()).isEqualTo("a=11");
     }
 
+    @Test
+    void branchOnARepositoryInterfaceAppliesToItsInheritedMethods() {
+        List<Scenario.Request> save = List.of(
+                (service, unused) -> service.bean(ShopApplication.Parts.class).save(new ShopApplication.Part()));
+
+        run(save, Mode.BRANCH, true);
+        assertThat(state()).contains("parts 0");
+        run(save, Mode.BRANCH, false);
+        assertThat(state()).contains("parts 1");
+    }
+
     @AfterEach
     void requestsLeftTheirThreadsClean() {
         assertThat(shop.bean(ShopApplication.LeftoverFilter.class).found).isEmpty();

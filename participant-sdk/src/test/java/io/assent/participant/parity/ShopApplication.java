@@ -1,5 +1,6 @@
 package io.assent.participant.parity;
 
+import io.assent.participant.Branch;
 import io.assent.participant.CleanThread;
 import jakarta.persistence.CascadeType;
 import jakarta.persistence.ElementCollection;
@@ -208,6 +209,9 @@ class ShopApplication {
         @Nullable
         Long id;
     }
+
+    @Branch
+    interface Parts extends JpaRepository<Part, Long> {}
 
     interface Items extends JpaRepository<Item, String> {
 

@@ -19,7 +19,6 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.boot.convert.DurationStyle;
 import org.springframework.core.ReactiveAdapterRegistry;
-import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.util.ClassUtils;
@@ -68,14 +67,7 @@ public final class DistributedTransactionInterceptor implements MethodIntercepto
     private AnnotatedMethod read(MethodInvocation invocation) {
         Class<?> type = SpringTransactions.targetClass(invocation);
         Method specific = AopUtils.getMostSpecificMethod(invocation.getMethod(), type);
-        DistributedTransactional annotation =
-                AnnotatedElementUtils.findMergedAnnotation(specific, DistributedTransactional.class);
-        if (annotation == null) {
-            annotation = AnnotatedElementUtils.findMergedAnnotation(type, DistributedTransactional.class);
-        }
-        if (annotation == null) {
-            throw new IllegalStateException("No @DistributedTransactional on " + specific);
-        }
+        DistributedTransactional annotation = AnnotationPointcuts.require(invocation, DistributedTransactional.class);
         String name = type.getSimpleName() + "." + specific.getName();
         if (returnsBeforeItIsDone(specific.getReturnType())) {
             throw new IllegalStateException("@DistributedTransactional on " + name

@@ -59,6 +59,11 @@ final class ObservedBranch implements ResourceBranch {
     }
 
     @Override
+    public void preventReuse() {
+        branch.preventReuse();
+    }
+
+    @Override
     public boolean isIntact() {
         return branch.isIntact();
     }

@@ -47,6 +47,7 @@ public final class FeignPropagation implements Capability, Ordered {
         return (request, options) -> {
             TransactionContext context = TransactionContext.current();
             if (context == null) {
+                propagator.sendingWithoutTransaction();
                 return client.execute(request, options);
             }
             Request.Options withoutRedirects = new Request.Options(

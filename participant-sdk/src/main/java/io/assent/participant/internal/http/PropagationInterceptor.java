@@ -48,6 +48,7 @@ public final class PropagationInterceptor implements ClientHttpRequestIntercepto
             throws IOException {
         TransactionContext context = TransactionContext.current();
         if (context == null) {
+            propagator.sendingWithoutTransaction();
             return execution.execute(request, body);
         }
         String template = request.getAttributes().get(TEMPLATE) instanceof String text ? text : null;

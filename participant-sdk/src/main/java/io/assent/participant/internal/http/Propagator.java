@@ -12,6 +12,7 @@ public final class Propagator {
 
     private final String coordinators;
     private final BooleanSupplier acceptsVotes;
+    private final UnpropagatedCalls unpropagated = new UnpropagatedCalls();
     private final ProvenPaths paths = new ProvenPaths();
 
     /**
@@ -32,6 +33,11 @@ public final class Propagator {
      */
     OutgoingCall start(TransactionContext context, String method, URI uri, @Nullable String template) {
         return new OutgoingCall(this, context, method, uri, template);
+    }
+
+    /** Called for a request that is sent without a transaction. */
+    void sendingWithoutTransaction() {
+        unpropagated.check();
     }
 
     String coordinators() {

@@ -54,6 +54,7 @@ public final class WebClientPropagation implements ExchangeFilterFunction, AutoC
         return Mono.deferContextual(reactor -> {
             TransactionContext context = reactor.getOrDefault(TransactionContext.class, TransactionContext.current());
             if (context == null) {
+                propagator.sendingWithoutTransaction();
                 return next.exchange(request);
             }
             String template = request.attribute(TEMPLATE).map(String::valueOf).orElse(null);

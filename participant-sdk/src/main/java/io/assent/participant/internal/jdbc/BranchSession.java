@@ -46,6 +46,8 @@ final class BranchSession implements BranchAccess {
     private volatile @Nullable SQLException connectionFailure;
     private volatile boolean cancelled;
     private volatile boolean ended;
+    private boolean readOnly;
+    private boolean hasSessionState;
     private @Nullable SessionSettings settings;
     private @Nullable Runnable onCommit;
     private @Nullable BranchConnection first;
@@ -166,6 +168,10 @@ final class BranchSession implements BranchAccess {
         if (reading != null && (sql.effect() == SqlEffect.CHANGES || OutsideConnection.isUpdatable(statement))) {
             throw reading.dataSource().changeOutsideUnit(sql.text());
         }
+        if (readOnly && sql.writesRows()) {
+            recordViolation("a method that is declared read-only has changed data. Remove readOnly = true");
+        }
+        hasSessionState = hasSessionState || sql.mayKeepSessionState();
         if (traits.commits(sql)) {
             throw new WorkOutsideBranchException(
                     "\"" + OutsideWorkErrors.abbreviate(sql.text()) + "\" would commit the branch before"
@@ -209,8 +215,20 @@ final class BranchSession implements BranchAccess {
             return reading == null ? call.run() : reading.lease().run(call);
         } catch (SQLException failure) {
             record(failure);
-            throw failure;
+            throw explain(failure);
         }
+    }
+
+    /** MariaDB and MySQL report a statement that does not fit the branch's state as a syntax error. */
+    private SQLException explain(SQLException failure) {
+        if (!"XAE07".equals(failure.getSQLState())) {
+            return failure;
+        }
+        String problem = String.valueOf(failure.getMessage()).contains("ROLLBACK ONLY")
+                ? "The database has rolled the branch back. Retry the whole distributed transaction. First error: "
+                        + error
+                : "A stored procedure or statement cannot start or end a transaction inside a branch. Remove its START TRANSACTION, COMMIT or DDL, or run it with propagation NOT_SUPPORTED.";
+        return new SQLException(problem, failure.getSQLState(), failure.getErrorCode(), failure);
     }
 
     private void record(SQLException failure) {
@@ -318,6 +336,16 @@ final class BranchSession implements BranchAccess {
             record(e); // A deadlock on MariaDB or MySQL has rolled the whole branch back.
             return false;
         }
+    }
+
+    @Override
+    public void declareReadOnly() {
+        readOnly = true;
+    }
+
+    @Override
+    public boolean mayHaveLeftState() {
+        return cancelled && hasSessionState;
     }
 
     @Override

@@ -57,6 +57,16 @@ record SqlText(String text, SqlEffect effect, List<List<String>> statements) {
         return sql.length() > MAX_CACHED_LENGTH ? tokenize(sql) : RECENT.get(sql);
     }
 
+    /** Returns whether a statement certainly changes rows, unlike a procedure or a locking query. */
+    boolean writesRows() {
+        return statements.stream().anyMatch(words -> CHANGING.contains(words.getFirst()));
+    }
+
+    /** Returns whether a statement may set a variable or take a named lock that outlasts the transaction. */
+    boolean mayKeepSessionState() {
+        return effect == TOUCHES_NO_ROW || text.contains("_lock") || text.contains("_LOCK");
+    }
+
     private static SqlText tokenize(String sql) {
         Reader reader = new Reader(STANDARD, sql);
         SqlEffect effect = reader.read();

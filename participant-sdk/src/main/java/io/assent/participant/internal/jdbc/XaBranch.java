@@ -40,6 +40,7 @@ final class XaBranch implements ResourceBranch {
     private final XaDatabase database;
     private @Nullable XaLease lease;
     private boolean rowInserted;
+    private boolean reusable = true;
 
     /** Whether XA end has been called. H2 allows a second call, but other engines do not. */
     private boolean ended;
@@ -120,6 +121,11 @@ final class XaBranch implements ResourceBranch {
             throw new IllegalStateException("The branch of " + xid.transaction() + " is not open");
         }
         return open.connection();
+    }
+
+    @Override
+    public void preventReuse() {
+        reusable = false;
     }
 
     @Override
@@ -374,7 +380,11 @@ final class XaBranch implements ResourceBranch {
     private void release(XaLease held) {
         lease = null;
         rowInserted = false;
-        held.release();
+        if (reusable) {
+            held.release();
+        } else {
+            held.discard();
+        }
     }
 
     private void discard(XaLease held) {

@@ -47,6 +47,12 @@ public interface BranchAccess {
     /** Undoes the work since {@link #beginAttempt}, and returns whether that succeeded. */
     boolean undoAttempt();
 
+    /** Makes a change a {@linkplain #violation violation}. The branch itself may have to accept other units' changes. */
+    void declareReadOnly();
+
+    /** Returns whether a cancellation may have kept the application from resetting the state of the resource. */
+    boolean mayHaveLeftState();
+
     /** Cancels the running statement and rejects further ones. */
     void cancel();
 

@@ -76,7 +76,7 @@ public final class BranchInterceptor implements MethodInterceptor {
 
     /** Checks only a method's first call, and does not reject it, because the lock may have another purpose. */
     private void warnIfCallerLocks(BranchMethod method, TransactionContext context) {
-        if (!context.isInitiated() && !method.annotation().readOnly() && checkedForLocks.add(method.name())) {
+        if (!context.isInitiated() && !method.readOnly() && checkedForLocks.add(method.name())) {
             ThreadAffinity.findLockingCaller()
                     .ifPresent(caller -> LOG.warn(
                             "{} appears to be called under a lock, by {}. Its changes commit only after that lock is released, so the"
@@ -122,9 +122,11 @@ public final class BranchInterceptor implements MethodInterceptor {
         // In an initiator, a failed method marks the whole transaction rollback-only, as it does in Spring.
         boolean retried = method.retried() && !context.isInitiated();
         Optional<FailedAttempt> previous = branchWork.takeRetriedAttempt(context, invocation);
-        UnitOfWork unit =
-                branchWork.begin(context, method.manager(), method.annotation().readOnly(), method.isolation());
+        UnitOfWork unit = branchWork.begin(context, method.manager(), method.readOnly(), method.isolation());
         unit.markAdvised();
+        if (method.readOnly()) {
+            unit.access().declareReadOnly();
+        }
         boolean alive;
         Object result;
         try {

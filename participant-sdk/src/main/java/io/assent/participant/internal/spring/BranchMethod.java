@@ -1,6 +1,7 @@
 package io.assent.participant.internal.spring;
 
 import io.assent.participant.Branch;
+import io.assent.participant.internal.advice.AnnotationPointcuts;
 import io.assent.participant.internal.advice.SpringTransactions;
 import io.assent.participant.internal.advice.TransactionalInvoker;
 import java.lang.reflect.AnnotatedElement;
@@ -11,12 +12,12 @@ import java.util.function.Predicate;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.support.AopUtils;
-import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.annotation.Isolation;
+import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.interceptor.DefaultTransactionAttribute;
 import org.springframework.transaction.interceptor.TransactionAspectSupport;
 import org.springframework.transaction.support.DefaultTransactionDefinition;
@@ -28,6 +29,7 @@ import org.springframework.util.ClassUtils;
  *
  * @param name the class and method, for messages
  * @param annotation the annotation of the method or of its class
+ * @param readOnly whether the method only reads
  * @param isolation the isolation level that the method needs
  * @param retried whether the method has a retry annotation
  * @param manager the transaction manager
@@ -37,6 +39,7 @@ import org.springframework.util.ClassUtils;
 record BranchMethod(
         String name,
         Branch annotation,
+        boolean readOnly,
         Isolation isolation,
         boolean retried,
         PlatformTransactionManager manager,
@@ -52,21 +55,21 @@ record BranchMethod(
         Class<?> type = SpringTransactions.targetClass(invocation);
         Method method = AopUtils.getMostSpecificMethod(invocation.getMethod(), type);
         String name = type.getSimpleName() + "." + method.getName();
-        Branch own = AnnotatedElementUtils.findMergedAnnotation(method, Branch.class);
-        Branch branch = own != null ? own : AnnotatedElementUtils.findMergedAnnotation(type, Branch.class);
-        if (branch == null) {
-            throw new IllegalStateException("No @Branch annotation found on " + method);
-        }
+        boolean onMethod =
+                AnnotationPointcuts.onMethod(invocation, Branch.class).isPresent();
+        Branch branch = AnnotationPointcuts.require(invocation, Branch.class);
         TransactionDefinition declared =
                 Objects.requireNonNullElseGet(spring.declared(invocation), DefaultTransactionAttribute::new);
-        if (own != null) {
+        if (onMethod) {
             rejectIndependent(name, declared);
         }
         Isolation isolation =
                 branch.isolation() != Isolation.DEFAULT ? branch.isolation() : SpringTransactions.isolationOf(declared);
         DefaultTransactionDefinition definition = new DefaultTransactionDefinition();
         definition.setName(ClassUtils.getQualifiedMethodName(method, type));
-        definition.setReadOnly(branch.readOnly());
+        // As in Spring, a declaration on the method replaces one on its class.
+        definition.setReadOnly(
+                isTransactional(method) ? declared.isReadOnly() || (onMethod && branch.readOnly()) : branch.readOnly());
         definition.setTimeout(declared.getTimeout());
         DefaultTransactionDefinition local = new DefaultTransactionDefinition(definition);
         local.setIsolationLevel(isolation.value());
@@ -75,6 +78,7 @@ record BranchMethod(
         return new BranchMethod(
                 name,
                 branch,
+                definition.isReadOnly(),
                 isolation,
                 isRetried(method) || isRetried(type),
                 manager,
@@ -90,6 +94,11 @@ record BranchMethod(
                     + " propagation (REQUIRES_NEW or NOT_SUPPORTED) would commit all of its work outside the branch."
                     + " Remove the propagation or @Branch.");
         }
+    }
+
+    private static boolean isTransactional(Method method) {
+        MergedAnnotations annotations = MergedAnnotations.from(method, MergedAnnotations.SearchStrategy.TYPE_HIERARCHY);
+        return annotations.isPresent(Transactional.class) || annotations.isPresent("jakarta.transaction.Transactional");
     }
 
     private static boolean isRetried(AnnotatedElement element) {

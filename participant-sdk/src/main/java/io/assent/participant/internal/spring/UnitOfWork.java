@@ -267,6 +267,9 @@ final class UnitOfWork implements LiveBranch.Unit {
         if (entered == null) {
             return isLocallyCommitted() && access.violation() == null;
         }
+        if (access.mayHaveLeftState()) {
+            entered.resource().preventReuse();
+        }
         LiveBranch branch = entered.branch();
         boolean undone = state == State.UNDONE;
         if (!undone) {
