@@ -44,7 +44,7 @@ class BackupTest {
         group.setAppliedIndex(FakeGroup.INDEX - 1);
 
         assertThat(api.post(SNAPSHOT, "").expect(ProblemType.NOT_READY).text("/detail"))
-                .contains("the leader is at index " + FakeGroup.INDEX);
+                .contains("committed up to index " + FakeGroup.INDEX);
     }
 
     @Test
