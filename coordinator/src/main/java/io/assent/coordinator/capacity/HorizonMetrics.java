@@ -2,9 +2,9 @@ package io.assent.coordinator.capacity;
 
 import io.assent.coordinator.leader.GroupOpened;
 import io.assent.coordinator.leader.Log;
-import io.assent.coordinator.leader.RetentionCheck;
 import io.assent.coordinator.leader.RuntimeLimits;
 import io.assent.coordinator.leader.RuntimeProperties;
+import io.assent.coordinator.leader.SteadyClock;
 import io.assent.coordinator.raft.RaftNode;
 import io.assent.protocol.state.GroupState;
 import io.micrometer.core.instrument.Gauge;
@@ -17,10 +17,12 @@ import org.springframework.stereotype.Component;
 final class HorizonMetrics {
 
     private final RuntimeLimits limits;
+    private final SteadyClock clock;
     private final MeterRegistry meters;
 
-    HorizonMetrics(RaftNode node, RuntimeProperties properties, MeterRegistry meters) {
+    HorizonMetrics(RaftNode node, RuntimeProperties properties, SteadyClock clock, MeterRegistry meters) {
         this.limits = properties.limits();
+        this.clock = clock;
         this.meters = meters;
         node.hosted().forEach(this::register);
     }
@@ -31,7 +33,7 @@ final class HorizonMetrics {
     }
 
     private void register(Log log) {
-        Gauge.builder("assent.horizon.lag", () -> lagMillis(log.state(), limits) / 1000.0)
+        Gauge.builder("assent.horizon.lag", () -> lagMillis(log.state(), limits, clock.millis()) / 1000.0)
                 .description("Time since the oldest retained outcomes should have been discarded")
                 .baseUnit("seconds")
                 .tag("group", Integer.toString(log.state().group()))
@@ -39,12 +41,12 @@ final class HorizonMetrics {
     }
 
     /** Returns the time since the horizon should have passed the oldest birth mark above it, or 0. */
-    static long lagMillis(GroupState state, RuntimeLimits limits) {
+    static long lagMillis(GroupState state, RuntimeLimits limits, long now) {
         long dueAfter = limits.retention().plus(limits.retentionCheckInterval()).toMillis();
-        return RetentionCheck.minimumAges(state.marks(), limits).entrySet().stream()
-                .filter(mark -> mark.getKey().born().compareTo(state.horizon()) > 0)
-                .mapToLong(mark -> Math.max(0, mark.getValue() - dueAfter))
-                .max()
-                .orElse(0);
+        return state.marks().stream()
+                .filter(mark -> mark.born().compareTo(state.horizon()) > 0)
+                .findFirst()
+                .map(oldest -> Math.max(0, now - oldest.at() - dueAfter))
+                .orElse(0L);
     }
 }

@@ -21,6 +21,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Role;
+import org.springframework.orm.jpa.EntityManagerHolder;
 
 /**
  * Integrates a participant with Hibernate. Among other things it guards the second-level and query caches, which
@@ -29,7 +30,7 @@ import org.springframework.context.annotation.Role;
 @AutoConfiguration(
         after = ParticipantAutoConfiguration.class,
         afterName = "org.springframework.boot.hibernate.autoconfigure.HibernateJpaAutoConfiguration")
-@ConditionalOnClass({EntityManagerFactory.class, SessionFactory.class})
+@ConditionalOnClass({EntityManagerFactory.class, SessionFactory.class, EntityManagerHolder.class})
 @ConditionalOnBean({EntityManagerFactory.class, BranchWork.class})
 public final class HibernateAutoConfiguration {
 

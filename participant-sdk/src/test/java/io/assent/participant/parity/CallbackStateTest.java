@@ -71,6 +71,24 @@ class CallbackStateTest {
     }
 
     @Test
+    void callbackOfAnInnerDistributedTransactionDoesNotJoinTheOuterOne() {
+        JdbcService.runner().run(application -> {
+            JdbcService service = JdbcService.of(application);
+            Callable<?> register = Executors.callable(
+                    () -> TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+                        @Override
+                        public void afterCommit() {
+                            service.insert("receipt");
+                        }
+                    }));
+
+            JdbcService.abortAfter(service::distributed, () -> service.newDistributedAndLocal(register));
+
+            assertThat(service.items()).containsExactly("receipt");
+        });
+    }
+
+    @Test
     void calledServiceRejectsCallbacksThatNeedTheRequestThread() {
         JdbcService.runner().run(application -> {
             assertThatThrownBy(() -> run(Form.BRANCH, application, this::lockUntilCompletion))

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.assent.participant.Branch;
 import io.assent.participant.initiator.DistributedTransactional;
+import io.assent.participant.initiator.Propagation;
 import io.assent.participant.server.DatabaseServer;
 import java.util.List;
 import java.util.UUID;
@@ -113,6 +114,12 @@ class JdbcService {
     @DistributedTransactional
     @Transactional
     public <T> T distributedAndLocal(Callable<T> work) throws Exception {
+        return work.call();
+    }
+
+    @DistributedTransactional(propagation = Propagation.REQUIRES_NEW)
+    @Transactional
+    public <T> T newDistributedAndLocal(Callable<T> work) throws Exception {
         return work.call();
     }
 

@@ -215,10 +215,11 @@ final class JpaScenarios {
                     return steps(save, save);
                 }),
                 inside("an unmodified entity is saved after SQL has changed its row", shop -> {
-                    Item item = shop.itemA();
-                    shop.add(5);
-                    return shop.items().save(item).id;
-                }),
+                            Item item = shop.itemA();
+                            shop.add(5);
+                            return shop.items().save(item).id;
+                        })
+                        .differs(INITIATOR, Difference.OUTDATED_ENTITY, "would overwrite a change", "a=10"),
                 inside(
                         "a post-commit listener of Hibernate",
                         shop -> shop.items().saveAndFlush(Item.of("watched", 1)).id));

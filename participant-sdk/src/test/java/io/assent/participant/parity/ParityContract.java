@@ -196,6 +196,33 @@ abstract class ParityContract {
         assertThat(state()).contains("parts 1");
     }
 
+    @Test
+    void changeToAnEntityOfTheRequestAbortsIfItsSessionCannotBeShared() {
+        Run run = run(
+                List.of((service, initiator) -> {
+                    ShopApplication.Item item = service.itemA();
+                    return service.supports(() -> initiator.run(() -> item.quantity++));
+                }),
+                Mode.TRANSACTIONAL_INITIATOR,
+                false);
+
+        assertThat(run.messages().toString()).contains("Item.quantity was modified");
+    }
+
+    @Test
+    void abortKeepsTheEntitiesOfTheRequestIfTheInitiatorHasNotTouchedThem() {
+        run(
+                List.of((service, initiator) -> {
+                    ShopApplication.Item item = service.itemA();
+                    Scenario.catching(() -> initiator.run(() -> Scenario.fail(new IllegalStateException())));
+                    return service.required(() -> item.quantity++);
+                }),
+                Mode.INITIATOR,
+                false);
+
+        assertThat(state().getFirst()).isEqualTo("a=11");
+    }
+
     @AfterEach
     void requestsLeftTheirThreadsClean() {
         assertThat(shop.bean(ShopApplication.LeftoverFilter.class).found).isEmpty();

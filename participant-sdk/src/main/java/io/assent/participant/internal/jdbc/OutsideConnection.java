@@ -7,6 +7,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import org.jspecify.annotations.Nullable;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
  * Guards a connection that belongs to no branch against writes during a distributed transaction.
@@ -44,6 +45,12 @@ final class OutsideConnection {
         if ("unwrap".equals(method.getName()) && TransactionContext.current() != null && !dataSource.mayChange()) {
             unwrapped = true;
             session.set(true);
+        }
+        if (unwrapped
+                && "commit".equals(method.getName())
+                && !target.isReadOnly()
+                && !TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
+            dataSource.rejectChange("commit() of an unwrapped connection");
         }
         if ("close".equals(method.getName())) {
             session.reset();

@@ -32,7 +32,7 @@ final class ReadOnlySession {
     private static final Set<String> SAFE_KEYWORDS = Set.of(
             ("SELECT FROM WHERE AND OR NOT IN EXISTS ANY ALL AS ON BY JOIN USING HAVING UNION VALUES WITH OVER WHEN THEN ELSE"
                             + " COUNT SUM MIN MAX AVG COALESCE NULLIF CAST EXTRACT LOWER UPPER TRIM SUBSTRING LENGTH CONCAT ABS"
-                            + " ROUND NOW")
+                            + " ROUND NOW DATE DATE_TRUNC TO_CHAR IFNULL GREATEST LEAST ROW_NUMBER RANK STRING_AGG ARRAY_AGG")
                     .split(" "));
 
     private static final Logger LOG = LoggerFactory.getLogger(ReadOnlySession.class);

@@ -1,11 +1,13 @@
 package io.assent.participant.internal.jpa;
 
+import jakarta.persistence.EntityNotFoundException;
 import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.hibernate.UnresolvableObjectException;
 import org.hibernate.engine.spi.SessionImplementor;
 import org.hibernate.persister.entity.EntityPersister;
 import org.jspecify.annotations.Nullable;
@@ -76,6 +78,10 @@ final class EntityCopies {
         return rowOf(entity).filter(row -> !row.deleted && row.updates == 0).isPresent();
     }
 
+    boolean isUpdated(Object entity) {
+        return rowOf(entity).filter(row -> row.updates > 0).isPresent();
+    }
+
     /** Brings the entities of a session that was set aside up to date. */
     void refresh(SessionImplementor session) {
         for (var managed : session.getPersistenceContext().reentrantSafeEntityEntries()) {
@@ -83,8 +89,12 @@ final class EntityCopies {
             Row row = rowOf(entity).orElse(null);
             if (row != null && row.deleted) {
                 session.detach(entity);
-            } else if (row != null && row.updates > 0 && session.contains(entity)) {
-                session.refresh(entity);
+            } else if (isUpdated(entity) && session.contains(entity)) {
+                try {
+                    session.refresh(entity);
+                } catch (EntityNotFoundException | UnresolvableObjectException e) {
+                    session.detach(entity); // A restriction or a filter now hides the row.
+                }
             }
         }
     }

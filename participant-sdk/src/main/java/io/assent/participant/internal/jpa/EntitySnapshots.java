@@ -12,12 +12,12 @@ import java.util.Set;
 import org.hibernate.Hibernate;
 import org.hibernate.bytecode.enhance.spi.LazyPropertyInitializer;
 import org.hibernate.collection.spi.PersistentCollection;
+import org.hibernate.engine.spi.SessionImplementor;
 import org.hibernate.persister.collection.CollectionPersister;
 import org.hibernate.persister.entity.EntityPersister;
 import org.hibernate.type.CollectionType;
 import org.hibernate.type.Type;
 import org.jspecify.annotations.Nullable;
-import org.springframework.beans.BeanUtils;
 
 /**
  * The last saved state of the entities that one {@code @DistributedTransactional} method has seen. Each local
@@ -115,34 +115,50 @@ final class EntitySnapshots {
         return copies.isOutdated(entity, EntityCopies.COLUMNS);
     }
 
-    /** One session would not write an unmodified entity, so its merge must not undo what SQL has changed meanwhile. */
-    private static void undoMerge(EntityPersister persister, Object managed, @Nullable Object[] stored) {
-        Type[] types = persister.getPropertyTypes();
+    /**
+     * Returns whether saving an unmodified entity would undo a change to its row, such as that of a bulk query. Times are
+     * not compared, because the database may have rounded them.
+     *
+     * @param stored the current state of the row, or null if it is unknown
+     */
+    boolean onlyReverts(Object entity, @Nullable Object @Nullable [] stored) {
+        Snapshot snapshot = snapshots.get(entity);
+        if (snapshot == null
+                || stored == null
+                || everMerged.contains(entity)
+                || changedProperty(entity, snapshot) != null) {
+            return false;
+        }
+        Type[] types = snapshot.persister().getPropertyTypes();
         for (int i = 0; i < types.length; i++) {
-            // Any other value may have been modified in a way that the snapshot does not show.
-            if ((types[i].isEntityType() || BeanUtils.isSimpleValueType(types[i].getReturnedClass()))
-                    && persister.getPropertyUpdateability()[i]
-                    && stored[i] != LazyPropertyInitializer.UNFETCHED_PROPERTY) {
-                persister.setValue(managed, i, types[i].deepCopy(stored[i], persister.getFactory()));
+            Object value = stored[i];
+            boolean comparable = value instanceof Number
+                    || value instanceof String
+                    || value instanceof Boolean
+                    || value instanceof Enum;
+            if (comparable
+                    && snapshot.persister().getPropertyUpdateability()[i]
+                    && snapshot.values().get(i) != LazyPropertyInitializer.UNFETCHED_PROPERTY
+                    && !types[i].isSame(value, snapshot.values().get(i))) {
+                return true;
             }
         }
+        return false;
     }
 
-    /**
-     * Records that the current state of a detached or new entity has been saved.
-     *
-     * @param stored the state in which the managed instance was loaded, or null if it is unknown
-     */
-    void merged(Object entity, Object managed, @Nullable Object @Nullable [] stored) {
+    /** Returns whether an entity of the session has been saved, or its row has been changed through another instance. */
+    boolean affects(SessionImplementor session) {
+        return Arrays.stream(session.getPersistenceContext().reentrantSafeEntityEntries())
+                .map(Map.Entry::getKey)
+                .anyMatch(entity -> everMerged.contains(entity) || copies.isUpdated(entity));
+    }
+
+    /** Records that the current state of a detached or new entity has been saved. */
+    void merged(Object entity, Object managed) {
         copies.merged(entity, managed);
         Snapshot snapshot = snapshots.get(entity);
         if (snapshot != null) {
-            if (everMerged.add(entity)
-                    && entity != managed
-                    && stored != null
-                    && changedProperty(entity, snapshot) == null) {
-                undoMerge(snapshot.persister(), managed, stored);
-            }
+            everMerged.add(entity);
             record(entity, snapshot.persister(), snapshot.persister().getValues(entity));
         } else {
             release(entity);

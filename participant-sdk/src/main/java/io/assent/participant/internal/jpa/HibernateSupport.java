@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.orm.jpa.EntityManagerFactoryInfo;
 import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.transaction.IllegalTransactionStateException;
+import org.springframework.transaction.support.TransactionSynchronization;
 
 /** Connects Hibernate's sessions to branches, and watches for entity changes that no session would flush. */
 public final class HibernateSupport implements OrmSupport {
@@ -56,10 +57,17 @@ public final class HibernateSupport implements OrmSupport {
     }
 
     @Override
-    public void clear(Object resource) {
+    public void clearUnlessCommitted(TransactionContext context, @Nullable Object resource) {
         SessionImplementor session = sessionOf(resource);
-        if (session != null) {
-            session.clear();
+        if (session != null && context.isInitiated()) {
+            context.registerSynchronization(new TransactionSynchronization() {
+                @Override
+                public void afterCompletion(int status) {
+                    if (status != STATUS_COMMITTED) {
+                        session.clear();
+                    }
+                }
+            });
         }
     }
 
@@ -142,16 +150,19 @@ public final class HibernateSupport implements OrmSupport {
             EntitySnapshots snapshots = WATCHED.get();
             if (snapshots != null && Hibernate.isInitialized(event.getOriginal())) {
                 Object detached = Hibernate.unproxy(event.getOriginal());
-                if (snapshots.isOutdated(detached)) {
+                Object managed = Hibernate.unproxy(event.getResult());
+                EntityEntry entry = event.getSession().getPersistenceContext().getEntry(managed);
+                if (snapshots.isOutdated(detached)
+                        || (entry != null
+                                && managed != detached
+                                && snapshots.onlyReverts(detached, entry.getLoadedState()))) {
                     throw new IllegalTransactionStateException(
                             "Saving this " + detached.getClass().getSimpleName()
-                                    + " would overwrite a change that the same distributed transaction has made to its row"
+                                    + " would overwrite a change that was made to its row"
                                     + " since it was loaded. Add @Transactional to the @DistributedTransactional method, so"
                                     + " that all of its work shares one persistence context.");
                 }
-                Object managed = Hibernate.unproxy(event.getResult());
-                EntityEntry entry = event.getSession().getPersistenceContext().getEntry(managed);
-                snapshots.merged(detached, managed, entry == null ? null : entry.getLoadedState());
+                snapshots.merged(detached, managed);
             }
         }
 
@@ -181,7 +192,11 @@ public final class HibernateSupport implements OrmSupport {
             } else {
                 WATCHED.set(before);
             }
-            snapshots.firstUnsavedChange().ifPresent(change -> context.setRollbackOnly(unsaved(change)));
+            Optional<String> unsaved = snapshots.firstUnsavedChange();
+            unsaved.ifPresent(change -> context.setRollbackOnly(unsaved(change)));
+            if (session != null && (unsaved.isPresent() || snapshots.affects(session))) {
+                clearUnlessCommitted(context, resource);
+            }
             if (session != null && !context.isRollbackOnly()) {
                 refresh(session, snapshots.copies(), context);
             }

@@ -52,7 +52,7 @@ public final class InheritedFilters implements BeanPostProcessor {
         if (source != null
                 && created instanceof SessionImplementor target
                 && target.getFactory() == source.getFactory()
-                && !units.isUnitSuspendedByPropagation()) {
+                && !units.hasSuspendedTransaction()) {
             source.getLoadQueryInfluencers()
                     .getEnabledFilters()
                     .forEach((name, filter) -> copyParameters(filter, target.enableFilter(name)));

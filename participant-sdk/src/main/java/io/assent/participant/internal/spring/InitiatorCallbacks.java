@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
  * Brings the callbacks of an initiator's units back to the initiating thread, where Spring would run them. They can then
@@ -61,10 +62,23 @@ final class InitiatorCallbacks implements TransactionSynchronization {
         for (Relay relay : relays) {
             // A branch that has only read ends without learning the outcome.
             var unused = relay.status()
-                    .thenAccept(status -> CompletionCallbacks.run(
-                            List.of(relay.callbacks()),
-                            status == STATUS_UNKNOWN ? outcome : status,
-                            context.idIfBegun().orElse(null)));
+                    .thenAccept(status -> run(relay.callbacks(), status == STATUS_UNKNOWN ? outcome : status));
+        }
+    }
+
+    /** The work of the callbacks must not join a distributed or read-only transaction of the initiator's caller. */
+    private void run(UnitCallbacks callbacks, int status) {
+        if (TransactionSynchronizationManager.isActualTransactionActive()) {
+            CompletableFuture.runAsync(() -> run(callbacks, status), Thread::startVirtualThread)
+                    .join();
+            return;
+        }
+        TransactionContext.Scope suspended = TransactionContext.suspend();
+        try {
+            CompletionCallbacks.run(
+                    List.of(callbacks), status, context.idIfBegun().orElse(null));
+        } finally {
+            suspended.close();
         }
     }
 }

@@ -1,7 +1,9 @@
 package io.assent.participant.internal.spring;
 
+import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.advice.MethodCache;
 import io.assent.participant.internal.advice.SpringTransactions;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -45,14 +47,18 @@ public final class InitiatorSessionInterceptor implements MethodInterceptor {
             return invocation.proceed();
         }
         Object factory = manager.getResourceFactory();
-        orm.get().stopWatching(factory);
         Object session = units.resourceAtEntry(factory);
-        if (session == null
-                || TransactionSynchronizationManager.isSynchronizationActive()
-                || TransactionSynchronizationManager.hasResource(factory)
-                || !orm.get().releaseConnection(session)) {
+        if (session != null
+                && (TransactionSynchronizationManager.isSynchronizationActive()
+                        || TransactionSynchronizationManager.hasResource(factory)
+                        || !orm.get().releaseConnection(session))) {
+            return invocation.proceed(); // The request's entities are not flushed, and so must stay watched.
+        }
+        orm.get().stopWatching(factory);
+        if (session == null) {
             return invocation.proceed();
         }
+        orm.get().clearUnlessCommitted(Objects.requireNonNull(TransactionContext.current()), session);
         TransactionSynchronizationManager.bindResource(factory, session);
         try {
             return invocation.proceed();

@@ -37,8 +37,8 @@ public interface OrmSupport {
         return () -> {};
     }
 
-    /** Detaches all entities, if the resource is a persistence context. */
-    default void clear(Object resource) {}
+    /** Detaches all entities after an abort, because a later transaction would build on values that were never stored. */
+    default void clearUnlessCommitted(TransactionContext context, Object resource) {}
 
     /** Returns whether the resource is a persistence context with changes that have not been flushed. */
     default boolean isDirty(Object resource) {

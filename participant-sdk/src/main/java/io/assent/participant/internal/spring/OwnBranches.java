@@ -10,7 +10,6 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.transaction.PlatformTransactionManager;
-import org.springframework.transaction.support.TransactionSynchronization;
 
 /** The {@link LocalBranches} of a service that is a participant. */
 public final class OwnBranches implements LocalBranches {
@@ -52,9 +51,6 @@ public final class OwnBranches implements LocalBranches {
                 // Callbacks enter again after the method, which has dealt with the request's entities.
                 Object request = context.synchronizations().isEmpty() ? RequestResources.find(primary) : null;
                 entered = closingBoth(orm.watchEntities(context, request), entered);
-                if (request != null && context.isInitiated()) {
-                    context.registerSynchronization(new ClearUnlessCommitted(request, orm));
-                }
             }
             // The request's resource returns last, when a transaction that was left open has released its place.
             return closingBoth(entered, RequestResources.suspend(primary, orm));
@@ -93,17 +89,6 @@ public final class OwnBranches implements LocalBranches {
                         context.idIfBegun().orElse(null),
                         participant.participant(),
                         e);
-            }
-        }
-    }
-
-    /** After an abort, the request's entities may hold values that were never stored, and a later transaction would build on them. */
-    private record ClearUnlessCommitted(Object session, OrmSupport orm) implements TransactionSynchronization {
-
-        @Override
-        public void afterCompletion(int status) {
-            if (status != STATUS_COMMITTED) {
-                orm.clear(session);
             }
         }
     }

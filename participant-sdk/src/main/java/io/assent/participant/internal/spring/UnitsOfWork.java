@@ -261,12 +261,14 @@ public final class UnitsOfWork {
      * excludes a read-only transaction of another database, for which Spring suspends only the unit's callbacks.
      */
     public boolean isDeclaredIndependent() {
-        return isInIndependentScope() || isUnitSuspendedByPropagation();
+        return isInIndependentScope()
+                || current().filter(UnitOfWork::isSuspendedByPropagation).isPresent();
     }
 
-    /** Returns whether {@code REQUIRES_NEW} or {@code NOT_SUPPORTED} has suspended this thread's unit. */
-    public boolean isUnitSuspendedByPropagation() {
-        return current().filter(UnitOfWork::isSuspendedByPropagation).isPresent();
+    /** Returns whether independent work has suspended a unit or an initiating method, rather than only a request. */
+    public boolean hasSuspendedTransaction() {
+        TransactionContext context = TransactionContext.current();
+        return isDeclaredIndependent() && (current().isPresent() || (context != null && isImplicit(context)));
     }
 
     /** Returns whether this thread is in a {@code @DistributedTransactional} method, outside any local transaction. */
