@@ -2,6 +2,7 @@ package io.assent.coordinator.capacity;
 
 import io.assent.coordinator.leader.GroupOpened;
 import io.assent.coordinator.leader.Log;
+import io.assent.coordinator.leader.RetentionCheck;
 import io.assent.coordinator.leader.RuntimeLimits;
 import io.assent.coordinator.leader.RuntimeProperties;
 import io.assent.coordinator.leader.SteadyClock;
@@ -46,6 +47,7 @@ final class HorizonMetrics {
         return state.marks().stream()
                 .filter(mark -> mark.born().compareTo(state.horizon()) > 0)
                 .findFirst()
+                .filter(oldest -> RetentionCheck.isProvenExpired(oldest.born(), state, limits))
                 .map(oldest -> Math.max(0, now - oldest.at() - dueAfter))
                 .orElse(0L);
     }

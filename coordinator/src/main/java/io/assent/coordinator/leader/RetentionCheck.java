@@ -19,14 +19,14 @@ import java.util.Optional;
  */
 public final class RetentionCheck {
 
-    private final long retentionMillis;
+    private final RuntimeLimits limits;
     private final long intervalMillis;
     private final long startedAt;
     private final Map<BirthMark, Long> agesAtStart;
     private long nextCheckAt;
 
     RetentionCheck(RuntimeLimits limits, GroupState state, long now) {
-        retentionMillis = limits.retention().toMillis();
+        this.limits = limits;
         intervalMillis = limits.retentionCheckInterval().toMillis();
         startedAt = now;
         agesAtStart = minimumAges(state.marks(), limits);
@@ -34,7 +34,7 @@ public final class RetentionCheck {
     }
 
     /** Returns for each mark the milliseconds that must have passed between it and the last one. */
-    public static Map<BirthMark, Long> minimumAges(List<BirthMark> marks, RuntimeLimits limits) {
+    private static Map<BirthMark, Long> minimumAges(List<BirthMark> marks, RuntimeLimits limits) {
         Map<BirthMark, Long> ages = new HashMap<>();
         long age = 0;
         for (int i = marks.size() - 1; i >= 0; i--) {
@@ -49,6 +49,13 @@ public final class RetentionCheck {
         return ages;
     }
 
+    /** Returns whether the marks alone show that the retention period of a birth has passed. */
+    public static boolean isProvenExpired(Horizon born, GroupState state, RuntimeLimits limits) {
+        return minimumAges(state.marks(), limits).entrySet().stream()
+                .anyMatch(mark -> mark.getKey().born().equals(born)
+                        && mark.getValue() >= limits.retention().toMillis());
+    }
+
     long nextCheckAt() {
         return nextCheckAt;
     }
@@ -59,7 +66,8 @@ public final class RetentionCheck {
             return Optional.empty();
         }
         nextCheckAt = now + intervalMillis;
-        Horizon target = Forgetting.target(state, table, mark -> ageOf(mark, now) >= retentionMillis);
+        Horizon target = Forgetting.target(
+                state, table, mark -> ageOf(mark, now) >= limits.retention().toMillis());
         return Forgetting.record(state, table, protocols.limitHorizon(target, now), now)
                 .or(() -> repeatLastMark(state, now));
     }
@@ -69,10 +77,11 @@ public final class RetentionCheck {
         return inherited == null ? now - mark.at() : inherited + now - startedAt;
     }
 
-    private static Optional<LogRecord> repeatLastMark(GroupState state, long now) {
+    private Optional<LogRecord> repeatLastMark(GroupState state, long now) {
         return state.marks().reversed().stream()
                 .findFirst()
-                .filter(last -> last.born().compareTo(state.horizon()) > 0)
+                .filter(last ->
+                        last.born().compareTo(state.horizon()) > 0 && !isProvenExpired(last.born(), state, limits))
                 .map(last -> new LogRecord.Forgotten(state.horizon(), new BirthMark(now, last.born())));
     }
 }

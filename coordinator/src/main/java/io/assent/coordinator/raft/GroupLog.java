@@ -434,6 +434,11 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
     }
 
     @Override
+    public void onInternalEntryApplied(long index) {
+        commits.ifPresent(record -> record.applied(index));
+    }
+
+    @Override
     public void onLeaderReady(long term) {
         synchronized (leadershipLock) {
             leaderTerm = term;

@@ -82,6 +82,9 @@ final class GroupStateMachine extends BaseStateMachine implements SnapshotWriter
         /** Called when an entry has been applied. The results are in record order. */
         void onApplied(LogEntry entry, TermIndex position, List<ApplyResult> results);
 
+        /** Called when an entry of Ratis itself, such as a change of members, has been applied. */
+        default void onInternalEntryApplied(long index) {}
+
         /** Called when this replica is the leader and has applied its first entry of the term. */
         void onLeaderReady(long term);
 
@@ -314,6 +317,7 @@ final class GroupStateMachine extends BaseStateMachine implements SnapshotWriter
             state.advance(term);
             updateLastAppliedTermIndex(term, index);
         }
+        hooks.onInternalEntryApplied(index);
         if (leaderReadyPending) {
             leaderReadyPending = false;
             hooks.onLeaderReady(term);
@@ -382,6 +386,20 @@ final class GroupStateMachine extends BaseStateMachine implements SnapshotWriter
         // A failure during startup is reported by the exception that follows.
         if (writer != null) {
             hooks.onStoreFailed(cause);
+        }
+    }
+
+    /** Stops the node, so that another one leads and sends its snapshot. An only replica tries a new snapshot instead. */
+    @Override
+    public void onSnapshotDamaged(IOException cause) {
+        try {
+            if (division().getRaftConf().getCurrentPeers().size() > 1) {
+                onStoreFailed(cause);
+            } else {
+                writer().replaceDamaged(cause);
+            }
+        } catch (IOException e) {
+            LOG.debug("The group of a damaged snapshot has closed: group={}", state.group(), e);
         }
     }
 

@@ -128,6 +128,9 @@ final class IncomingRaftCalls implements ServerInterceptor {
                         ? "it has no credentials, and no node of that name runs an earlier release in this cluster"
                         : "its sender does not hold this cluster's secret";
             }
+            if (own == 0 && proofs != null && credentials.lacksSecretOf(proofs)) {
+                return "its sender has a secret, and this node has neither a secret nor data";
+            }
             // A replica that has not yet applied its group's first entry knows no incarnation, and must still take
             // part.
             if (own != 0 && message.incarnation() != 0 && message.incarnation() != own) {
@@ -153,7 +156,9 @@ final class IncomingRaftCalls implements ServerInterceptor {
             }
             close(Status.PERMISSION_DENIED.withDescription(
                     "Replica " + node.replica() + " rejected the request, because " + reason));
-            if (credentials.accepts(Objects.requireNonNullElse(proofs, ""))) {
+            if (message.commitIndex() >= 0
+                    && message.isAddressedToNode(node.topology().self())
+                    && credentials.accepts(Objects.requireNonNullElse(proofs, ""))) {
                 node.failIfStandalone();
             }
         }

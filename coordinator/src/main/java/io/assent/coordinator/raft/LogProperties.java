@@ -101,7 +101,7 @@ public record LogProperties(
     /**
      * Storage and caching of each group's log segments.
      *
-     * @param size Maximum size of a log segment file. A segment is also limited to 4MB divided by the node's
+     * @param size Maximum size of a log segment file. A segment is also limited to half of it divided by the node's
      *     replicas, or 128KB if that is more.
      * @param preallocated Amount of disk space that is preallocated at a time for a segment.
      * @param writeBuffer Size of a segment's write buffer. Must be at least assent.raft.append.buffer-size.

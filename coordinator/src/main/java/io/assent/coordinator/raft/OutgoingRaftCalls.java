@@ -90,7 +90,9 @@ final class OutgoingRaftCalls implements ClientInterceptor {
             digest.update(chunk.getData().asReadOnlyByteBuffer());
             if (chunk.getDone()
                     && !Arrays.equals(digest.digest(), chunk.getFileDigest().toByteArray())) {
-                log.onStoreFailed(new IOException("the file " + chunk.getFilename() + " does not match its checksum"));
+                log.machine()
+                        .onSnapshotDamaged(
+                                new IOException("the file " + chunk.getFilename() + " does not match its checksum"));
             }
         }
     }

@@ -36,6 +36,11 @@ public record PeerCredentials(@Nullable Tls tls, Supplier<List<BearerToken>> sec
                         .anyMatch(proof -> own.stream().anyMatch(proof::matches));
     }
 
+    /** Returns whether the sender has a secret, and this node has no means to authenticate it. */
+    boolean lacksSecretOf(String proofs) {
+        return tls == null && proofs.contains(" ") && secrets.get().isEmpty();
+    }
+
     private Stream<BearerToken> derived() {
         return secrets.get().stream().map(secret -> secret.derive("assent raft peer"));
     }

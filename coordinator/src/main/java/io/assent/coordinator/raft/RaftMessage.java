@@ -1,5 +1,6 @@
 package io.assent.coordinator.raft;
 
+import io.assent.protocol.state.ClusterNode;
 import java.util.List;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
@@ -39,6 +40,10 @@ record RaftMessage(Message content) {
 
     boolean isAddressedTo(String replica) {
         return header().getReplyId().toStringUtf8().equals(replica);
+    }
+
+    boolean isAddressedToNode(String node) {
+        return ClusterNode.nodeOf(header().getReplyId().toStringUtf8()).equals(node);
     }
 
     /** Returns the sender's incarnation, or 0 if it has sent none. */

@@ -456,7 +456,10 @@ public final class RaftNode implements Logs, Backups, ReplicaSets, AutoCloseable
     void failIfStandalone() {
         if (topology.epoch() == 0 && topology.peers().size() == 1) {
             StartupRefusedException refusal = StartupRefusedException.secondCluster();
-            fail(refusal.getMessage() + " " + refusal.action(), null);
+            fail(
+                    refusal.getMessage() + " " + refusal.action()
+                            + " If this node was never a member of that cluster, keep its data and give it another Raft address.",
+                    null);
         }
     }
 }

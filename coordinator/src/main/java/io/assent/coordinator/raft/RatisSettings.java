@@ -17,7 +17,6 @@ final class RatisSettings {
     /** Disables the close threshold. Ratis silently closes the server after a JVM pause that exceeds it. */
     private static final TimeDuration NEVER = TimeDuration.valueOf(3_650, TimeUnit.DAYS);
 
-    private static final long OPEN_SEGMENTS_BYTES = 4 * 1024 * 1024;
     private static final long MIN_SEGMENT_SHARE = 128 * 1024;
     private static final int PURGE_GAP = 1_024;
 
@@ -117,7 +116,9 @@ final class RatisSettings {
      * heap, where a heartbeat takes seven times its size on disk. It reads the setting when a replica opens.
      */
     static void configureSegmentSize(RaftProperties settings, LogProperties.Segment segment, long replicas) {
-        long size = Math.min(segment.size().toBytes(), Math.max(MIN_SEGMENT_SHARE, OPEN_SEGMENTS_BYTES / replicas));
+        long size = Math.min(
+                segment.size().toBytes(),
+                Math.max(MIN_SEGMENT_SHARE, segment.size().toBytes() / 2 / replicas));
         RaftServerConfigKeys.Log.setSegmentSizeMax(settings, SizeInBytes.valueOf(size));
         RaftServerConfigKeys.Log.setPreallocatedSize(
                 settings,

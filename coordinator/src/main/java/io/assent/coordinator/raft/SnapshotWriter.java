@@ -73,6 +73,9 @@ final class SnapshotWriter implements AutoCloseable {
 
         /** Called if facts cannot be written, after which the buffer can no longer be emptied. */
         void onStoreFailed(Throwable cause);
+
+        /** Called if a file of the snapshot that is being sent is missing or damaged. */
+        void onSnapshotDamaged(IOException cause);
     }
 
     SnapshotWriter(GroupStore store, Source source, SnapshotStore snapshots, StoreSettings settings) {
@@ -237,11 +240,22 @@ final class SnapshotWriter implements AutoCloseable {
         return Optional.ofNullable(failure);
     }
 
+    /** Reports the latest snapshot as failed until a new one has been written. */
+    void replaceDamaged(IOException cause) {
+        if (failure == null) {
+            LOG.error(
+                    "The only replica's snapshot is damaged. If this recurs, restore a backup: group={} cause={}",
+                    store.state().group(),
+                    cause.getMessage());
+        }
+        failure = cause.toString();
+    }
+
     private void maintain() {
         try {
             snapshots.verifyTransfer(System.nanoTime());
         } catch (IOException e) {
-            source.onStoreFailed(e);
+            source.onSnapshotDamaged(e);
         }
         if (failure != null && System.nanoTime() - retryAt >= 0) {
             runInBackground(true);

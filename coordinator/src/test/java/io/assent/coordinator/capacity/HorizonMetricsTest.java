@@ -28,7 +28,7 @@ class HorizonMetricsTest {
         RuntimeLimits limits = mock(RuntimeLimits.class);
         when(limits.retention()).thenReturn(Duration.ofMillis(DAY));
         when(limits.retentionCheckInterval()).thenReturn(Duration.ofMillis(CHECK_INTERVAL));
-        return HorizonMetrics.lagMillis(state, limits);
+        return HorizonMetrics.lagMillis(state, limits, now);
     }
 
     @Test

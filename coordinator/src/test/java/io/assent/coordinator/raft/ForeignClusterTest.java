@@ -20,6 +20,8 @@ import org.apache.ratis.util.ProtoUtils;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
@@ -71,9 +73,10 @@ class ForeignClusterTest {
         }
     }
 
-    @Test
-    void emptyNodeAcceptsOnlyPeersThatHoldOneOfItsSecrets() {
-        try (LogCluster own = cluster("own").withSecrets("new");
+    @ParameterizedTest
+    @ValueSource(strings = {"new", ""})
+    void emptyNodeAcceptsOnlyPeersWithWhichItSharesASecret(String secrets) {
+        try (LogCluster own = cluster("own").withSecrets(secrets.lines().toArray(String[]::new));
                 LogCluster other = cluster("other").withSecrets("old")) {
             startWithoutFirstNode(other);
             Node node = startAtForeignAddress(own, other);
