@@ -67,7 +67,7 @@ final class KeyedTransfers implements AutoCloseable {
         ClusterClient setup = new ClusterClient(Timeouts.REQUEST);
         for (Protocol protocol : Protocol.values()) {
             for (Server initiator : cluster.banks()) {
-                String account = initiator.name() + "-" + protocol.ordinal();
+                String account = initiator.name() + "-" + protocol.name().replace("_", "");
                 cluster.banks().forEach(bank -> setup.openAccount(bank, account, BALANCE));
                 tasks.add(threads.submit(() -> transferRepeatedly(initiator, account, protocol)));
             }
