@@ -1,6 +1,9 @@
 package io.assent.coordinator.leader;
 
+import io.assent.protocol.AcceptorList;
 import io.assent.protocol.state.ApplyResult;
+import io.assent.protocol.state.ClusterNode;
+import io.assent.protocol.state.ClusterVersion;
 import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.LogRecord;
 import java.util.Collections;
@@ -78,6 +81,27 @@ public interface Log {
     /** Returns whether the group has no other replica, not even one that is being added. */
     default boolean isAlone() {
         return false;
+    }
+
+    /**
+     * Returns whether the group still depends on acceptors that included a lost replica of this node. It would not survive
+     * the loss of another node's data yet. At cluster version 0 that lasts for the retention period, and is not reported.
+     */
+    default boolean awaitsAcceptorReplacement() {
+        return state().version() >= ClusterVersion.RETENTION
+                && state().acceptors().above(state().floor()).values().stream().anyMatch(this::canRetireLostAcceptor);
+    }
+
+    private boolean canRetireLostAcceptor(AcceptorList list) {
+        List<String> listed =
+                list.acceptors().stream().map(entry -> entry.id().replica()).toList();
+        return !listed.contains(replica())
+                && listed.stream().map(ClusterNode::nodeOf).anyMatch(ClusterNode.nodeOf(replica())::equals)
+                && status().replicas().stream()
+                                .map(Replica::id)
+                                .filter(listed::contains)
+                                .count()
+                        > listed.size() / 2;
     }
 
     /** Returns the replicas whose acceptors a new term should use, which excludes one that is leaving (E4). */

@@ -23,7 +23,7 @@ import org.springframework.context.annotation.Configuration;
 @Configuration(proxyBeanMethods = false)
 class HealthConfiguration {
 
-    /** Reports UP once every hosted group has had a leader and caught up with its log since startup. */
+    /** Reports UP once every hosted group has had a leader and caught up with its log since startup, and needs no lost acceptor of this node. */
     @Bean
     HealthIndicator replay(Logs logs) {
         return () -> {
@@ -34,6 +34,11 @@ class HealthConfiguration {
                     .filter(log -> !log.status().caughtUp())
                     .map((Log log) -> log.state().group())
                     .toList();
+            if (behind.isEmpty() && logs.established().stream().anyMatch(Log::awaitsAcceptorReplacement)) {
+                return Health.outOfService()
+                        .withDetail("replacingAcceptor", true)
+                        .build();
+            }
             return behind.isEmpty()
                     ? Health.up().build()
                     : Health.outOfService().withDetail("replaying", behind).build();

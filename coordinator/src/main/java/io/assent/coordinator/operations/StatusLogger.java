@@ -91,6 +91,13 @@ final class StatusLogger {
 
     private void checkStartup(Map<Integer, Log.Status> groups, List<Integer> leaderless) {
         List<Integer> behind = select(groups, status -> !status.caughtUp());
+        if (behind.isEmpty() && logs.established().stream().anyMatch(Log::awaitsAcceptorReplacement)) {
+            if (checksStarting++ % PATIENCE == 0) {
+                LOG.info(
+                        "Not ready yet. Completing the Paxos Commit transactions of this node's lost acceptor. Keep the data of the other nodes until then");
+            }
+            return;
+        }
         ready = behind.isEmpty();
         if (ready) {
             LOG.info("This node is ready");
