@@ -135,10 +135,19 @@ final class ProgramRunner {
         Callable<?> whole = () -> Scenario.steps(steps, end);
         switch (form) {
             case TRANSACTIONAL -> service.local(whole);
-            case BRANCH -> requests.serve(() -> Scenario.steps(() -> service.branch(steps), end));
+            case BRANCH -> requests.serve(() -> Scenario.steps(() -> inBranchAndReadAfterwards(steps), end));
             case TRANSACTIONAL_INITIATOR -> service.distributedAndLocal(whole);
             case BARE_INITIATOR -> service.distributed(whole);
         }
+    }
+
+    /** The rest of the request must see the rows of the branch, even in a read-only transaction. */
+    private Object inBranchAndReadAfterwards(Callable<?> steps) throws Exception {
+        Callable<?> read = () -> data.read(Library.JDBC);
+        Object inside = service.branch(() -> Scenario.steps(steps, read));
+        Object afterwards = declarations.run(Declaration.ANNOTATION, Propagation.REQUIRED, true, read);
+        assertThat(afterwards).as("the rows after the @Branch method").isEqualTo(inside);
+        return afterwards;
     }
 
     private Object execute(List<Step> steps, List<Object> trace) throws Exception {
