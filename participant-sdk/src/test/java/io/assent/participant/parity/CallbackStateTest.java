@@ -77,7 +77,7 @@ class CallbackStateTest {
             Callable<?> register = Executors.callable(
                     () -> TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
                         @Override
-                        public void afterCommit() {
+                        public void afterCompletion(int status) {
                             service.insert("receipt");
                         }
                     }));

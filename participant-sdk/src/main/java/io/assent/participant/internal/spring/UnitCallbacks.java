@@ -5,6 +5,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.regex.Pattern;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionSynchronizationUtils;
@@ -17,6 +18,9 @@ import org.springframework.transaction.support.TransactionSynchronizationUtils;
  */
 final class UnitCallbacks implements TransactionSynchronization {
 
+    private static final Pattern LIBRARIES =
+            Pattern.compile("org\\.(springframework|mybatis)\\.|io\\.assent\\.participant\\.internal\\.");
+
     private final List<TransactionSynchronization> callbacks = new ArrayList<>();
     private final Map<Object, Object> resources = new HashMap<>();
     private Set<Object> earlierKeys = Set.of();
@@ -27,6 +31,14 @@ final class UnitCallbacks implements TransactionSynchronization {
 
     boolean isEmpty() {
         return callbacks.isEmpty();
+    }
+
+    /** Returns whether a callback of the application cleans up, as {@code afterCompletion} usually does. */
+    boolean mayNeedThisThread() {
+        return callbacks.stream()
+                .filter(callback ->
+                        !LIBRARIES.matcher(callback.getClass().getName()).lookingAt())
+                .anyMatch(ThreadAffinity::mayCleanUp);
     }
 
     /** Rejects callbacks that work only on this thread. */

@@ -285,7 +285,8 @@ final class UnitOfWork implements LiveBranch.Unit {
         List<TransactionSynchronization> deferred = new ArrayList<>(afterOutcome);
         if (!callbacks.isEmpty()) {
             UnitCallbacks own = drainCallbacks();
-            deferred.add(context.isInitiated() ? InitiatorCallbacks.relay(context, own) : own);
+            deferred.add(
+                    context.isInitiated() && own.mayNeedThisThread() ? InitiatorCallbacks.relay(context, own) : own);
         }
         return branch.end(null, deferred);
     }
