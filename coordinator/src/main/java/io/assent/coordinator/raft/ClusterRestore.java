@@ -25,6 +25,9 @@ import org.apache.ratis.server.protocol.TermIndex;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.util.FileSystemUtils;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Restores a cluster's groups from one backup each after all replicas have been lost (rule D4).
@@ -40,6 +43,7 @@ record ClusterRestore(Topology topology, String replica, Path backups) {
 
     private static final Logger LOG = LoggerFactory.getLogger(ClusterRestore.class);
     private static final long CACHE_BYTES = 8 * 1024 * 1024;
+    private static final long MAX_INCARNATION_STEP = 1L << 44;
     private static final SecureRandom RANDOM = new SecureRandom();
 
     /**
@@ -97,6 +101,7 @@ record ClusterRestore(Topology topology, String replica, Path backups) {
         Path scratch = directory.resolve("backup");
         Snapshot backup = unpack(file, scratch.resolve("unpacked"));
         TermIndex position = backup.getTermIndex();
+        checkAgainstManifest(group, position);
         // The store is only rewritten here, so it needs no large cache, and a failure surfaces as an exception.
         DiskFacts.Settings settings =
                 new DiskFacts.Settings(StoreSettings.directoryOf(topology), CACHE_BYTES, failure -> {});
@@ -159,6 +164,29 @@ record ClusterRestore(Topology topology, String replica, Path backups) {
         }
     }
 
+    /** Rejects a file from another backup, if the command-line tool has listed the files of this one. */
+    private void checkAgainstManifest(int group, TermIndex position) {
+        Path manifest = backups.resolve("backup.json");
+        if (!Files.exists(manifest)) {
+            return;
+        }
+        try {
+            JsonNode listed = JsonMapper.shared()
+                    .readTree(manifest)
+                    .path("groups")
+                    .path(group)
+                    .path("file");
+            if (listed.path("term").asLong(-1) != position.getTerm()
+                    || listed.path("index").asLong(-1) != position.getIndex()) {
+                throw unusable(
+                        backups.resolve(BackupFile.nameOf(group)),
+                        new IOException("it is not the file that backup.json lists"));
+            }
+        } catch (JacksonException e) {
+            throw unusable(manifest, new IOException("it is damaged", e));
+        }
+    }
+
     private static Snapshot unpack(Path file, Path directory) {
         try {
             return BackupFile.unpack(file, directory);
@@ -200,7 +228,9 @@ record ClusterRestore(Topology topology, String replica, Path backups) {
         }
         byte[] key = new byte[IncarnationKey.LENGTH];
         RANDOM.nextBytes(key);
-        long incarnation = previous.incarnation() + 1 + Long.remainderUnsigned(RANDOM.nextLong(), available);
+        // A step across the whole range would halve it at each restore.
+        long range = Long.compareUnsigned(available, MAX_INCARNATION_STEP) < 0 ? available : MAX_INCARNATION_STEP;
+        long incarnation = previous.incarnation() + 1 + RANDOM.nextLong(range);
         return new LogRecord.Founded(incarnation, new IncarnationKey(key), previous.incarnation(), previous.slots());
     }
 }

@@ -6,10 +6,14 @@ import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.util.HexFormat;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,6 +28,8 @@ final class CommitRecord {
 
     private static final Logger LOG = LoggerFactory.getLogger(CommitRecord.class);
 
+    private final Path file;
+    private final @Nullable Object fileKey;
     private final Path incarnationFile;
     private final FileChannel channel;
     private final Watermark applied;
@@ -37,13 +43,14 @@ final class CommitRecord {
      * @param nextIndex the index after the last entry of the log
      */
     CommitRecord(Path directory, long nextIndex) throws IOException {
-        Path file = directory.resolve("committed");
+        file = directory.resolve("committed");
         recoveredIndex = Math.min(Watermark.read(file).orElse(0), nextIndex) - 1;
         incarnationFile = directory.resolve("incarnation");
         String text =
                 Files.exists(incarnationFile) ? Files.readString(incarnationFile, StandardCharsets.ISO_8859_1) : "";
         incarnation = text.matches("[0-9a-f]{16}\n") ? HexFormat.fromHexDigitsToLong(text.strip()) : 0;
         channel = FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+        fileKey = currentFileKey();
         applied = new Watermark(channel);
         applied.reset(recoveredIndex + 1);
     }
@@ -83,6 +90,19 @@ final class CommitRecord {
         } catch (IOException e) {
             LOG.debug("Failed to sync the commit index, will retry", e);
         }
+    }
+
+    /** Returns whether the directory has been deleted or replaced. Writes to its open files would still succeed. */
+    synchronized boolean isDetached() {
+        try {
+            return channel.isOpen() && !Objects.equals(fileKey, currentFileKey());
+        } catch (IOException e) {
+            return e instanceof NoSuchFileException;
+        }
+    }
+
+    private @Nullable Object currentFileKey() throws IOException {
+        return Files.readAttributes(file, BasicFileAttributes.class).fileKey();
     }
 
     synchronized void close() {

@@ -144,6 +144,7 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
 
     /** Closes the files that Ratis does not own. Called once Ratis has stopped writing the log. */
     void closeFiles() {
+        syncCommitRecord();
         commits.ifPresent(CommitRecord::close);
         try {
             watermark.close();
@@ -325,6 +326,10 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
         return founded != null
                 ? founded.incarnation()
                 : commits.map(CommitRecord::incarnation).orElse(0L);
+    }
+
+    Optional<CommitRecord> commitRecord() {
+        return commits;
     }
 
     void syncCommitRecord() {

@@ -11,6 +11,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.thirdparty.com.google.protobuf.Message;
 import org.apache.ratis.thirdparty.io.grpc.Context;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
@@ -62,6 +63,16 @@ final class IncomingRaftCalls implements ServerInterceptor {
         return new CheckingListener<>(call, headers.get(PeerCredentials.HEADER), next.startCall(call, headers));
     }
 
+    /** Returns the last entry that has been applied, in this run or before a restart. */
+    private static TermIndex lastCommitted(GroupLog log) {
+        TermIndex applied = log.machine().getLastAppliedTermIndex();
+        long recovered = log.commitRecord().map(CommitRecord::recoveredIndex).orElse(-1L);
+        return recovered <= applied.getIndex()
+                ? applied
+                : Objects.requireNonNullElse(
+                        Objects.requireNonNull(log.division()).getRaftLog().getTermIndex(recovered), applied);
+    }
+
     /** Checks the credentials of a call once, and the identity in each of its messages. */
     private final class CheckingListener<Q> extends SimpleForwardingServerCallListener<Q> {
 
@@ -91,6 +102,18 @@ final class IncomingRaftCalls implements ServerInterceptor {
             String reason = findObjection(message, log.incarnation());
             if (reason != null) {
                 reject(message, log, reason);
+                return;
+            }
+            if (message.incarnation() != 0
+                    && message.contradicts(lastCommitted(log), log.leadership().term())) {
+                node.fail(
+                        "The leader " + message.sender() + " of group " + message.group()
+                                + " lacks entries that this node knows to be"
+                                + " committed, so another node has lost data or has started from an old copy. Keep this node's data, and see"
+                                + " \"The logs have diverged\" in the runbook.",
+                        null);
+                close(Status.DATA_LOSS.withDescription(
+                        "The leader lacks committed entries of replica " + node.replica()));
                 return;
             }
             log.progress().leaderHasCommitted(message.commitIndex());

@@ -2,10 +2,12 @@ package io.assent.coordinator.raft;
 
 import io.assent.protocol.state.ClusterNode;
 import java.util.List;
+import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.thirdparty.com.google.protobuf.Message;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnknownFieldSet;
 import org.apache.ratis.util.ProtoUtils;
@@ -61,6 +63,22 @@ record RaftMessage(Message content) {
                         .addField(INCARNATION_FIELD, field)
                         .build())
                 .build();
+    }
+
+    /**
+     * Returns whether a current leader has another entry in place of one that the receiver has applied. Raft rules that
+     * out, unless a replica has lost data unnoticed. An earlier leader may have entries that were never committed.
+     */
+    boolean contradicts(TermIndex applied, long currentTerm) {
+        return content instanceof AppendEntriesRequestProto append
+                && append.getLeaderTerm() >= currentTerm
+                && Stream.concat(
+                                append.hasPreviousLog()
+                                        ? Stream.of(TermIndex.valueOf(append.getPreviousLog()))
+                                        : Stream.empty(),
+                                append.getEntriesList().stream().map(TermIndex::valueOf))
+                        .anyMatch(
+                                entry -> entry.getIndex() <= applied.getIndex() && entry.getTerm() > applied.getTerm());
     }
 
     /** Returns the highest index that this message shows to be committed, or -1. */

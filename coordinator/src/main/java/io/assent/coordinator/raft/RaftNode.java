@@ -292,6 +292,14 @@ public final class RaftNode implements Logs, Backups, ReplicaSets, AutoCloseable
         if (current != null && current.getLifeCycleState().isClosingOrClosed()) {
             fail("The Raft server closed unexpectedly.", null);
         }
+        if (groups.values().stream().flatMap(log -> log.commitRecord().stream()).anyMatch(CommitRecord::isDetached)) {
+            fail(
+                    "The data in " + topology.dataDir()
+                            + " was deleted, moved or replaced while the node was running. A copy"
+                            + " lacks the latest entries, so do not start from one. "
+                            + StartupRefusedException.JOIN_ANEW,
+                    null);
+        }
         groups.values().stream().filter(GroupLog::isClosed).forEach(log -> failOnClosedGroup(log.group()));
         try {
             handleDiskSpace(space.check(groups.values().stream()

@@ -274,6 +274,12 @@ class CheckpointTest {
                         .withMessageContaining(file + " cannot be used");
             }
             Files.write(file, content);
+            Path manifest = Files.writeString(
+                    file.resolveSibling("backup.json"), "{\"groups\":[{\"file\":{\"term\":1,\"index\":999}}]}");
+            assertThatExceptionOfType(StartupRefusedException.class)
+                    .isThrownBy(() -> cluster.create(empty).raft().start())
+                    .withMessageContaining("not the file that backup.json lists");
+            Files.delete(manifest);
             Node restored = cluster.start(1, cluster.create(empty));
 
             assertIntact(restored);

@@ -104,6 +104,8 @@ class DamagedFilesTest {
                         ANY,
                         NONE,
                         group.resolve("watermark"),
+                        group.resolve("committed"),
+                        group.resolve("incarnation"),
                         group.resolve("in_use.lock"),
                         image.resolve("lock"),
                         image.resolve("ballast")));
