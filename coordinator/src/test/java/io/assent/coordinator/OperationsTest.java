@@ -140,6 +140,8 @@ class OperationsTest {
                         "/v1/cluster",
                         "/v1/cluster/slots",
                         "/v1/cluster/layout",
+                        "/v1/cluster/measurements",
+                        "/v1/cluster/plan",
                         "/v1/cluster/nodes",
                         "/v1/cluster/nodes/{id}",
                         "/v1/cluster/nodes/{id}/drain",
