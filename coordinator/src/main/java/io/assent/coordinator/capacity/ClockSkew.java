@@ -75,7 +75,8 @@ final class ClockSkew implements DisposableBean {
         long skew = Math.abs(lower) > Math.abs(upper) ? lower : upper;
         if (Math.abs(skew) > LIMIT_MILLIS && Math.abs(skewMillis) <= LIMIT_MILLIS) {
             LOG.warn(
-                    "This node's clock differs from the system clocks of the cluster. Synchronize the hosts' clocks, and restart any node that started with a wrong one: ahead={}",
+                    "This node's clock differs from the system clocks of the cluster. Synchronize the hosts'"
+                            + " clocks, and restart any node that started with a wrong one: ahead={}",
                     Duration.ofSeconds(skew / 1000));
         }
         skewMillis = skew;

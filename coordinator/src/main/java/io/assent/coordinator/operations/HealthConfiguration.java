@@ -23,7 +23,10 @@ import org.springframework.context.annotation.Configuration;
 @Configuration(proxyBeanMethods = false)
 class HealthConfiguration {
 
-    /** Reports UP once every hosted group has had a leader and caught up with its log since startup, and needs no lost acceptor of this node. */
+    /**
+     * Reports UP once every hosted group has had a leader and caught up with its log since startup, and needs no lost
+     * acceptor of this node.
+     */
     @Bean
     HealthIndicator replay(Logs logs) {
         return () -> {

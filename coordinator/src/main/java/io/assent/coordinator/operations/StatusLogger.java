@@ -93,8 +93,8 @@ final class StatusLogger {
         List<Integer> behind = select(groups, status -> !status.caughtUp());
         if (behind.isEmpty() && logs.established().stream().anyMatch(Log::awaitsAcceptorReplacement)) {
             if (checksStarting++ % PATIENCE == 0) {
-                LOG.info(
-                        "Not ready yet. Completing the Paxos Commit transactions of this node's lost acceptor. Keep the data of the other nodes until then");
+                LOG.info("Not ready yet. Completing the Paxos Commit transactions of this node's lost acceptor."
+                        + " Keep the data of the other nodes until then");
             }
             return;
         }

@@ -109,7 +109,8 @@ final class IncomingRaftCalls implements ServerInterceptor {
                 node.fail(
                         "The leader " + message.sender() + " of group " + message.group()
                                 + " lacks entries that this node knows to be"
-                                + " committed, so another node has lost data or has started from an old copy. Keep this node's data, and see"
+                                + " committed, so another node has lost data or has started from an old copy."
+                                + " Keep this node's data, and see"
                                 + " \"The logs have diverged\" in the runbook.",
                         null);
                 close(Status.DATA_LOSS.withDescription(
@@ -167,7 +168,8 @@ final class IncomingRaftCalls implements ServerInterceptor {
             if (System.nanoTime() - nextLogAt >= 0) {
                 nextLogAt = System.nanoTime() + LOG_PAUSE_NANOS;
                 LOG.warn(
-                        "Rejected a Raft request, because {}. Check the secret, and whether another cluster uses this node's address:"
+                        "Rejected a Raft request, because {}. Check the secret, and whether another cluster"
+                                + " uses this node's address:"
                                 + " group={} from={} sender={} senderIncarnation={} replica={} incarnation={}",
                         reason,
                         message.group(),

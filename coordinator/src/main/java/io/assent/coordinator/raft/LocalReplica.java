@@ -73,8 +73,10 @@ record LocalReplica(String id, boolean joins, boolean restores, boolean hasData)
                     "Move its contents elsewhere and restart the node.");
         }
         LOG.warn(
-                "Ignoring assent.cluster.restore because {} contains data. To restore, stop all nodes and move their data away."
-                        + " If the restore is complete, remove the property, or this node will restore the old backup if it loses its data",
+                "Ignoring assent.cluster.restore because {} contains data. To restore, stop all nodes and move"
+                        + " their data away."
+                        + " If the restore is complete, remove the property, or this node will restore the old"
+                        + " backup if it loses its data",
                 topology.dataDir());
     }
 

@@ -466,7 +466,8 @@ public final class RaftNode implements Logs, Backups, ReplicaSets, AutoCloseable
             StartupRefusedException refusal = StartupRefusedException.secondCluster();
             fail(
                     refusal.getMessage() + " " + refusal.action()
-                            + " If this node was never a member of that cluster, keep its data and give it another Raft address.",
+                            + " If this node was never a member of that cluster, keep its data and give it"
+                            + " another Raft address.",
                     null);
         }
     }

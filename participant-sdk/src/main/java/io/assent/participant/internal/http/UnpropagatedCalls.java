@@ -36,8 +36,10 @@ final class UnpropagatedCalls {
                             .noneMatch(caller -> caller.getMethodName().equals(lambda.group(1)))
                     && isTransactional(frame.getDeclaringClass(), lambda.group(1))) {
                 LOG.warn(
-                        "{} sends a request without the distributed transaction of its method, so the request's work would survive an abort."
-                                + " Send it on the method's thread, or wrap the executor for Micrometer's context propagation.",
+                        "{} sends a request without the distributed transaction of its method, so the request's"
+                                + " work would survive an abort."
+                                + " Send it on the method's thread, or wrap the executor for Micrometer's"
+                                + " context propagation.",
                         frame);
             }
         }

@@ -227,7 +227,8 @@ final class BranchSession implements BranchAccess {
         String problem = String.valueOf(failure.getMessage()).contains("ROLLBACK ONLY")
                 ? "The database has rolled the branch back. Retry the whole distributed transaction. First error: "
                         + error
-                : "A stored procedure or statement cannot start or end a transaction inside a branch. Remove its START TRANSACTION, COMMIT or DDL, or run it with propagation NOT_SUPPORTED.";
+                : "A stored procedure or statement cannot start or end a transaction inside a branch. Remove"
+                        + " its START TRANSACTION, COMMIT or DDL, or run it with propagation NOT_SUPPORTED.";
         return new SQLException(problem, failure.getSQLState(), failure.getErrorCode(), failure);
     }
 

@@ -79,8 +79,10 @@ public final class BranchInterceptor implements MethodInterceptor {
         if (!context.isInitiated() && !method.readOnly() && checkedForLocks.add(method.name())) {
             ThreadAffinity.findLockingCaller()
                     .ifPresent(caller -> LOG.warn(
-                            "{} appears to be called under a lock, by {}. Its changes commit only after that lock is released, so the"
-                                    + " next holder can read the old data and overwrite them. Protect the rows with SELECT ... FOR UPDATE or @Version.",
+                            "{} appears to be called under a lock, by {}. Its changes commit only after that"
+                                    + " lock is released, so the"
+                                    + " next holder can read the old data and overwrite them. Protect the rows"
+                                    + " with SELECT ... FOR UPDATE or @Version.",
                             method.name(),
                             caller));
         }

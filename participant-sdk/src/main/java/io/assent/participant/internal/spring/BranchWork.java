@@ -228,7 +228,8 @@ public final class BranchWork {
                                     .map(message -> " (" + message + ")")
                                     .orElse("")
                             + (context.isInitiated()
-                                    ? ". To continue after a failed NESTED transaction, add @Transactional to the initiating method"
+                                    ? ". To continue after a failed NESTED transaction, add @Transactional to"
+                                            + " the initiating method"
                                     : ""));
         }
         if (isCallerWaitingInBranch(context)) {
