@@ -229,6 +229,7 @@ class DamagedFilesTest {
                     cluster.commit(0); // The log worker deletes the purged segments before it writes this entry.
                 }
             }
+            node.log(0).syncCommitRecord(); // Otherwise the incarnation is written only after a second.
             FileSystemUtils.copyRecursively(live, copy);
         }
         FileSystemUtils.deleteRecursively(copy.resolve("store"));
