@@ -207,6 +207,14 @@ final class JpaScenarios {
                             return shop.required(() -> shop.entities().merge(part).weight);
                         })
                         .differs(INITIATOR, Difference.OUTDATED_ENTITY, "would overwrite a change", "a=10"),
+                inside("an entity is saved by a method that has changed another instance of it", shop -> {
+                            Part part =
+                                    (Part) shop.required(() -> shop.entities().merge(new Part()));
+                            return shop.required(() -> steps(
+                                    () -> shop.entities().find(Part.class, part.id).weight += 10,
+                                    () -> shop.entities().merge(part).weight));
+                        })
+                        .differs(INITIATOR, Difference.OUTDATED_ENTITY, "would overwrite a change", "a=10"),
                 inside("an entity without a version is saved twice", shop -> {
                     Part part = (Part) shop.required(() -> shop.entities().merge(new Part()));
                     Callable<?> save = () -> steps(

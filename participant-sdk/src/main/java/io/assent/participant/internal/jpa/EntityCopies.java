@@ -51,6 +51,11 @@ final class EntityCopies {
         copies.computeIfPresent(managed, (key, copy) -> new Copy(copy.row(), copy.updates(), detached));
     }
 
+    boolean isMergedFrom(Object managed, Object detached) {
+        Copy copy = copies.get(managed);
+        return copy != null && copy.mergedFrom() == detached;
+    }
+
     void updated(Object entity, String part) {
         Copy written = copies.get(entity);
         if (written != null) {

@@ -146,6 +146,21 @@ final class EntitySnapshots {
         return false;
     }
 
+    /** Returns whether the session has another instance of the entity's row, with a change that is not flushed yet. */
+    boolean hasModifiedCopy(Object entity, SessionImplementor session) {
+        Snapshot own = snapshots.get(entity);
+        Object id = own == null ? null : own.persister().getIdentifier(entity);
+        if (own == null || id == null) {
+            return false;
+        }
+        Object managed = session.getPersistenceContext().getEntity(session.generateEntityKey(id, own.persister()));
+        Snapshot loaded = snapshots.get(managed);
+        return managed != entity
+                && loaded != null
+                && !copies.isMergedFrom(managed, entity)
+                && changedProperty(managed, loaded) != null;
+    }
+
     /** Returns whether an entity of the session has been saved, or its row has been changed through another instance. */
     boolean affects(SessionImplementor session) {
         return Arrays.stream(session.getPersistenceContext().reentrantSafeEntityEntries())

@@ -112,7 +112,8 @@ public final class HibernateSupport implements OrmSupport {
                 .getEventListenerGroup(EventType.POST_DELETE)
                 .appendListener(event -> copies().ifPresent(copies -> copies.deleted(event.getEntity())));
         listeners.getEventListenerGroup(EventType.EVICT).appendListener(event -> release(event.getObject()));
-        listeners.getEventListenerGroup(EventType.MERGE).appendListener(new Merges());
+        listeners.getEventListenerGroup(EventType.MERGE).prependListener((Merges) HibernateSupport::beforeMerge);
+        listeners.getEventListenerGroup(EventType.MERGE).appendListener((Merges) HibernateSupport::afterMerge);
         listening = true;
     }
 
@@ -142,32 +143,48 @@ public final class HibernateSupport implements OrmSupport {
         }
     }
 
+    private static void beforeMerge(EntitySnapshots snapshots, MergeEvent event) {
+        Object detached = Hibernate.unproxy(event.getOriginal());
+        if (snapshots.hasModifiedCopy(detached, event.getSession())) {
+            throw overwrite(detached);
+        }
+    }
+
     /** A merge saves the current state of a detached entity. */
-    private static final class Merges implements MergeEventListener {
+    private static void afterMerge(EntitySnapshots snapshots, MergeEvent event) {
+        Object detached = Hibernate.unproxy(event.getOriginal());
+        Object managed = Hibernate.unproxy(event.getResult());
+        EntityEntry entry = event.getSession().getPersistenceContext().getEntry(managed);
+        if (snapshots.isOutdated(detached)
+                || (entry != null && managed != detached && snapshots.onlyReverts(detached, entry.getLoadedState()))) {
+            throw overwrite(detached);
+        }
+        snapshots.merged(detached, managed);
+    }
+
+    private static IllegalTransactionStateException overwrite(Object detached) {
+        return new IllegalTransactionStateException(
+                "Saving this " + detached.getClass().getSimpleName()
+                        + " would overwrite a change that was made to its row since it was loaded. Add @Transactional"
+                        + " to the @DistributedTransactional method, so that all of its work shares one persistence"
+                        + " context.");
+    }
+
+    @FunctionalInterface
+    private interface Merges extends MergeEventListener {
+
+        void onWatchedMerge(EntitySnapshots snapshots, MergeEvent event);
 
         @Override
-        public void onMerge(MergeEvent event) {
+        default void onMerge(MergeEvent event) {
             EntitySnapshots snapshots = WATCHED.get();
             if (snapshots != null && Hibernate.isInitialized(event.getOriginal())) {
-                Object detached = Hibernate.unproxy(event.getOriginal());
-                Object managed = Hibernate.unproxy(event.getResult());
-                EntityEntry entry = event.getSession().getPersistenceContext().getEntry(managed);
-                if (snapshots.isOutdated(detached)
-                        || (entry != null
-                                && managed != detached
-                                && snapshots.onlyReverts(detached, entry.getLoadedState()))) {
-                    throw new IllegalTransactionStateException(
-                            "Saving this " + detached.getClass().getSimpleName()
-                                    + " would overwrite a change that was made to its row"
-                                    + " since it was loaded. Add @Transactional to the @DistributedTransactional method, so"
-                                    + " that all of its work shares one persistence context.");
-                }
-                snapshots.merged(detached, managed);
+                onWatchedMerge(snapshots, event);
             }
         }
 
         @Override
-        public void onMerge(MergeEvent event, MergeContext copiedAlready) {
+        default void onMerge(MergeEvent event, MergeContext copiedAlready) {
             onMerge(event);
         }
     }
