@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.assent.participant.CleanThread;
 import io.assent.participant.parity.ProgramRunner.Form;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
@@ -23,6 +25,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 class CallbackStateTest {
 
     private static final ThreadLocal<String> PENDING = new ThreadLocal<>();
+    private static final ThreadLocal<List<String>> BUFFER = ThreadLocal.withInitial(ArrayList::new);
 
     private final ReentrantLock lock = new ReentrantLock();
 
@@ -98,6 +101,31 @@ class CallbackStateTest {
 
             assertThat(lock.isLocked()).isFalse();
             assertThat(PENDING.get()).isNull();
+        });
+    }
+
+    @Test
+    void calledServiceRejectsOtherWaysOfClearingAThreadLocal() {
+        TransactionSynchronization setsNull = new TransactionSynchronization() {
+            @Override
+            public void afterCommit() {
+                PENDING.set(null);
+            }
+        };
+        TransactionSynchronization clearsList = new TransactionSynchronization() {
+            @Override
+            public void afterCommit() {
+                BUFFER.get().clear();
+            }
+        };
+        JdbcService.runner().run(application -> {
+            for (TransactionSynchronization callback : List.of(setsNull, clearsList)) {
+                assertThatThrownBy(() -> run(
+                                Form.BRANCH,
+                                application,
+                                () -> TransactionSynchronizationManager.registerSynchronization(callback)))
+                        .hasMessageContaining("clears a ThreadLocal");
+            }
         });
     }
 

@@ -7,7 +7,10 @@ import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.branch.Branches;
 import io.assent.participant.server.DatabaseServer;
 import io.assent.protocol.SystemTest;
+import java.util.concurrent.Callable;
+import java.util.concurrent.Executors;
 import org.junit.jupiter.api.Test;
+import org.springframework.boot.test.context.runner.WebApplicationContextRunner;
 
 /** Tests statements that depend on the state of the branch's database session. */
 class SessionStateTest {
@@ -28,6 +31,38 @@ class SessionStateTest {
 
             assertThat(service.inBranch(() -> service.jdbc().queryForObject("SELECT @checks", Integer.class)))
                     .isNull();
+        });
+    }
+
+    @Test
+    void statementIsRejectedIfItsSchemaEndedWithAnEarlierLocalTransaction() {
+        assertSelectionIsNotLost(JdbcService.runner(), "SET SCHEMA tenant");
+    }
+
+    @Test
+    @SystemTest
+    void statementIsRejectedIfItsParameterEndedWithAnEarlierLocalTransactionOnPostgres() {
+        assertSelectionIsNotLost(
+                JdbcService.runner(DatabaseServer.postgres().newDatabase()),
+                "SELECT set_config('search_path', 'tenant', true)");
+    }
+
+    private static void assertSelectionIsNotLost(WebApplicationContextRunner runner, String selection) {
+        runner.run(application -> {
+            JdbcService service = JdbcService.of(application);
+            service.jdbc().execute("CREATE SCHEMA tenant; CREATE TABLE tenant.item (id VARCHAR(40))");
+            Callable<?> work = () -> {
+                service.local(Executors.callable(() -> service.jdbc().execute(selection)));
+                return service.local(() -> service.insert("private"));
+            };
+
+            assertThatThrownBy(() -> service.distributed(work)).hasMessageContaining("Add @Transactional");
+            service.distributedAndLocal(work);
+            service.inBranch(() -> service.insert("public"));
+
+            assertThat(service.items()).containsExactly("public");
+            assertThat(service.jdbc().queryForList("SELECT id FROM tenant.item", String.class))
+                    .containsExactly("private");
         });
     }
 

@@ -75,6 +75,9 @@ public final class Headers {
      */
     public static final String PATH = "Assent-Path";
 
+    /** On a call without a transaction: the caller has one, which did not reach the thread that sent the call. */
+    public static final String UNPROPAGATED = "Assent-Unpropagated";
+
     /** In the response to a business call: the branches that the call used. */
     public static final String BRANCH = "Assent-Branch";
 

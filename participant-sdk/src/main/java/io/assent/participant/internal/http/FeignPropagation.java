@@ -6,6 +6,7 @@ import feign.Request;
 import feign.RequestTemplate;
 import feign.Response;
 import io.assent.participant.TransactionContext;
+import io.assent.protocol.api.Headers;
 import java.io.IOException;
 import java.net.URI;
 import java.util.Collection;
@@ -47,8 +48,7 @@ public final class FeignPropagation implements Capability, Ordered {
         return (request, options) -> {
             TransactionContext context = TransactionContext.current();
             if (context == null) {
-                propagator.sendingWithoutTransaction();
-                return client.execute(request, options);
+                return client.execute(propagator.isUnpropagated() ? markUnpropagated(request) : request, options);
             }
             Request.Options withoutRedirects = new Request.Options(
                     options.connectTimeout(),
@@ -76,15 +76,7 @@ public final class FeignPropagation implements Capability, Ordered {
             throws IOException {
         HttpHeaders headers = headersOf(original.headers());
         call.beforeSend(headers);
-        Map<String, Collection<String>> sent = new LinkedHashMap<>();
-        headers.forEach(sent::put);
-        Request request = Request.create(
-                original.httpMethod(),
-                call.uri().toString(),
-                sent,
-                original.body(),
-                original.charset(),
-                original.requestTemplate());
+        Request request = copy(original, call.uri().toString(), headers);
         Response response;
         try {
             response = client.execute(request, options);
@@ -102,6 +94,19 @@ public final class FeignPropagation implements Capability, Ordered {
         return call.onConflict(problem)
                 ? send(call, direct, direct, original, options)
                 : response.toBuilder().body(problem).build();
+    }
+
+    private static Request markUnpropagated(Request request) {
+        HttpHeaders headers = headersOf(request.headers());
+        headers.set(Headers.UNPROPAGATED, "?1");
+        return copy(request, request.url(), headers);
+    }
+
+    private static Request copy(Request original, String url, HttpHeaders headers) {
+        Map<String, Collection<String>> sent = new LinkedHashMap<>();
+        headers.forEach(sent::put);
+        return Request.create(
+                original.httpMethod(), url, sent, original.body(), original.charset(), original.requestTemplate());
     }
 
     private static HttpHeaders headersOf(Map<String, Collection<String>> values) {

@@ -1,6 +1,7 @@
 package io.assent.participant.internal.http;
 
 import io.assent.participant.TransactionContext;
+import io.assent.protocol.api.Headers;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -48,7 +49,9 @@ public final class PropagationInterceptor implements ClientHttpRequestIntercepto
             throws IOException {
         TransactionContext context = TransactionContext.current();
         if (context == null) {
-            propagator.sendingWithoutTransaction();
+            if (propagator.isUnpropagated()) {
+                request.getHeaders().set(Headers.UNPROPAGATED, "?1");
+            }
             return execution.execute(request, body);
         }
         String template = request.getAttributes().get(TEMPLATE) instanceof String text ? text : null;

@@ -1,6 +1,7 @@
 package io.assent.participant.internal.http;
 
 import io.assent.participant.TransactionContext;
+import io.assent.protocol.api.Headers;
 import java.net.URI;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -35,9 +36,9 @@ public final class Propagator {
         return new OutgoingCall(this, context, method, uri, template);
     }
 
-    /** Called for a request that is sent without a transaction. */
-    void sendingWithoutTransaction() {
-        unpropagated.check();
+    /** Returns whether a request without a transaction should have had one, and needs {@link Headers#UNPROPAGATED}. */
+    boolean isUnpropagated() {
+        return unpropagated.check();
     }
 
     String coordinators() {

@@ -1,6 +1,7 @@
 package io.assent.participant.internal.http;
 
 import io.assent.participant.TransactionContext;
+import io.assent.protocol.api.Headers;
 import java.util.UUID;
 import java.util.concurrent.CancellationException;
 import org.reactivestreams.Publisher;
@@ -54,8 +55,12 @@ public final class WebClientPropagation implements ExchangeFilterFunction, AutoC
         return Mono.deferContextual(reactor -> {
             TransactionContext context = reactor.getOrDefault(TransactionContext.class, TransactionContext.current());
             if (context == null) {
-                propagator.sendingWithoutTransaction();
-                return next.exchange(request);
+                return next.exchange(
+                        propagator.isUnpropagated()
+                                ? ClientRequest.from(request)
+                                        .header(Headers.UNPROPAGATED, "?1")
+                                        .build()
+                                : request);
             }
             String template = request.attribute(TEMPLATE).map(String::valueOf).orElse(null);
             OutgoingCall call = propagator.start(context, request.method().name(), request.url(), template);

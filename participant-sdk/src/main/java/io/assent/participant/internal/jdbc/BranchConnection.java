@@ -144,11 +144,10 @@ final class BranchConnection {
         }
         SqlText sql = args != null && args[0] instanceof String given ? SqlText.of(given) : prepared;
         session.check(statement, sql);
-        Object result = executes
-                ? session.execute(statement, sql.text(), method, args)
-                : JdbcProxies.forward(statement, method, args);
+        Object result =
+                executes ? session.execute(statement, sql, method, args) : JdbcProxies.forward(statement, method, args);
         changed = changed || sql.effect() == SqlEffect.CHANGES;
-        mayHaveChanged = mayHaveChanged || changed || ReadOnlySession.isNeededFor(sql.text());
+        mayHaveChanged = mayHaveChanged || changed || sql.callsFunctions();
         return result;
     }
 }

@@ -14,12 +14,14 @@ import java.sql.SQLRecoverableException;
 import java.sql.Savepoint;
 import java.sql.Statement;
 import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.transaction.InvalidIsolationLevelException;
+import org.springframework.transaction.annotation.Isolation;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.function.SingletonSupplier;
 
@@ -48,11 +50,13 @@ final class BranchSession implements BranchAccess {
     private volatile boolean ended;
     private boolean readOnly;
     private boolean hasSessionState;
+    private boolean hasAccessedData;
     private @Nullable SessionSettings settings;
     private @Nullable Runnable onCommit;
     private @Nullable BranchConnection first;
     private @Nullable Runnable onRelease;
     private @Nullable Savepoint attempt;
+    private @Nullable ReadModifyWrite readModifyWrite;
 
     private BranchSession(Supplier<Connection> target, DatabaseTraits traits, @Nullable ReadContext reading) {
         this.target = SingletonSupplier.of(target)::obtain;
@@ -172,6 +176,9 @@ final class BranchSession implements BranchAccess {
             recordViolation("a method that is declared read-only has changed data. Remove readOnly = true");
         }
         hasSessionState = hasSessionState || sql.mayKeepSessionState();
+        if (readModifyWrite != null) {
+            readModifyWrite.observe(sql);
+        }
         if (traits.commits(sql)) {
             throw new WorkOutsideBranchException(
                     "\"" + OutsideWorkErrors.abbreviate(sql.text()) + "\" would commit the branch before"
@@ -182,16 +189,31 @@ final class BranchSession implements BranchAccess {
 
     /** Executes a statement. */
     @Nullable
-    Object execute(Statement statement, String sql, Method method, Object @Nullable [] args) throws Throwable {
+    Object execute(Statement statement, SqlText sql, Method method, Object @Nullable [] args) throws Throwable {
         // Set before the check in whileUsable: either cancel() sees the statement, or the check sees the flag.
         running = statement;
         try {
             return whileUsable(() -> {
-                settings().saveBefore(sql);
+                settings().saveBefore(sql.text());
+                if (!hasAccessedData && !sql.onlyConfigures()) {
+                    rejectIfSelectionHasEnded();
+                    hasAccessedData = true;
+                }
                 return JdbcProxies.forward(statement, method, args);
             });
         } finally {
             running = null;
+        }
+    }
+
+    /** A unit that has only selected a tenant can have meant that only for later units, which do not inherit it. */
+    private void rejectIfSelectionHasEnded() throws SQLException {
+        if (!settings().selectsData() && XaSession.of(target.get()).hasUnusedSelection()) {
+            String problem = "an earlier local transaction selected a schema, role or parameter, which ended with it"
+                    + " and does not apply to this statement. Add @Transactional to the @DistributedTransactional"
+                    + " method, or select it in each transactional method";
+            recordViolation(problem);
+            throw new WorkOutsideBranchException("The statement was rejected, because " + problem + ".");
         }
     }
 
@@ -345,6 +367,18 @@ final class BranchSession implements BranchAccess {
     }
 
     @Override
+    public void onReadModifyWrite(Consumer<Isolation> action) {
+        try {
+            Isolation safe = XaSession.of(target.get()).engine().isolationAgainstLostUpdates();
+            if (target.get().getTransactionIsolation() < safe.value()) {
+                readModifyWrite = new ReadModifyWrite(() -> action.accept(safe));
+            }
+        } catch (SQLException e) {
+            record(e);
+        }
+    }
+
+    @Override
     public boolean mayHaveLeftState() {
         return cancelled && hasSessionState;
     }
@@ -370,6 +404,9 @@ final class BranchSession implements BranchAccess {
             if (settings != null
                     && connectionFailure == null
                     && (reading == null || reading.lease().isOpen())) {
+                if (reading == null && settings.selectsData()) {
+                    XaSession.of(target.get()).setUnusedSelection(!hasAccessedData);
+                }
                 settings.restore();
             }
         } catch (SQLException e) {

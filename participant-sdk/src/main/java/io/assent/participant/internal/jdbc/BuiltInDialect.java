@@ -3,6 +3,7 @@ package io.assent.participant.internal.jdbc;
 import io.assent.participant.facts.Dialect;
 import java.sql.Connection;
 import java.sql.SQLException;
+import org.springframework.transaction.annotation.Isolation;
 
 /** The engine-specific behavior of the SDK's own dialects that is not part of the public {@link Dialect}. */
 interface BuiltInDialect {
@@ -20,6 +21,11 @@ interface BuiltInDialect {
     /** Returns whether the driver can reconnect by itself, after which it would commit each statement separately. */
     default boolean mayReconnect() {
         return false;
+    }
+
+    /** Returns the weakest level at which a transaction cannot overwrite a change that it has not read. */
+    default Isolation isolationAgainstLostUpdates() {
+        return Isolation.SERIALIZABLE;
     }
 
     /** Prepares a connection for completing a branch that another connection has prepared. */

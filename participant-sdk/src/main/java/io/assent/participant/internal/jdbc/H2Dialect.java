@@ -18,6 +18,7 @@ import javax.transaction.xa.XAResource;
 import javax.transaction.xa.Xid;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.transaction.annotation.Isolation;
 
 /** The dialect for H2, embedded or in server mode. It supports only one instance of the service. */
 final class H2Dialect implements Dialect, BuiltInDialect {
@@ -197,5 +198,10 @@ final class H2Dialect implements Dialect, BuiltInDialect {
                 null,
                 JdbcSessionSettings::new,
                 H2Statements::mayCommit);
+    }
+
+    @Override
+    public Isolation isolationAgainstLostUpdates() {
+        return Isolation.REPEATABLE_READ;
     }
 }

@@ -46,4 +46,9 @@ final class JdbcSessionSettings implements SessionSettings {
             connection.setSchema(schema);
         }
     }
+
+    @Override
+    public boolean selectsData() {
+        return saved;
+    }
 }

@@ -8,6 +8,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.springframework.transaction.annotation.Isolation;
 
 /** The dialect for PostgreSQL, where an error aborts a branch unless it is rolled back to a savepoint. */
 final class PostgresDialect implements Dialect, BuiltInDialect, PipelinedInsert {
@@ -129,5 +130,10 @@ final class PostgresDialect implements Dialect, BuiltInDialect, PipelinedInsert 
         String condition = "pg_current_xact_id_if_assigned() IS NOT NULL AND (current_setting('role') = " + role
                 + " OR set_config('role', " + role + ", false) IS NOT NULL)";
         return new DatabaseTraits(prefix, condition, PostgresSessionSettings::new, statement -> false);
+    }
+
+    @Override
+    public Isolation isolationAgainstLostUpdates() {
+        return Isolation.REPEATABLE_READ;
     }
 }

@@ -74,12 +74,17 @@ final class PostgresSessionSettings implements SessionSettings {
         }
     }
 
+    @Override
+    public boolean selectsData() {
+        return saved.keySet().stream()
+                .anyMatch(name -> name.contains(".") || name.equals(ROLE) || name.equals(SEARCH_PATH));
+    }
+
     /** Deferred triggers would otherwise run at prepare, after the settings have been restored. */
     @Override
     public void beforeCommit() throws SQLException {
         // A trigger may read a custom parameter. A timeout is no reason to check the constraints before later units.
-        if (saved.keySet().stream()
-                .anyMatch(name -> name.contains(".") || name.equals(ROLE) || name.equals(SEARCH_PATH))) {
+        if (selectsData()) {
             Sql.execute(connection, "SET CONSTRAINTS ALL IMMEDIATE; SET CONSTRAINTS ALL DEFERRED");
         }
     }

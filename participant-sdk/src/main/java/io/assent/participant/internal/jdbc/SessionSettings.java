@@ -14,6 +14,9 @@ interface SessionSettings {
     /** Called before each statement. */
     void saveBefore(String sql) throws SQLException;
 
+    /** Returns whether a changed setting can affect which rows a statement reads or writes, unlike a timeout. */
+    boolean selectsData();
+
     /** Called where a local transaction that has changed data would commit. */
     default void beforeCommit() throws SQLException {}
 

@@ -19,8 +19,9 @@ import org.springframework.util.ConcurrentLruCache;
  * @param effect the effect of all statements
  * @param statements the first word of each statement in upper case. For {@code SET} and {@code CREATE}, whose options
  *     decide whether they commit, the remaining tokens follow
+ * @param callsFunctions whether a query calls a function that might change data
  */
-record SqlText(String text, SqlEffect effect, List<List<String>> statements) {
+record SqlText(String text, SqlEffect effect, List<List<String>> statements, boolean callsFunctions) {
 
     private static final Set<String> QUERIES =
             Set.of("SELECT", "WITH", "VALUES", "TABLE", "SHOW", "EXPLAIN", "DESCRIBE", "DESC");
@@ -37,6 +38,7 @@ record SqlText(String text, SqlEffect effect, List<List<String>> statements) {
     private static final Pattern WITH_ESCAPES =
             Pattern.compile("'[^'\\\\]*+(?:\\\\.[^'\\\\]*+)*+'" + OTHER_TOKENS, Pattern.DOTALL);
 
+    private static final Pattern SETS_PARAMETER = Pattern.compile("(?is)\\s*select\\s+set_config\\b(?!.*\\bfrom\\b).*");
     private static final Set<String> WITH_OPTIONS = Set.of("SET", "CREATE");
 
     /** The length of the longest text that is cached. */
@@ -62,6 +64,12 @@ record SqlText(String text, SqlEffect effect, List<List<String>> statements) {
         return statements.stream().anyMatch(words -> CHANGING.contains(words.getFirst()));
     }
 
+    /** Returns whether the text appears to do nothing but configure the session. */
+    boolean onlyConfigures() {
+        return effect == TOUCHES_NO_ROW
+                || (effect == READS && SETS_PARAMETER.matcher(text).matches());
+    }
+
     /** Returns whether a statement may set a variable or take a named lock that outlasts the transaction. */
     boolean mayKeepSessionState() {
         return effect == TOUCHES_NO_ROW || text.contains("_lock") || text.contains("_LOCK");
@@ -73,7 +81,7 @@ record SqlText(String text, SqlEffect effect, List<List<String>> statements) {
         if (effect != CHANGES && sql.contains("\\'")) {
             effect = effect.max(new Reader(WITH_ESCAPES, sql).read());
         }
-        return new SqlText(sql, effect, reader.statements);
+        return new SqlText(sql, effect, reader.statements, effect != CHANGES && ReadOnlySession.isNeededFor(sql));
     }
 
     /** Scans the text token by token, remembering the last two tokens. */

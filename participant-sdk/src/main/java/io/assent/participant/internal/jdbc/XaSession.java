@@ -39,6 +39,7 @@ final class XaSession {
     private boolean holdsPreparedBranch;
     private boolean closed;
     private boolean closeRequested;
+    private boolean unusedSelection;
 
     /** The number of the last savepoint. */
     private int savepoints;
@@ -90,6 +91,20 @@ final class XaSession {
         }
         resource().start(branch, XAResource.TMNOFLAGS);
         inBranch = true;
+        unusedSelection = false;
+    }
+
+    BuiltInDialect engine() {
+        return engine;
+    }
+
+    /** Returns whether the last unit of work that selected a schema, role or parameter did nothing else. */
+    boolean hasUnusedSelection() {
+        return unusedSelection;
+    }
+
+    void setUnusedSelection(boolean unused) {
+        unusedSelection = unused;
     }
 
     /**

@@ -1,6 +1,8 @@
 package io.assent.participant.internal.spring;
 
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.springframework.transaction.annotation.Isolation;
 
 /**
  * Gives one unit of work access to the resource of its branch. Confined to the unit's thread, except for cancellation.
@@ -49,6 +51,13 @@ public interface BranchAccess {
 
     /** Makes a change a {@linkplain #violation violation}. The branch itself may have to accept other units' changes. */
     void declareReadOnly();
+
+    /**
+     * Watches for an update that could overwrite a concurrent change.
+     *
+     * @param action receives an isolation level that prevents this, if the branch has a weaker one
+     */
+    void onReadModifyWrite(Consumer<Isolation> action);
 
     /** Returns whether a cancellation may have kept the application from resetting the state of the resource. */
     boolean mayHaveLeftState();

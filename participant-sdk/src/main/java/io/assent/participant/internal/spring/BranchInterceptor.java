@@ -7,18 +7,17 @@ import io.assent.participant.WorkOutsideBranchException;
 import io.assent.participant.internal.advice.MethodCache;
 import io.assent.participant.internal.advice.SpringTransactions;
 import io.assent.participant.internal.branch.Rejections;
+import io.assent.protocol.api.Headers;
 import io.assent.protocol.api.ProblemType;
 import java.util.Optional;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.web.context.request.RequestContextHolder;
+import org.springframework.web.context.request.ServletRequestAttributes;
 
 /**
  * Runs a {@code @Branch} method as a unit of work in the branch. The unit is a Spring transaction of the application's
@@ -26,9 +25,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  */
 public final class BranchInterceptor implements MethodInterceptor {
 
-    private static final Logger LOG = LoggerFactory.getLogger(BranchInterceptor.class);
-
-    private final Set<String> checkedForLocks = ConcurrentHashMap.newKeySet();
+    private final CallerLocks callerLocks = new CallerLocks();
     private final @Nullable UnitsOfWork units;
     private final Supplier<OrmSupport> orm;
     private final MethodCache<BranchMethod> methods;
@@ -65,26 +62,12 @@ public final class BranchInterceptor implements MethodInterceptor {
             return method.invoke(invocation, () -> {});
         }
         checkCallSite(units, context, method, branchWork);
-        warnIfCallerLocks(method, context);
+
         TransactionContext.Scope shared = RequestResources.share(method.manager(), orm.get());
         try {
             return invokeInUnit(invocation, method, context, branchWork);
         } finally {
             shared.close();
-        }
-    }
-
-    /** Checks only a method's first call, and does not reject it, because the lock may have another purpose. */
-    private void warnIfCallerLocks(BranchMethod method, TransactionContext context) {
-        if (!context.isInitiated() && !method.readOnly() && checkedForLocks.add(method.name())) {
-            ThreadAffinity.findLockingCaller()
-                    .ifPresent(caller -> LOG.warn(
-                            "{} appears to be called under a lock, by {}. Its changes commit only after that"
-                                    + " lock is released, so the"
-                                    + " next holder can read the old data and overwrite them. Protect the rows"
-                                    + " with SELECT ... FOR UPDATE or @Version.",
-                            method.name(),
-                            caller));
         }
     }
 
@@ -98,6 +81,18 @@ public final class BranchInterceptor implements MethodInterceptor {
                             + " Assent-Transaction header, send it from a @DistributedTransactional method, with an"
                             + " HTTP client that the SDK has configured. Otherwise call the method on the thread that"
                             + " handles the request, not in an executor or on a coroutine dispatcher.");
+        }
+        if (!method.readOnly()
+                && RequestContextHolder.getRequestAttributes() instanceof ServletRequestAttributes current
+                && current.getRequest().getHeader(Headers.UNPROPAGATED) != null) {
+            throw new BranchRefusedException(
+                    ProblemType.TRANSACTION_REQUIRED,
+                    null,
+                    method.name()
+                            + " would commit regardless of its caller's distributed transaction, which did not reach"
+                            + " the thread that sent this request. Send it on the transaction's thread, or wrap the"
+                            + " executor for Micrometer's context propagation. For independent work, call"
+                            + " TransactionContext.suspend() in the task.");
         }
     }
 
@@ -124,7 +119,8 @@ public final class BranchInterceptor implements MethodInterceptor {
         // In an initiator, a failed method marks the whole transaction rollback-only, as it does in Spring.
         boolean retried = method.retried() && !context.isInitiated();
         Optional<FailedAttempt> previous = branchWork.takeRetriedAttempt(context, invocation);
-        UnitOfWork unit = branchWork.begin(context, method.manager(), method.readOnly(), method.isolation());
+        UnitOfWork unit =
+                branchWork.begin(context, method.manager(), method.readOnly(), callerLocks.isolationOf(method));
         unit.markAdvised();
         if (method.readOnly()) {
             unit.access().declareReadOnly();
@@ -132,6 +128,7 @@ public final class BranchInterceptor implements MethodInterceptor {
         boolean alive;
         Object result;
         try {
+            callerLocks.watch(method, unit);
             if (retried) {
                 previous.ifPresent(unit::prepareRetry);
                 unit.access().beginAttempt();

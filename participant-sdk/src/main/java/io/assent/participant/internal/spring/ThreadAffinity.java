@@ -1,7 +1,6 @@
 package io.assent.participant.internal.spring;
 
-import java.io.IOException;
-import java.io.InputStream;
+import io.assent.participant.internal.advice.Bytecode;
 import java.lang.reflect.Method;
 import java.util.EnumSet;
 import java.util.HashSet;
@@ -10,16 +9,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.locks.Lock;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 import org.springframework.aop.support.AopUtils;
-import org.springframework.asm.ClassReader;
-import org.springframework.asm.ClassVisitor;
-import org.springframework.asm.Handle;
-import org.springframework.asm.MethodVisitor;
 import org.springframework.asm.Opcodes;
-import org.springframework.asm.SpringAsmInfo;
 import org.springframework.asm.Type;
-import org.springframework.core.io.ClassPathResource;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.util.ClassUtils;
@@ -119,28 +111,15 @@ final class ThreadAffinity {
         if (depth > MAX_DEPTH || NOT_FOLLOWED.matcher(owner).lookingAt() || !visited.add(owner + signature)) {
             return;
         }
-        try (InputStream bytes = new ClassPathResource(owner + ".class", origin.getClassLoader()).getInputStream()) {
-            ClassVisitor methods = new ClassVisitor(SpringAsmInfo.ASM_VERSION) {
-                @Override
-                public @Nullable MethodVisitor visitMethod(
-                        int access,
-                        String name,
-                        String descriptor,
-                        @Nullable String generics,
-                        String @Nullable [] thrown) {
-                    if (!signature.equals(name + descriptor)) {
-                        return null;
-                    }
-                    if ((access & Opcodes.ACC_SYNCHRONIZED) != 0) {
-                        uses.add(Use.MONITOR);
-                    }
-                    return new UseCollector(depth);
-                }
-            };
-            new ClassReader(bytes).accept(methods, ClassReader.SKIP_DEBUG | ClassReader.SKIP_FRAMES);
-        } catch (IOException | IllegalArgumentException e) {
-            // A generated class has no file, and nothing is known about it.
-        }
+        Bytecode.read(owner, origin.getClassLoader(), (access, name, descriptor) -> {
+            if (!signature.equals(name + descriptor)) {
+                return null;
+            }
+            if ((access & Opcodes.ACC_SYNCHRONIZED) != 0) {
+                uses.add(Use.MONITOR);
+            }
+            return new UseCollector(depth);
+        });
     }
 
     private boolean isA(Class<?> expected, String owner) {
@@ -149,19 +128,25 @@ final class ThreadAffinity {
                 && expected.isAssignableFrom(ClassUtils.resolveClassName(name, origin.getClassLoader()));
     }
 
-    private final class UseCollector extends MethodVisitor {
+    private final class UseCollector extends Bytecode.CallVisitor {
 
         private final int depth;
+        private boolean afterNull;
+        private boolean afterGet;
 
         UseCollector(int depth) {
-            super(SpringAsmInfo.ASM_VERSION);
+
             this.depth = depth;
         }
 
         @Override
         public void visitMethodInsn(int opcode, String owner, String name, String descriptor, boolean isInterface) {
-            if ((name.equals("set") || name.equals("remove")) && isA(ThreadLocal.class, owner)) {
-                uses.add(name.equals("set") ? Use.SET : Use.REMOVE);
+            boolean clearsValue = afterGet && name.equals("clear");
+            boolean setsValue = name.equals("set") && !afterNull;
+            afterGet = name.equals("get") && isA(ThreadLocal.class, owner);
+            afterNull = false;
+            if (clearsValue || ((name.equals("set") || name.equals("remove")) && isA(ThreadLocal.class, owner))) {
+                uses.add(setsValue ? Use.SET : Use.REMOVE);
             } else if ((name.equals("unlock") || ACQUISITION.matcher(name).matches()) && isA(Lock.class, owner)) {
                 uses.add(name.equals("unlock") ? Use.UNLOCK : Use.LOCK);
             } else {
@@ -171,19 +156,21 @@ final class ThreadAffinity {
 
         @Override
         public void visitInsn(int opcode) {
+            afterNull = opcode == Opcodes.ACONST_NULL;
             if (opcode == Opcodes.MONITORENTER) {
                 uses.add(Use.MONITOR);
             }
         }
 
-        /** Follows lambdas and method references. */
         @Override
-        public void visitInvokeDynamicInsn(String name, String descriptor, Handle bootstrap, Object... arguments) {
-            for (Object argument : arguments) {
-                if (argument instanceof Handle target) {
-                    visitMethodInsn(0, target.getOwner(), target.getName(), target.getDesc(), target.isInterface());
-                }
-            }
+        public void visitVarInsn(int opcode, int index) {
+            afterNull = false;
+        }
+
+        @Override
+        public void visitFieldInsn(int opcode, String owner, String name, String descriptor) {
+            afterNull = false;
+            afterGet = false;
         }
     }
 }

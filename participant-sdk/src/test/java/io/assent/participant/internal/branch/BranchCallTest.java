@@ -217,6 +217,14 @@ class BranchCallTest {
     }
 
     @Test
+    void branchMethodWithOutsideLocalRejectsACallThatHasLostItsTransaction() {
+        Bank.Response response = bank.callPlain(
+                () -> bank.work().branchOrLocal(() -> bank.accounts().insert(account)), "Assent-Unpropagated", "?1");
+        assertProblem(response, ProblemType.TRANSACTION_REQUIRED);
+        assertThat(bank.committed(account)).isFalse();
+    }
+
+    @Test
     void callWithAnUnknownBranchTokenIsRejectedAsBranchLost() {
         Bank.Response response =
                 bank.call(transaction, insertInBranch(), "Assent-Branches", "\"" + Bank.ID + "\";token=\"gone\"");

@@ -1,0 +1,86 @@
+package io.assent.participant.internal.advice;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.springframework.asm.ClassReader;
+import org.springframework.asm.ClassVisitor;
+import org.springframework.asm.Handle;
+import org.springframework.asm.MethodVisitor;
+import org.springframework.asm.SpringAsmInfo;
+import org.springframework.asm.Type;
+import org.springframework.core.io.ClassPathResource;
+
+/** Reads the instructions of an application's methods. */
+public final class Bytecode {
+
+    private Bytecode() {}
+
+    /** Chooses the visitor of a method. */
+    @FunctionalInterface
+    public interface Methods {
+
+        /** Returns null to skip the method. */
+        @Nullable
+        MethodVisitor visit(int access, String name, String descriptor);
+    }
+
+    /** Visits the methods of the class with this internal name. A generated class has no file, and is skipped. */
+    public static void read(String type, @Nullable ClassLoader loader, Methods methods) {
+        try (InputStream bytes = new ClassPathResource(type + ".class", loader).getInputStream()) {
+            ClassVisitor visitor = new ClassVisitor(SpringAsmInfo.ASM_VERSION) {
+                @Override
+                public @Nullable MethodVisitor visitMethod(
+                        int access,
+                        String name,
+                        String descriptor,
+                        @Nullable String generics,
+                        String @Nullable [] thrown) {
+                    return methods.visit(access, name, descriptor);
+                }
+            };
+            new ClassReader(bytes).accept(visitor, ClassReader.SKIP_DEBUG | ClassReader.SKIP_FRAMES);
+        } catch (IOException | IllegalArgumentException e) {
+            // Nothing is known about the class.
+        }
+    }
+
+    /**
+     * Returns whether a method of this name calls or refers to one that matches, written as {@code java/util/List.get}.
+     */
+    public static boolean calls(Class<?> type, String method, Pattern callee) {
+        List<String> called = new ArrayList<>();
+        MethodVisitor collector = new CallVisitor() {
+            @Override
+            public void visitMethodInsn(int opcode, String owner, String name, String descriptor, boolean isInterface) {
+                called.add(owner + "." + name);
+            }
+        };
+        read(
+                Type.getInternalName(type),
+                type.getClassLoader(),
+                (access, name, descriptor) -> name.equals(method) ? collector : null);
+        return called.stream().anyMatch(callee.asMatchPredicate());
+    }
+
+    /** Treats lambdas and method references as calls. */
+    public abstract static class CallVisitor extends MethodVisitor {
+
+        protected CallVisitor() {
+            super(SpringAsmInfo.ASM_VERSION);
+        }
+
+        @Override
+        public final void visitInvokeDynamicInsn(
+                String name, String descriptor, Handle bootstrap, Object... arguments) {
+            for (Object argument : arguments) {
+                if (argument instanceof Handle target) {
+                    visitMethodInsn(0, target.getOwner(), target.getName(), target.getDesc(), target.isInterface());
+                }
+            }
+        }
+    }
+}
