@@ -37,7 +37,6 @@ server:
   max-http-request-header-size: 16KB
   tomcat:
     connection-timeout: 20s
-    max-connections: 8192
     # When this backlog is full, a client retries its connection only after one second.
     accept-count: 1024
     # Opening a connection or allocating request buffers costs more than a transaction does.

@@ -1,12 +1,15 @@
 package io.assent.coordinator;
 
+import io.assent.coordinator.node.OpenFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.Map;
 import org.springframework.boot.EnvironmentPostProcessor;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.env.YamlPropertySourceLoader;
 import org.springframework.core.Ordered;
 import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.core.env.MapPropertySource;
 import org.springframework.core.io.ClassPathResource;
 
 /**
@@ -24,6 +27,10 @@ public final class CoordinatorDefaults implements EnvironmentPostProcessor, Orde
         if (!application.getAllSources().contains(CoordinatorApplication.class)) {
             return;
         }
+        environment
+                .getPropertySources()
+                .addLast(new MapPropertySource(
+                        "assent-limits", Map.of("server.tomcat.max-connections", OpenFiles.maxConnections())));
         try {
             new YamlPropertySourceLoader()
                     .load(FILE, new ClassPathResource(FILE, CoordinatorDefaults.class.getClassLoader()))

@@ -105,6 +105,10 @@ final class CommitRecord {
         return Files.readAttributes(file, BasicFileAttributes.class).fileKey();
     }
 
+    boolean isOpen() {
+        return channel.isOpen();
+    }
+
     synchronized void close() {
         try {
             channel.close();

@@ -7,6 +7,7 @@ import io.assent.protocol.state.ClusterVersion;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -73,6 +74,15 @@ final class DataDirectory implements AutoCloseable {
         Path backups = topology.backups();
         if (backups != null) {
             Path staging = root.resolve("restored");
+            for (Path cleared : List.of(staging, groupsDirectory(), removedDirectory(), root.resolve("store"))) {
+                if (Files.exists(cleared)
+                        && Files.exists(backups)
+                        && backups.toRealPath().startsWith(cleared.toRealPath())) {
+                    throw new StartupRefusedException(
+                            "The backups are inside " + cleared + ", which a restore deletes.",
+                            "Move them to another directory, and set assent.cluster.restore to it.");
+                }
+            }
             int version = new ClusterRestore(topology, localReplica.id(), backups).write(staging);
             newMarker(false, version, false).write(marker);
             FileSystemUtils.deleteRecursively(groupsDirectory());

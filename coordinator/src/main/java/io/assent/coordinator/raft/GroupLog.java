@@ -193,7 +193,7 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
         boolean followsLeader = current.getInfo().getLeaderId() != null
                 && applied.getTerm() == current.getInfo().getCurrentTerm();
         caughtUp = progress.sample(applied.getIndex(), committed, followsLeader);
-        if (progress.isStuck()) {
+        if (progress.isStuck() && machine.getLifeCycleState().isRunning()) {
             LOG.error(
                     "The replica has stopped applying entries: group={} appliedIndex={} commitIndex={}",
                     group.number(),

@@ -1,11 +1,13 @@
 package io.assent.coordinator.raft;
 
 import io.assent.coordinator.leader.Backups;
+import io.assent.coordinator.node.LockedDirectory;
 import io.assent.coordinator.node.StartupRefusedException;
 import io.assent.protocol.state.ApplyResult;
 import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.RetainedFacts;
 import java.io.IOException;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.Collections;
@@ -166,6 +168,8 @@ final class GroupStateMachine extends BaseStateMachine implements SnapshotWriter
             snapshots = opened;
             FileSystemUtils.deleteRecursively(workingDirectory());
             writer = new SnapshotWriter(load(opened.getLatestSnapshot()), this, opened, settings);
+        } catch (AccessDeniedException e) {
+            throw LockedDirectory.unusable(opened.directory(), e);
         } catch (IOException | RetainedFacts.UnavailableException e) {
             throw new StartupRefusedException(
                     "The latest snapshot in " + opened.directory() + " cannot be loaded: " + e.getMessage() + ".",
@@ -408,6 +412,10 @@ final class GroupStateMachine extends BaseStateMachine implements SnapshotWriter
         return writer().backUp(index);
     }
 
+    void takeSnapshotNow() throws IOException {
+        writer().takeNow();
+    }
+
     /** Starts a checkpoint in the background, which frees log segments and expired facts. */
     void requestCheckpoint() {
         writer().requestCheckpoint();
@@ -425,7 +433,7 @@ final class GroupStateMachine extends BaseStateMachine implements SnapshotWriter
                 : current.store().size();
     }
 
-    private SnapshotStore snapshots() {
+    SnapshotStore snapshots() {
         return Objects.requireNonNull(snapshots, "The group is not open");
     }
 

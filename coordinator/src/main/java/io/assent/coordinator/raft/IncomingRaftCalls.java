@@ -3,6 +3,7 @@ package io.assent.coordinator.raft;
 import io.assent.protocol.state.ClusterNode;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
+import java.io.IOException;
 import java.util.HexFormat;
 import java.util.Map;
 import java.util.Objects;
@@ -138,6 +139,13 @@ final class IncomingRaftCalls implements ServerInterceptor {
                 LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
             }
             synchronized (installLocks.computeIfAbsent(log.group().number(), group -> new Object())) {
+                try {
+                    log.machine().snapshots().beforeChunk(((Message) request).getSerializedSize());
+                } catch (IOException e) {
+                    // A later sync could succeed although the data is lost, so the transfer must start again.
+                    close(Status.UNAVAILABLE.withDescription("Failed to sync the snapshot: " + e));
+                    return;
+                }
                 super.onMessage(request);
             }
         }

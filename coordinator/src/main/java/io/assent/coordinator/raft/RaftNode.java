@@ -4,6 +4,7 @@ import io.assent.coordinator.leader.Backups;
 import io.assent.coordinator.leader.Log;
 import io.assent.coordinator.leader.Logs;
 import io.assent.coordinator.leader.ReplicaSets;
+import io.assent.coordinator.node.OpenFiles;
 import io.assent.coordinator.node.ProcessEnd;
 import io.assent.coordinator.node.StartupRefusedException;
 import io.assent.protocol.cluster.ReplicaChange;
@@ -30,6 +31,7 @@ import org.apache.ratis.server.RaftServer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 import org.springframework.util.FileSystemUtils;
 
 /**
@@ -273,8 +275,11 @@ public final class RaftNode implements Logs, Backups, ReplicaSets, AutoCloseable
                     try {
                         task.run();
                     } catch (RuntimeException e) {
-                        LOG.error(
-                                "A periodic check of the replicated log failed and will be retried in {}", interval, e);
+                        LOG.atLevel(failed.get() ? Level.DEBUG : Level.ERROR)
+                                .log(
+                                        "A periodic check of the replicated log failed and will be retried in {}",
+                                        interval,
+                                        e);
                     }
                 },
                 nanos,
@@ -292,13 +297,10 @@ public final class RaftNode implements Logs, Backups, ReplicaSets, AutoCloseable
         if (current != null && current.getLifeCycleState().isClosingOrClosed()) {
             fail("The Raft server closed unexpectedly.", null);
         }
-        if (groups.values().stream().flatMap(log -> log.commitRecord().stream()).anyMatch(CommitRecord::isDetached)) {
-            fail(
-                    "The data in " + topology.dataDir()
-                            + " was deleted, moved or replaced while the node was running. A copy"
-                            + " lacks the latest entries, so do not start from one. "
-                            + StartupRefusedException.JOIN_ANEW,
-                    null);
+        if (!failed.get()) {
+            groups.values()
+                    .forEach(
+                            log -> DeletedFiles.check(log, topology.dataDir()).ifPresent(reason -> fail(reason, null)));
         }
         groups.values().stream().filter(GroupLog::isClosed).forEach(log -> failOnClosedGroup(log.group()));
         try {
@@ -457,7 +459,7 @@ public final class RaftNode implements Logs, Backups, ReplicaSets, AutoCloseable
             LOG.error("Deleted the ballast file so that the Raft vote can still be persisted");
         }
         groups.values().forEach(group -> group.setAccepting(false));
-        processEnd.because(reason, cause);
+        processEnd.because(OpenFiles.isExhausted(cause) ? OpenFiles.EXHAUSTED : reason, cause);
     }
 
     /** A node that has never had peers hears from another leader only if it has lost the data of a larger cluster. */

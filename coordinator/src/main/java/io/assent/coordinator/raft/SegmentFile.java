@@ -6,12 +6,15 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -86,6 +89,25 @@ record SegmentFile(
         }
         segments.sort(Comparator.comparingLong(SegmentFile::first).thenComparingLong(SegmentFile::next));
         return segments;
+    }
+
+    /** Maps the first index of each segment to the index after its last, according to the file names. */
+    static NavigableMap<Long, Long> ranges(Path directory) throws IOException {
+        NavigableMap<Long, Long> ranges = new TreeMap<>();
+        try (Stream<Path> files = Files.list(directory)) {
+            files.map(file -> NAME.matcher(String.valueOf(file.getFileName())))
+                    .filter(Matcher::matches)
+                    .forEach(name -> {
+                        boolean open = name.group(1) != null;
+                        ranges.merge(
+                                Long.parseLong(name.group(open ? 1 : 2)),
+                                open ? OPEN : Long.parseLong(name.group(3)) + 1,
+                                Math::max);
+                    });
+        } catch (NoSuchFileException e) {
+            return new TreeMap<>();
+        }
+        return ranges;
     }
 
     private static SegmentFile scan(Path file, long first, long declaredNext) throws IOException {

@@ -39,6 +39,9 @@ final class SnapshotStore implements StateMachineStorage {
     /** The time without progress after which a partly received snapshot is deleted. */
     private static final Duration ABANDONED_AFTER = Duration.ofMinutes(10);
 
+    /** A disk that writes 4 MB per second syncs this in half of the time that the leader allows for a chunk. */
+    private static final long MAX_UNSYNCED_BYTES = 16 << 20;
+
     private final Path root;
     private final Path directory;
     private final Path received;
@@ -48,6 +51,7 @@ final class SnapshotStore implements StateMachineStorage {
 
     private volatile @Nullable Snapshot latest;
     private boolean installing;
+    private long unsyncedBytes;
 
     /** Creates a store in the directory in which Ratis keeps the group. */
     SnapshotStore(Path root) {
@@ -198,6 +202,15 @@ final class SnapshotStore implements StateMachineStorage {
         try (Stream<Path> paths = Files.walk(tree)) {
             return Instant.ofEpochMilli(
                     paths.mapToLong(path -> path.toFile().lastModified()).max().orElse(0));
+        }
+    }
+
+    /** Syncs a snapshot as it arrives. Syncing gigabytes at its end would exceed the timeout of the last chunk. */
+    synchronized void beforeChunk(long bytes) throws IOException {
+        unsyncedBytes += bytes;
+        if (unsyncedBytes > MAX_UNSYNCED_BYTES && Files.isDirectory(received)) {
+            DurableFiles.forceTree(received);
+            unsyncedBytes = 0;
         }
     }
 

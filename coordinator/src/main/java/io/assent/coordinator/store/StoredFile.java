@@ -4,6 +4,7 @@ import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -26,14 +27,24 @@ public record StoredFile(String name, long size, String md5) {
         }
     }
 
-    /** Fails if the file with this name in the directory is missing or has another size. */
+    /** Fails if the file with this name in the directory is missing or has another size. Recreates an empty one. */
     public void verifySize(Path directory) throws IOException {
         Path file = directory.resolve(name);
-        if (!Files.isRegularFile(file)) {
-            throw new IOException("the file " + name + " is missing");
+        if (size == 0 && Files.notExists(file)) {
+            Files.write(file, new byte[0]); // RocksDB's unused write-ahead log, which log cleaners delete for its name.
         }
-        if (Files.size(file) != size) {
-            throw new IOException("the file " + name + " has " + Files.size(file) + " bytes instead of " + size);
+        long actual = sizeOf(file);
+        if (actual != size) {
+            throw new IOException("the file " + name + " has " + actual + " bytes instead of " + size);
+        }
+    }
+
+    /** Returns the size of a file, and tells a missing one from one that this user may not access. */
+    static long sizeOf(Path file) throws IOException {
+        try {
+            return Files.size(file);
+        } catch (NoSuchFileException e) {
+            throw new IOException("the file " + file.getFileName() + " is missing", e);
         }
     }
 

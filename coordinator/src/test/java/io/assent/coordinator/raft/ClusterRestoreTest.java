@@ -226,6 +226,16 @@ class ClusterRestoreTest {
     }
 
     @Test
+    void refusesBackupsInADirectoryThatTheRestoreDeletes() throws IOException {
+        wipeAllNodes();
+        backups =
+                Files.move(backups, Files.createDirectories(cluster.dataDir(1)).resolve("restored"));
+
+        assertRefused(restoring(1)).withMessageContaining("which a restore deletes");
+        assertThat(fileOf(0)).exists();
+    }
+
+    @Test
     void refusesToRestoreIntoADirectoryWithLeftoverData() throws IOException {
         wipeAllNodes();
         Path acceptors = Files.createDirectories(cluster.dataDir(1).resolve("acceptors"));

@@ -156,6 +156,24 @@ class DamagedFilesTest {
         }
     }
 
+    @Test
+    void aRunningNodeWhoseLogIsDeletedSavesASnapshotAndStops() throws IOException {
+        Path data = copyOf(image);
+        LogCluster cluster = new LogCluster(directory, 1, 1, SETTINGS);
+        Node node = cluster.start(1, cluster.create(topology(data)));
+        try {
+            cluster.commit(0);
+            for (Path segment : segmentsIn(data)) {
+                Files.delete(segment);
+            }
+            await().atMost(MAX_WAIT).until(() -> !node.fatalErrors().isEmpty());
+            assertThat(node.fatalErrors().getFirst()).contains("was deleted", "saved in a snapshot");
+        } finally {
+            node.raft().closeAbruptly();
+        }
+        assertThat(start(data)).isNull();
+    }
+
     private Stream<DynamicTest> run(Path source, List<Row> table) {
         List<DynamicTest> tests = new ArrayList<>();
         for (Row row : table) {
