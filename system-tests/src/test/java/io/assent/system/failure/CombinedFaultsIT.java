@@ -39,8 +39,14 @@ class CombinedFaultsIT {
     private static final Duration DURATION =
             DurationStyle.detectAndParse(System.getProperty("assent.faults.duration", "15s"));
 
-    /** With the snapshot interval, this makes an hour stand for four days. The heartbeat is at its minimum. */
+    private static final Duration IDLE = DurationStyle.detectAndParse(
+            System.getProperty("assent.faults.idle", DURATION.dividedBy(3).toString()));
+
+    /** With the snapshot interval, this makes an hour stand for four days. */
     private static final Duration RETENTION = Duration.ofMinutes(15);
+
+    /** Long enough for a new leader to check the retention several times. */
+    private static final Duration CALM = Duration.ofSeconds(10);
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path directory;
@@ -73,21 +79,30 @@ class CombinedFaultsIT {
             transfers.start();
             transfers.awaitRecovery();
             RandomFaults faults = new RandomFaults(SEED, hosts, nodes, cluster, history);
-            long end = System.nanoTime() + DURATION.toNanos() * 2 / 3;
-            do {
+            long end = System.nanoTime() + DURATION.minus(IDLE).toNanos();
+            for (boolean more = IDLE.compareTo(DURATION) < 0; more; more = System.nanoTime() - end < 0) {
                 faults.inject();
                 faults.repair();
+                if (faults.promoteCorrectedNode()) {
+                    Polling.pause(CALM);
+                }
                 transfers.awaitRecovery();
-            } while (System.nanoTime() - end < 0);
+            }
             transfers.verify();
             stayIdle(hosts, nodes, history);
         }
     }
 
     private static void stayIdle(FaultyHosts hosts, ChangingCluster nodes, RunHistory history) {
+        if (IDLE.toMinutes() > 0) {
+            // These heartbeats fill a segment 80 times faster. During the faults, they would take half of the CPU time.
+            nodes.members().forEach(Server::kill);
+            nodes.members().forEach(node -> node.start("--assent.log.heartbeat=50ms"));
+            nodes.members().forEach(new ClusterClient(Timeouts.REQUEST)::awaitReady);
+        }
         Map<Server, ResourceUse> before =
                 nodes.members().stream().collect(Collectors.toMap(node -> node, node -> ResourceUse.of(node, hosts)));
-        Polling.pause(DURATION.dividedBy(3));
+        Polling.pause(IDLE);
         before.forEach((node, earlier) -> {
             ResourceUse later = ResourceUse.of(node, hosts);
             history.announce(node.name() + " from " + earlier + " to " + later);
@@ -103,8 +118,9 @@ class CombinedFaultsIT {
             "-Dassent.delivery.allowed-hosts=" + network.range(),
             "-Dassent.log.retention=" + RETENTION,
             "-Dassent.raft.snapshot.interval=38s",
-            "-Dassent.log.heartbeat=50ms",
+            "-Dassent.raft.segment.size=1MB",
             "-Dassent.raft.space.low=64MB",
+            "-Dassent.raft.election.step-down-wait=5s",
             "-Dassent.raft.election.timeout-min=1500ms",
             "-Dassent.raft.election.timeout-max=3s"
         };

@@ -107,7 +107,7 @@ final class KeyedTransfers implements AutoCloseable {
                 Polling.pause(Duration.ofSeconds(3)); // A key allows only 100 attempts.
             }
             recentlyCommitted.add(protocol);
-            Polling.pause(Duration.ofMillis(300));
+            Polling.pause(Duration.ofSeconds(1));
             cluster.throttleWhileStarting();
         }
     }

@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.assent.demo.cluster.ClusterClient;
 import io.assent.demo.cluster.LocalCluster;
 import io.assent.launcher.Polling;
+import io.assent.launcher.Ports;
 import io.assent.launcher.Server;
+import io.assent.system.PlainHttp;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -57,6 +59,7 @@ final class RandomFaults {
 
     private Optional<String> damaged = Optional.empty();
     private Optional<String> drained = Optional.empty();
+    private Optional<Server> corrected = Optional.empty();
     private int groups = 2;
     private int restarts;
 
@@ -106,7 +109,13 @@ final class RandomFaults {
                 int days = random.nextBoolean() ? 2 : -2;
                 kill(node);
                 hosts.setClock(node.name(), days);
+                corrected = Optional.of(node);
                 node.start();
+                // The node must read the clock before the repair corrects it.
+                Polling.within(
+                        Duration.ofMinutes(2),
+                        () -> !node.isAlive()
+                                || Ports.isOpen(node.url().getHost(), node.url().getPort()));
                 return node.name() + " days=" + days;
             }
             case FULL_DISK -> {
@@ -199,6 +208,22 @@ final class RandomFaults {
         cluster.banks().forEach(client::awaitReady);
         mayExit.clear();
         restarts = 0;
+    }
+
+    /**
+     * Offers the leadership to the node whose clock the last repair has corrected, and returns whether there is one.
+     */
+    boolean promoteCorrectedNode() throws IOException {
+        Server node = corrected.orElse(null);
+        corrected = Optional.empty();
+        for (int group = 0; node != null && group < groups; group++) {
+            int status = PlainHttp.post(
+                            node.url() + "/v1/cluster/groups/" + group + "/leader",
+                            "{\"node\":\"" + node.name() + "\"}")
+                    .statusCode();
+            history.announce("LEAD " + node.name() + " group=" + group + " status=" + status);
+        }
+        return node != null;
     }
 
     private void restartStopped() {

@@ -16,7 +16,14 @@ record ResourceUse(long heapMegabytes, int threads, int files, long diskMegabyte
         String histogram = Command.of(Jvm.tool("jcmd"), Long.toString(node.pid()), "GC.class_histogram")
                 .output()
                 .strip();
-        long heap = Long.parseLong(histogram.substring(histogram.lastIndexOf(' ') + 1));
+        // The collector turns dead objects that are not worth compacting into fillers.
+        long heap = histogram
+                .lines()
+                .map(line -> line.strip().split(" +", -1))
+                .filter(columns -> columns.length > 3 && columns[0].endsWith(":") && !columns[3].contains("vm.Filler"))
+                .mapToLong(columns -> Long.parseLong(columns[2]))
+                .sum();
+        assertThat(heap).as(histogram).isPositive();
         File process = new File("/proc/" + node.pid());
         return new ResourceUse(
                 heap / MB,
@@ -27,7 +34,7 @@ record ResourceUse(long heapMegabytes, int threads, int files, long diskMegabyte
 
     /** The margins cover the log's open segments, and pools that grow on demand. */
     void assertLevelWith(ResourceUse earlier) {
-        assertThat(heapMegabytes).as("heap").isLessThan(earlier.heapMegabytes + 40);
+        assertThat(heapMegabytes).as("heap").isLessThan(earlier.heapMegabytes + 8);
         assertThat(threads).as("threads").isLessThan(earlier.threads + 40);
         assertThat(files).as("file descriptors").isLessThan(earlier.files + 100);
         assertThat(diskMegabytes).as("disk").isLessThan(earlier.diskMegabytes + 50);
