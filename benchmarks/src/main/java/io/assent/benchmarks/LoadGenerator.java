@@ -111,7 +111,8 @@ public final class LoadGenerator {
             case PROTOCOLS -> new ProtocolStage(settings, pinning, directory).run(report);
             case GROWTH -> new GrowthStage(settings, pinning, directory).run(report);
             case RETENTION -> new RetentionStage(settings, pinning, directory).run(report);
-            case SCALING -> new ScalingStage(settings, pinning, directory).run(report);
+            case SCALING -> new ScalingStage(stage.word(), settings, pinning, directory).run(report);
+            case RESHARDING -> new ScalingStage(stage.word(), settings, pinning, directory).runWithFullStore(report);
         }
     }
 }

@@ -53,10 +53,19 @@ public final class CoordinatorCluster implements AutoCloseable {
         }
     }
 
+    /** Starts the only node, which has stopped, with the addresses that other nodes need to join it. */
+    public void restartForGrowth() {
+        CoordinatorNode node = nodes.getFirst();
+        node.configureWithAddresses(settings);
+        node.start();
+        node.awaitReady(control);
+    }
+
     /** Starts a node that joins the cluster, without waiting for it. */
     public void addNode() {
         CoordinatorNode node = new CoordinatorNode("n" + (nodes.size() + 1), directory);
-        node.configureToJoin(settings, runningUrls().getFirst());
+        node.configureWithAddresses(
+                settings.and("--assent.cluster.join=" + runningUrls().getFirst()));
         nodes.add(node);
         node.start();
     }

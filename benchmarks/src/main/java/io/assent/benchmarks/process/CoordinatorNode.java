@@ -3,6 +3,8 @@ package io.assent.benchmarks.process;
 import io.assent.launcher.ChildProcess;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Ports;
+import java.io.IOException;
+import java.net.HttpURLConnection;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -58,14 +60,9 @@ public final class CoordinatorNode implements AutoCloseable {
         createProcess(settings, arguments);
     }
 
-    /** Builds the command line of a node that joins a running cluster through the given URL. */
-    void configureToJoin(ClusterSettings settings, URI member) {
-        createProcess(
-                settings,
-                List.of(
-                        "--assent.node.url=" + url(),
-                        "--assent.node.raft=" + HOST + ":" + raftPort,
-                        "--assent.cluster.join=" + member));
+    /** Builds the command line of a node that has addresses of its own instead of a list of nodes. */
+    void configureWithAddresses(ClusterSettings settings) {
+        createProcess(settings, List.of("--assent.node.url=" + url(), "--assent.node.raft=" + HOST + ":" + raftPort));
     }
 
     private void createProcess(ClusterSettings settings, List<String> clusterArguments) {
@@ -116,6 +113,17 @@ public final class CoordinatorNode implements AutoCloseable {
             throw new IllegalStateException("Coordinator " + id + " is not configured");
         }
         return present;
+    }
+
+    /** Requests a backup of group 0, which takes a checkpoint, and does not download it. */
+    public void checkpoint() throws IOException {
+        HttpURLConnection connection = (HttpURLConnection)
+                url().resolve("/v1/cluster/groups/0/snapshot").toURL().openConnection();
+        connection.setRequestMethod("POST");
+        if (connection.getResponseCode() != 200) {
+            throw new IOException("A backup failed with status " + connection.getResponseCode());
+        }
+        connection.disconnect();
     }
 
     /** Returns the file that receives the output of the process. */

@@ -11,12 +11,12 @@ import java.util.Map;
 import java.util.Objects;
 
 /** Measures the size of a directory that a running process is changing. */
-final class DiskUse {
+public final class DiskUse {
 
     private DiskUse() {}
 
     /** Returns the megabytes in the files under the given directories. A file with several hard links counts once. */
-    static double megabytes(Path... directories) throws IOException {
+    public static double megabytes(Path... directories) throws IOException {
         Map<Object, Long> sizes = new HashMap<>();
         for (Path directory : directories) {
             Files.walkFileTree(directory, new SimpleFileVisitor<>() {

@@ -17,21 +17,17 @@ import io.assent.benchmarks.report.Limit;
 import io.assent.benchmarks.report.Report;
 import io.assent.benchmarks.report.Table;
 import io.assent.benchmarks.stage.Settings;
-import io.assent.protocol.api.ProblemType;
 import java.io.IOException;
-import java.net.HttpURLConnection;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.SplittableRandom;
 
 /** Compares one coordinator with an empty store to the same coordinator with a full one. */
 final class LargeStore implements AutoCloseable {
 
     private static final int RATE = 1_000;
-    private static final int SAMPLES = 1_000;
+
     private static final int HEAP_SAMPLES = 6;
     private static final double MB = 1e6;
 
@@ -91,7 +87,10 @@ final class LargeStore implements AutoCloseable {
                 Limit.atMost(2, " x"),
                 during / commits.between().latency().p99());
         report.target("retention", "from restart to ready with " + keys, Limit.atMost(15, " s"), full.readySeconds());
-        report.requireZero("retention", "stored transactions that were not found, of " + SAMPLES, countMissing(filler));
+        report.requireZero(
+                "retention",
+                "stored transactions that were not found, of " + StoreFiller.SAMPLES,
+                filler.countMissing(settings.keys(), node.url()));
         report.section(
                 "A full store",
                 "One coordinator with a 512 MB heap restarts after kill -9, and then commits " + RATE
@@ -126,7 +125,7 @@ final class LargeStore implements AutoCloseable {
 
     private Figures restartAndLoad(Duration time) throws IOException {
         if (node.isRunning()) {
-            checkpoint();
+            node.checkpoint();
             node.kill();
         }
         http.closeIdle();
@@ -153,7 +152,7 @@ final class LargeStore implements AutoCloseable {
         double sum = 0;
         for (int i = 0; i < HEAP_SAMPLES; i++) {
             load(workload, RATE, settings.ramp());
-            checkpoint();
+            node.checkpoint();
             http.closeIdle();
             sum += Java.liveBytes(node.pid()) / MB;
         }
@@ -162,34 +161,6 @@ final class LargeStore implements AutoCloseable {
 
     private void load(Workload transactions, int rate, Duration time) {
         new OpenLoop(transactions, rate, 256).run(Duration.ZERO, time);
-    }
-
-    /** Requests a backup, which takes a checkpoint, and does not download it. */
-    private void checkpoint() throws IOException {
-        HttpURLConnection connection = (HttpURLConnection)
-                node.url().resolve("/v1/cluster/groups/0/snapshot").toURL().openConnection();
-        connection.setRequestMethod("POST");
-        if (connection.getResponseCode() != 200) {
-            throw new IOException("A backup failed with status " + connection.getResponseCode());
-        }
-        connection.disconnect();
-    }
-
-    /** Looks up filled transactions by id, and repeats their keys with another request, which must be a conflict. */
-    private long countMissing(StoreFiller filler) throws IOException {
-        long missing = 0;
-        for (int number :
-                new SplittableRandom(1).ints(SAMPLES, 0, settings.keys()).toArray()) {
-            String outcome = control.get(node.url().resolve("/v1/transactions/" + filler.id(number)))
-                    .orElse("");
-            int status = http.post(
-                            node.url().resolve("/v1/transactions"),
-                            "{}".getBytes(StandardCharsets.UTF_8),
-                            StoreFiller.key(number))
-                    .status();
-            missing += outcome.contains("COMMITTED") && status == ProblemType.IDEMPOTENCY_CONFLICT.status() ? 0 : 1;
-        }
-        return missing;
     }
 
     @Override

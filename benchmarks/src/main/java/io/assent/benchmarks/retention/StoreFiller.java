@@ -1,11 +1,14 @@
 package io.assent.benchmarks.retention;
 
+import io.assent.benchmarks.load.HttpCalls;
+import io.assent.benchmarks.process.Control;
 import io.assent.coordinator.store.Checkpoint;
 import io.assent.coordinator.store.DiskFacts;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.Vote;
+import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.GroupStateCodec;
 import io.assent.protocol.state.Horizon;
@@ -16,6 +19,8 @@ import io.assent.protocol.state.TransactionStatus;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -35,7 +40,10 @@ import org.springframework.util.FileSystemUtils;
  * Adds committed transactions with idempotency keys to the latest checkpoint of a stopped coordinator, which is far
  * faster than running them. Each has a random UUID as its key, two branches, and a request digest of its own.
  */
-final class StoreFiller {
+public final class StoreFiller {
+
+    /** The number of transactions that {@link #countMissing} looks up. */
+    public static final int SAMPLES = 1_000;
 
     /** The first sequence number, above any that the coordinator has issued in its first term. */
     private static final long FIRST_SEQUENCE = 1L << 30;
@@ -49,7 +57,7 @@ final class StoreFiller {
     private record Row(String key, GroupState.KeyedBegin begin) {}
 
     /** Reads the latest checkpoint of the only group in a data directory. */
-    StoreFiller(Path dataDir) throws IOException {
+    public StoreFiller(Path dataDir) throws IOException {
         try (Stream<Path> manifests =
                 Files.find(dataDir, 5, (path, attributes) -> path.endsWith(Checkpoint.MANIFEST))) {
             List<Checkpoint> checkpoints = new ArrayList<>();
@@ -64,13 +72,13 @@ final class StoreFiller {
     }
 
     /** Returns the key of the transaction with the given number. */
-    static String key(int number) {
+    private static String key(int number) {
         SplittableRandom random = new SplittableRandom(number);
         return new UUID(random.nextLong(), random.nextLong()).toString();
     }
 
     /** Returns the id of the transaction with the given number. */
-    TransactionId id(int number) {
+    private TransactionId id(int number) {
         return TransactionId.issue(
                 new TransactionId.Birth(0, founded.incarnation(), 1, FIRST_SEQUENCE + number),
                 Protocol.TWO_PHASE,
@@ -79,7 +87,7 @@ final class StoreFiller {
     }
 
     /** Replaces the checkpoint with one that also holds the transactions numbered from 0 to {@code count - 1}. */
-    void fill(int count, Path scratch) throws IOException {
+    public void fill(int count, Path scratch) throws IOException {
         Path filled = scratch.resolve("filled");
         DiskFacts.Settings settings = new DiskFacts.Settings(scratch, 8 << 20, failure -> {});
         // Rows are added in the order in which they are stored, which spares the store most of its compaction.
@@ -99,6 +107,23 @@ final class StoreFiller {
         }
         FileSystemUtils.deleteRecursively(origin.directory());
         Files.move(filled, origin.directory());
+    }
+
+    /** Looks up filled transactions by id, and repeats their keys with another request, which must be a conflict. */
+    public long countMissing(int count, URI node) throws IOException {
+        Control control = new Control();
+        long missing = 0;
+        try (HttpCalls http = new HttpCalls(1)) {
+            for (int number : new SplittableRandom(1).ints(SAMPLES, 0, count).toArray()) {
+                String outcome = control.get(node.resolve("/v1/transactions/" + id(number)))
+                        .orElse("");
+                int status = http.post(
+                                node.resolve("/v1/transactions"), "{}".getBytes(StandardCharsets.UTF_8), key(number))
+                        .status();
+                missing += outcome.contains("COMMITTED") && status == ProblemType.IDEMPOTENCY_CONFLICT.status() ? 0 : 1;
+            }
+        }
+        return missing;
     }
 
     private static int[][] numbersBySlot(int count) {

@@ -13,10 +13,11 @@ import java.util.Map;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
-/** Adds a node, doubles the groups, and drains and removes a node, and records when each of them happened. */
+/** Changes a cluster, and records when each change happened. */
 final class PlannedChanges {
 
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
+    private static final Duration CHANGE_TIMEOUT = Duration.ofHours(2);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
     /**
@@ -41,7 +42,7 @@ final class PlannedChanges {
     }
 
     /**
-     * Runs the changes.
+     * Adds a node, doubles the groups, and drains and removes a node.
      *
      * @param groups the number of groups afterwards
      * @param baseline the length of the period without a change
@@ -49,16 +50,31 @@ final class PlannedChanges {
      */
     void run(int groups, Duration baseline, Duration settling) {
         observe("no change", false, Duration.ZERO, () -> Polling.pause(baseline));
-        int nodes = cluster.nodes().size() + 1;
+
         // A node registers only when it is ready, so its start can be observed apart from the change.
-        observe("no change, a JVM starts", false, Duration.ZERO, () -> {
-            cluster.addNode();
-            await("The new node is listed", layout -> layout.nodes().size() == nodes);
-        });
+        observe("no change, a JVM starts", false, Duration.ZERO, this::addNode);
         observe("add a node", true, settling, this::awaitSettled);
         observe("double the groups", true, settling, () -> resize(groups));
         CoordinatorNode leaving = cluster.leader();
         observe("drain and remove the leader of group 0", true, settling, () -> retire(leaving));
+    }
+
+    /** Grows a single node with one group to three nodes and two groups. */
+    void grow(Duration baseline, Duration settling) {
+        observe("no change", false, Duration.ZERO, () -> Polling.pause(baseline));
+        observe("no change, two JVMs start", false, Duration.ZERO, () -> {
+            addNode();
+            addNode();
+        });
+        observe("copy the store to two nodes", true, settling, this::awaitSettled);
+        observe("move half of the keys to a second group", true, settling, () -> resize(2));
+    }
+
+    private void addNode() {
+        cluster.addNode();
+        await(
+                "The new node is listed",
+                layout -> layout.nodes().size() == cluster.nodes().size());
     }
 
     private void resize(int groups) {
@@ -109,7 +125,7 @@ final class PlannedChanges {
     private void await(String description, Predicate<LayoutView> condition) {
         Polling.untilPresent(
                 description,
-                TIMEOUT,
+                CHANGE_TIMEOUT,
                 POLL_INTERVAL,
                 () -> control.get(cluster.runningUrls().getFirst().resolve("/v1/cluster/layout"), LayoutView.class)
                         .filter(condition));

@@ -5,10 +5,14 @@ import io.assent.benchmarks.peer.InProcessParticipants;
 import io.assent.benchmarks.process.ClusterSettings;
 import io.assent.benchmarks.process.Control;
 import io.assent.benchmarks.process.CoordinatorCluster;
+import io.assent.benchmarks.process.CoordinatorNode;
+import io.assent.benchmarks.process.Footprint;
 import io.assent.benchmarks.process.Pinning;
 import io.assent.benchmarks.report.Limit;
 import io.assent.benchmarks.report.Report;
 import io.assent.benchmarks.report.Table;
+import io.assent.benchmarks.retention.DiskUse;
+import io.assent.benchmarks.retention.StoreFiller;
 import io.assent.benchmarks.scaling.MixedLoad.Result;
 import io.assent.benchmarks.scaling.PlannedChanges.Period;
 import io.assent.benchmarks.stage.OutcomeCheck;
@@ -22,7 +26,9 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -36,38 +42,81 @@ public final class ScalingStage {
     private static final Duration DELIVERY_TIMEOUT = Duration.ofSeconds(10);
     private static final Limit PAUSE = Limit.atMost(1, " s");
 
+    private final String stage;
     private final Settings settings;
     private final Pinning pinning;
     private final Path directory;
     private final Control control = new Control();
     private final OutcomeAudit audit = new OutcomeAudit(BRANCHES);
 
-    public ScalingStage(Settings settings, Pinning pinning, Path directory) {
+    public ScalingStage(String stage, Settings settings, Pinning pinning, Path directory) {
+        this.stage = stage;
         this.settings = settings;
         this.pinning = pinning;
         this.directory = directory;
     }
 
-    /** Runs the measurements and adds them to the report. */
+    /** Measures changes of a cluster whose store is nearly empty. */
     public void run(Report report) throws IOException {
         report.progress("starting " + NODES + " coordinators");
         ClusterSettings coordinators = new ClusterSettings(
                         settings.jar(), NODES, settings.jvm(), settings.argument(), pinning)
                 .and("--assent.cluster.groups=" + GROUPS);
         Path data = Files.createDirectories(directory.resolve("scaling"));
-        try (InProcessParticipants participants = new InProcessParticipants(audit::recordMessage);
-                CoordinatorCluster cluster = CoordinatorCluster.start(coordinators, control, data)) {
+        try (CoordinatorCluster cluster = CoordinatorCluster.start(coordinators, control, data)) {
+            measure(cluster, report, changes -> changes.run(2 * GROUPS, settings.window(), settings.steady()));
+        }
+        ReplicaMoves.measure(report);
+    }
+
+    /** Measures the growth of a single node whose store is full. */
+    public void runWithFullStore(Report report) throws IOException {
+        try (CoordinatorCluster cluster = CoordinatorCluster.start(
+                new ClusterSettings(settings.jar(), 1, settings.jvm(), settings.argument(), pinning),
+                control,
+                directory)) {
+            CoordinatorNode first = cluster.leader();
+            first.checkpoint();
+            first.kill();
+            report.progress("filling the store with " + settings.keys() + " keys");
+            StoreFiller filler = new StoreFiller(directory.resolve(first.id()));
+            pinning.move(ProcessHandle.current().pid(), pinning.all());
+            filler.fill(settings.keys(), directory.resolve("filler"));
+            cluster.restartForGrowth();
+            String before = describeNodes(cluster);
+            measure(cluster, report, changes -> changes.grow(settings.window(), settings.steady()));
+            report.paragraph("With " + Table.number(settings.keys()) + " keys, " + before + ". Afterwards, "
+                    + describeNodes(cluster) + ".");
+            for (CoordinatorNode node : cluster.nodes()) {
+                report.requireZero(
+                        stage,
+                        "stored transactions that " + node.id() + " did not find, of " + StoreFiller.SAMPLES,
+                        filler.countMissing(settings.keys(), node.url()));
+            }
+        }
+    }
+
+    private String describeNodes(CoordinatorCluster cluster) throws IOException {
+        List<String> nodes = new ArrayList<>();
+        for (CoordinatorNode node : cluster.nodes()) {
+            nodes.add(node.id() + " used " + Table.number(DiskUse.megabytes(directory.resolve(node.id())))
+                    + " MB of disk and " + Table.number(Footprint.residentBytes(node.pid()) / 1e6) + " MB of memory");
+        }
+        return String.join(", ", nodes);
+    }
+
+    private void measure(CoordinatorCluster cluster, Report report, Consumer<PlannedChanges> plan) throws IOException {
+        try (InProcessParticipants participants = new InProcessParticipants(audit::recordMessage)) {
             MixedLoad load = new MixedLoad(cluster.urls(), members(participants.base()), 2 * GROUPS, audit);
             PlannedChanges changes = new PlannedChanges(cluster, control, report);
             try (load) {
                 load.warmUp(settings.warmUp());
                 load.start();
-                changes.run(2 * GROUPS, settings.window(), settings.steady());
+                plan.accept(changes);
             }
             reportPeriods(changes.periods(), load, report);
             verify(cluster, load, report);
         }
-        ReplicaMoves.measure(report);
     }
 
     private static List<Member> members(URI base) {
@@ -77,7 +126,7 @@ public final class ScalingStage {
                 .toList();
     }
 
-    private static void reportPeriods(List<Period> periods, MixedLoad load, Report report) {
+    private void reportPeriods(List<Period> periods, MixedLoad load, Report report) {
         Table table = new Table(
                 "period",
                 "duration, s",
@@ -108,8 +157,8 @@ public final class ScalingStage {
             if (period.change()) {
                 double longest = pauses.stream().max(Double::compare).orElse(Double.NaN);
                 long aborted = countAborted(results, Protocol.TWO_PHASE) + countAborted(results, Protocol.THREE_PHASE);
-                report.target("scaling", period.name() + ": longest pause of a group", PAUSE, longest);
-                report.requireZero("scaling", period.name() + ": aborted under 2PC and 3PC", aborted);
+                report.target(stage, period.name() + ": longest pause of a group", PAUSE, longest);
+                report.requireZero(stage, period.name() + ": aborted under 2PC and 3PC", aborted);
             }
         }
         report.section("Planned changes at " + MixedLoad.RATE + " transactions per second", table);
@@ -147,9 +196,9 @@ public final class ScalingStage {
         report.paragraph("Of " + results.size() + " transactions, " + failed + " ended without an outcome and " + split
                 + " were split. Lookups returned another outcome for " + lost + " branches. Of " + load.repeats()
                 + " repeated begin requests, " + load.unconfirmedRepeats() + " did not return their transaction.");
-        report.requireZero("scaling", "transactions without an outcome", failed);
-        report.requireZero("scaling", "transactions lost or split", lost + split);
-        report.requireZero("scaling", "repeated keys without their transaction", load.unconfirmedRepeats());
+        report.requireZero(stage, "transactions without an outcome", failed);
+        report.requireZero(stage, "transactions lost or split", lost + split);
+        report.requireZero(stage, "repeated keys without their transaction", load.unconfirmedRepeats());
         load.problems().stream().limit(PROBLEMS_SHOWN).forEach(report::failedRequests);
     }
 }
