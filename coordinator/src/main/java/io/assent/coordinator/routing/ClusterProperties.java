@@ -24,7 +24,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param nodes All nodes of the cluster, including this one. Each entry has an id, a url (base URL of its REST API) and
  *     a raft address (host:port). If empty, this node runs as a single-node cluster.
  * @param join Base URL of a running node, through which a new node joins the cluster, or a node that has lost its data
- *     rejoins as a new replica. Ignored if this node has data.
+ *     rejoins as a new replica. A node that has data only checks that it belongs to the same cluster.
  * @param restore Directory that contains a backup of each group, for restoring a cluster that has lost all its data.
  *     Set it on one node, and start the other nodes with assent.cluster.join. The node recreates the groups once a
  *     majority of the nodes has granted the restore. Ignored if this node has data. Remove the property once the node

@@ -16,7 +16,7 @@ import org.springframework.stereotype.Component;
 
 /** Builds a view of the cluster from this node's local state, without contacting other nodes. */
 @Component
-final class LocalClusterView {
+public final class LocalClusterView {
 
     static final String UP = "UP";
     static final String DOWN = "DOWN";
@@ -44,7 +44,8 @@ final class LocalClusterView {
         this.version = environment.getProperty("spring.application.version");
     }
 
-    ClusterView snapshot() {
+    /** Returns the current view, in which the state of every other node is unknown. */
+    public ClusterView snapshot() {
         List<ClusterView.Node> nodes = new ArrayList<>();
         for (ClusterLayout.Node node : layout.nodes()) {
             if (node.url() == null && !node.equals(layout.self())) {
