@@ -77,6 +77,17 @@ class BackupTest {
     }
 
     @Test
+    void namesDamageAsAPossibleCauseIfADownloadIsCutOff() {
+        second.handle(GROUP_1, exchange -> {
+            exchange.sendResponseHeaders(200, 100);
+            exchange.getResponseBody().flush();
+            throw new IOException("Closes the connection");
+        });
+
+        assertThat(create().expect(ExitCode.UNAVAILABLE).err()).contains("damaged file");
+    }
+
+    @Test
     void leavesNothingIfSlotsHaveMoved() {
         second.respond(GROUP_1, 200, BackupBytes.of(2, 1, 0, 5));
 

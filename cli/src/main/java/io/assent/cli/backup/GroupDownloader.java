@@ -1,6 +1,7 @@
 package io.assent.cli.backup;
 
 import io.assent.cli.client.ApiClient;
+import io.assent.cli.client.IncompleteResponseException;
 import io.assent.cli.client.Request;
 import io.assent.cli.client.TransferLimits;
 import io.assent.cli.options.GlobalOptions;
@@ -29,6 +30,7 @@ import java.util.Set;
 final class GroupDownloader {
 
     private static final String WARNING_HEADER = "Assent-Backup-Warning";
+    private static final String DAMAGE_HINT = " A node also cuts off a backup if it finds a damaged file.";
 
     private final ApiClient client;
     private final Printer printer;
@@ -127,7 +129,7 @@ final class GroupDownloader {
                     || e.exitCode() == ExitCode.DENIED && client.urls().contains(url)) {
                 throw e;
             }
-            failures.put(url, e.getMessage());
+            failures.put(url, e.getMessage() + (e instanceof IncompleteResponseException ? DAMAGE_HINT : ""));
             return Optional.empty();
         }
         return verify(url, file).map(content -> new BackupManifest.Entry(content, url, warnings));

@@ -105,21 +105,26 @@ final class Transport implements AutoCloseable {
             throw new CommandException(
                     ExitCode.UNAVAILABLE, url + " did not respond in time. Check the node, or increase the timeout.");
         } catch (ExecutionException e) {
-            throw new CommandException(
-                    ExitCode.UNAVAILABLE, url + " " + describe(Objects.requireNonNullElse(e.getCause(), e)));
+            throw translate(url, Objects.requireNonNullElse(e.getCause(), e));
         } catch (InterruptedException e) {
             throw Deadline.interrupted();
         }
     }
 
-    private static String describe(Throwable failure) {
+    private static CommandException translate(String url, Throwable failure) {
         return switch (failure) {
             case SSLException e ->
-                "failed the TLS handshake: " + Text.cause(e) + ". Check the URL, --ca-file and --cert-file.";
-            case ConnectException e -> "is unreachable. Check the address, and that the node is running.";
+                new CommandException(
+                        ExitCode.UNAVAILABLE,
+                        url + " failed the TLS handshake: " + Text.cause(e)
+                                + ". Check the URL, --ca-file and --cert-file.");
+            case ConnectException e ->
+                new CommandException(
+                        ExitCode.UNAVAILABLE,
+                        url + " is unreachable. Check the address, and that the node is running.");
             default ->
-                "sent no complete response: " + Text.cause(failure)
-                        + ". Check the node's log, and whether it requires https or a client certificate.";
+                new IncompleteResponseException(url + " sent no complete response: " + Text.cause(failure)
+                        + ". Check the node's log, and whether it requires https or a client certificate.");
         };
     }
 

@@ -19,6 +19,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.function.Consumer;
 import org.apache.ratis.io.MD5Hash;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.util.MD5FileUtil;
@@ -47,16 +48,16 @@ final class BackupFile {
 
     /**
      * Opens a snapshot as a backup. The snapshot must exist during this call, but may be deleted afterwards. If one of
-     * its files is damaged, the stream fails before its end.
+     * its files is damaged, the stream notifies {@code onDamage} and fails before its end.
      */
-    static Backup open(Snapshot snapshot) throws IOException {
+    static Backup open(Snapshot snapshot, Consumer<IOException> onDamage) throws IOException {
         byte[] header = header(snapshot);
         List<InputStream> opened = new ArrayList<>();
         List<InputStream> parts = new ArrayList<>(List.of(new ByteArrayInputStream(header)));
         try {
             for (StoredFile file : snapshot.files()) {
                 opened.add(Files.newInputStream(snapshot.directory().resolve(file.name())));
-                parts.add(file.verifying(opened.getLast()));
+                parts.add(file.verifying(opened.getLast(), onDamage));
             }
         } catch (IOException e) {
             closeAll(opened);
@@ -131,6 +132,6 @@ final class BackupFile {
     }
 
     private static void copy(InputStream in, StoredFile file, Path directory) throws IOException {
-        Files.copy(file.verifying(in), directory.resolve(file.name()));
+        Files.copy(file.verifying(in, damage -> {}), directory.resolve(file.name()));
     }
 }

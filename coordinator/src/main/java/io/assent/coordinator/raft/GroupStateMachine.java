@@ -3,6 +3,7 @@ package io.assent.coordinator.raft;
 import io.assent.coordinator.leader.Backups;
 import io.assent.coordinator.node.LockedDirectory;
 import io.assent.coordinator.node.StartupRefusedException;
+import io.assent.coordinator.store.DamagedFileException;
 import io.assent.protocol.state.ApplyResult;
 import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.RetainedFacts;
@@ -393,11 +394,15 @@ final class GroupStateMachine extends BaseStateMachine implements SnapshotWriter
         }
     }
 
-    /** Stops the node, so that another one leads and sends its snapshot. An only replica tries a new snapshot instead. */
+    /**
+     * Stops the node, so that another one leads and sends its snapshot. An only replica tries a new snapshot instead,
+     * unless the damage also affects its store.
+     */
     @Override
     public void onSnapshotDamaged(IOException cause) {
+        boolean shared = cause instanceof DamagedFileException damage && damage.isSharedWithStore();
         try {
-            if (division().getRaftConf().getCurrentPeers().size() > 1) {
+            if (shared || division().getRaftConf().getCurrentPeers().size() > 1) {
                 onStoreFailed(cause);
             } else {
                 writer().replaceDamaged(cause);

@@ -1,5 +1,6 @@
 package io.assent.coordinator.raft;
 
+import io.assent.coordinator.store.DamagedFileException;
 import java.io.IOException;
 import java.security.MessageDigest;
 import java.util.Arrays;
@@ -92,7 +93,7 @@ final class OutgoingRaftCalls implements ClientInterceptor {
                     && !Arrays.equals(digest.digest(), chunk.getFileDigest().toByteArray())) {
                 log.machine()
                         .onSnapshotDamaged(
-                                new IOException("the file " + chunk.getFilename() + " does not match its checksum"));
+                                new DamagedFileException(chunk.getFilename(), "does not match its checksum"));
             }
         }
     }

@@ -74,7 +74,7 @@ final class SnapshotWriter implements AutoCloseable {
         /** Called if facts cannot be written, after which the buffer can no longer be emptied. */
         void onStoreFailed(Throwable cause);
 
-        /** Called if a file of the snapshot that is being sent is missing or damaged. */
+        /** Called if a file of the snapshot that is being sent or backed up is missing or damaged. */
         void onSnapshotDamaged(IOException cause);
     }
 
@@ -184,7 +184,7 @@ final class SnapshotWriter implements AutoCloseable {
             throw new IOException(
                     "Failed to take a snapshot of group " + store.state().group());
         }
-        return BackupFile.open(snapshot);
+        return BackupFile.open(snapshot, source::onSnapshotDamaged);
     }
 
     private synchronized void run(boolean publish) throws IOException {

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
+import java.util.function.Consumer;
 import org.springframework.util.DigestUtils;
 
 /**
@@ -35,7 +36,7 @@ public record StoredFile(String name, long size, String md5) {
         }
         long actual = sizeOf(file);
         if (actual != size) {
-            throw new IOException("the file " + name + " has " + actual + " bytes instead of " + size);
+            throw new DamagedFileException(name, "has " + actual + " bytes instead of " + size);
         }
     }
 
@@ -62,8 +63,10 @@ public record StoredFile(String name, long size, String md5) {
     /**
      * Returns a stream of this file's bytes from the source, which may contain further bytes after them. If they do not
      * match the checksum, the stream throws instead of returning the last bytes. Closing it leaves the source open.
+     *
+     * @param onDamage called before the stream throws because the bytes are wrong or incomplete
      */
-    public InputStream verifying(InputStream source) {
+    public InputStream verifying(InputStream source, Consumer<IOException> onDamage) {
         MessageDigest digest = newDigest();
         return new InputStream() {
             private long remaining = size;
@@ -81,20 +84,25 @@ public record StoredFile(String name, long size, String md5) {
                 }
                 int count = source.read(buffer, offset, (int) Math.min(length, remaining));
                 if (count < 0) {
-                    throw new IOException("the file " + name + " is truncated");
+                    throw reported(new DamagedFileException(name, "is truncated"));
                 }
                 digest.update(buffer, offset, count);
                 remaining -= count;
                 if (remaining == 0 && !HexFormat.of().formatHex(digest.digest()).equals(md5)) {
-                    throw damaged();
+                    throw reported(damaged());
                 }
                 return count;
+            }
+
+            private IOException reported(IOException damage) {
+                onDamage.accept(damage);
+                return damage;
             }
         };
     }
 
     private IOException damaged() {
-        return new IOException("the file " + name + " does not match its checksum");
+        return new DamagedFileException(name, "does not match its checksum");
     }
 
     private static MessageDigest newDigest() {

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.awaitility.Awaitility.await;
 
 import io.assent.coordinator.leader.Backups;
+import io.assent.coordinator.node.FileDamage;
 import io.assent.coordinator.node.StartupRefusedException;
 import io.assent.coordinator.raft.LogCluster.Node;
 import io.assent.coordinator.store.StoredFile;
@@ -33,6 +34,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.util.FileSystemUtils;
 
@@ -316,6 +318,32 @@ class CheckpointTest {
             FileSystemUtils.deleteRecursively(cluster.dataDir(1).resolve("store"));
             Files.writeString(groupDirectory(cluster.dataDir(1)).resolve("snapshot-index"), "damaged");
             assertIntact(cluster.start(1));
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, .sst, true", "1, CURRENT, false", "3, CURRENT, true"})
+    void damageInABackupStopsTheNodeUnlessAnOnlyReplicaCanRewriteTheFile(int nodes, String suffix, boolean stops)
+            throws IOException {
+        try (LogCluster cluster = start(directory, nodes, ClusterVersion.RETENTION)) {
+            commit(cluster, 3);
+            int leader = cluster.awaitLeader(0);
+            Node node = cluster.node(leader);
+            try (InputStream backup = node.raft().take(0, 0).content()) {
+                Snapshot snapshot = awaitSnapshot(node, true);
+                String name = snapshot.files().stream()
+                        .map(StoredFile::name)
+                        .filter(each -> each.endsWith(suffix))
+                        .findFirst()
+                        .orElseThrow();
+                FileDamage.FIRST_BYTE_FLIPPED.applyTo(snapshot.path().resolve(name));
+
+                assertThatIOException().isThrownBy(backup::readAllBytes);
+            }
+
+            assertThat(node.log(0).status().accepting()).isEqualTo(!stops);
+            assertThat(node.log(0).snapshotFailure().isPresent()).isEqualTo(!stops);
+            assertThat(cluster.kill(leader).fatalErrors()).hasSize(stops ? 1 : 0);
         }
     }
 
