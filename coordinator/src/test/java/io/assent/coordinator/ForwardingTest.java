@@ -21,6 +21,7 @@ import com.github.tomakehurst.wiremock.http.Fault;
 import io.assent.coordinator.leader.LeaderAnswer;
 import io.assent.coordinator.leader.Transaction;
 import io.assent.protocol.TransactionId;
+import io.assent.protocol.api.MissingNodeView;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.state.LogRecord;
 import java.util.Arrays;
@@ -243,6 +244,21 @@ class ForwardingTest {
         Api.Reply reply = send("/v1/outcomes/lookup", "{'branches':[{'transaction':'" + id + "','branch':'a'}]}");
 
         assertThat(reply.expect(200).text("/outcomes/0/outcome")).isEqualTo("PENDING");
+    }
+
+    @Test
+    void returns503WithTheCauseIfTheLeaderRejectsAnAcceptedCredential() {
+        OTHER.stubFor(post("/v1/transactions").willReturn(okJson("{}").withStatus(401)));
+        OTHER.stubFor(get("/v1/cluster/measurements").willReturn(okJson("{}").withStatus(401)));
+
+        assertThat(send("/v1/transactions", "{}").expect(503).text("/detail"))
+                .contains(OTHER.baseUrl() + " rejects a credential");
+        assertThat(send("/v1/cluster/measurements", "GET")
+                        .expect(200)
+                        .body()
+                        .at("/missing/0")
+                        .toString())
+                .contains(MissingNodeView.REJECTS_CREDENTIALS);
     }
 
     @Test

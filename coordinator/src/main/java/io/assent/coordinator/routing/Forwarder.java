@@ -2,6 +2,7 @@ package io.assent.coordinator.routing;
 
 import io.assent.protocol.api.Headers;
 import io.assent.protocol.api.ProblemType;
+import io.assent.protocol.api.ProblemView;
 import io.assent.transport.BoundedBody;
 import io.assent.transport.Tls;
 import java.io.IOException;
@@ -21,16 +22,25 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpStatus;
+import org.springframework.http.MediaType;
 import org.springframework.http.ResponseEntity;
 import org.springframework.stereotype.Component;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.ObjectNode;
 
 /** Forwards a request to another node, without retries, and returns that node's response. */
 @Component
 public final class Forwarder implements DisposableBean {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Forwarder.class);
+    private static final long WARNING_INTERVAL_NANOS = Duration.ofMinutes(1).toNanos();
 
     /** The response headers that are passed back to the caller. */
     private static final List<String> RESPONSE_HEADERS = List.of(
@@ -54,6 +64,7 @@ public final class Forwarder implements DisposableBean {
     private final HttpClient client;
     private final int limit;
     private final Semaphore permits;
+    private final AtomicLong nextWarning = new AtomicLong(System.nanoTime());
 
     Forwarder(ClusterProperties properties, Tls tls) {
         this.tls = tls;
@@ -71,12 +82,18 @@ public final class Forwarder implements DisposableBean {
      *
      * @param url the base URL of the other node
      * @param timeout the timeout for the response, including its body
-     * @return the response, whatever its status
+     * @return the response, except that 401 becomes 503, because this node has accepted the caller's credential
      * @throws IOException if no response arrived or it exceeds the size limit, in which case the request may or may
      *     not have taken effect
      * @throws RefusedRequestException if the limit on concurrent forwarded requests is reached
      */
     public ResponseEntity<byte[]> forward(IncomingRequest request, String url, Duration timeout) throws IOException {
+        ResponseEntity<byte[]> response = forwardVerbatim(request, url, timeout);
+        return response.getStatusCode().isSameCodeAs(HttpStatus.UNAUTHORIZED) ? unavailable(request, url) : response;
+    }
+
+    /** Like {@link #forward}, but returns the response whatever its status. */
+    ResponseEntity<byte[]> forwardVerbatim(IncomingRequest request, String url, Duration timeout) throws IOException {
         if (!permits.tryAcquire()) {
             throw RefusedRequestException.of(
                     ProblemType.OVERLOADED,
@@ -112,7 +129,11 @@ public final class Forwarder implements DisposableBean {
             throws IOException {
         CompletableFuture<HttpResponse<T>> exchange = client.sendAsync(request, body);
         try {
-            return exchange.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+            HttpResponse<T> response = exchange.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+            if (response.statusCode() == HttpStatus.UNAUTHORIZED.value()) {
+                warnOfRejection(request.uri());
+            }
+            return response;
         } catch (TimeoutException e) {
             throw new HttpTimeoutException("No complete response within " + timeout.toMillis() + " ms");
         } catch (ExecutionException e) {
@@ -126,6 +147,29 @@ public final class Forwarder implements DisposableBean {
                 exchange.cancel(true);
             }
         }
+    }
+
+    private void warnOfRejection(URI target) {
+        long now = System.nanoTime();
+        long due = nextWarning.get();
+        if (now - due >= 0 && nextWarning.compareAndSet(due, now + WARNING_INTERVAL_NANOS)) {
+            LOG.warn("{}", describeRejection(target.getScheme() + "://" + target.getAuthority()));
+        }
+    }
+
+    private static String describeRejection(String url) {
+        return "The node at " + url
+                + " rejects a credential that this node accepts. Give all nodes the same secrets and clients.";
+    }
+
+    private static ResponseEntity<byte[]> unavailable(IncomingRequest request, String url) {
+        ProblemView problem = Problem.of(ProblemType.NO_QUORUM, describeRejection(url))
+                .toView(URI.create(url + request.target()).getRawPath());
+        ObjectNode body = JsonMapper.shared().valueToTree(problem);
+        return ResponseEntity.status(problem.status())
+                .contentType(MediaType.APPLICATION_PROBLEM_JSON)
+                .header(HttpHeaders.RETRY_AFTER, "1")
+                .body(JsonMapper.shared().writeValueAsBytes(body.removeNulls()));
     }
 
     private HttpRequest toHttpRequest(IncomingRequest request, String url, Duration timeout) {

@@ -95,7 +95,7 @@ public final class OtherNodes implements DisposableBean {
 
     private <T> T query(String url, IncomingRequest request, Class<T> type, Duration timeout) {
         try {
-            ResponseEntity<byte[]> response = forwarder.forward(request, url, timeout);
+            ResponseEntity<byte[]> response = forwarder.forwardVerbatim(request, url, timeout);
             if (!response.getStatusCode().isSameCodeAs(HttpStatus.OK)) {
                 throw new ResponseStatusException(response.getStatusCode());
             }
@@ -109,6 +109,8 @@ public final class OtherNodes implements DisposableBean {
     private static String describeFailure(CompletionException failure, ClusterLayout.Node node, Duration timeout) {
         return switch (failure.getCause()) {
             case HttpTimeoutException e -> "The node did not respond within " + timeout.toMillis() / 1000.0 + " s.";
+            case ResponseStatusException e
+            when e.getStatusCode().isSameCodeAs(HttpStatus.UNAUTHORIZED) -> MissingNodeView.REJECTS_CREDENTIALS;
             case ResponseStatusException e ->
                 "The node responded with status " + e.getStatusCode().value() + ".";
             case BoundedBody.TooLongException e ->
