@@ -48,6 +48,11 @@ record NodeMarker(
     /** The format of every cluster version above 0. The releases without a cluster version refuse it. */
     private static final String FORMAT_WITH_VERSION = "3";
 
+    /** A recreated marker names the original replica, whereas a join or a restore generates another replica id. */
+    private static final String DAMAGE_ACTION =
+            "If the rest of the data directory is intact, and was not created by a join or a restore, delete the file"
+                    + " and restart the node, which recreates it. Otherwise: " + StartupRefusedException.JOIN_ANEW;
+
     NodeMarker {
         groups = Collections.unmodifiableSortedMap(new TreeMap<>(groups));
     }
@@ -67,7 +72,7 @@ record NodeMarker(
         if (!Files.exists(file)) {
             return null;
         }
-        Properties content = PropertiesFile.read(file, "node");
+        Properties content = readProperties(file);
         String format = content.getProperty("format", FORMAT_WITHOUT_REPLICA);
         if (!Set.of(FORMAT_WITHOUT_REPLICA, FORMAT_WITH_REPLICA, FORMAT_WITH_VERSION)
                 .contains(format)) {
@@ -93,12 +98,19 @@ record NodeMarker(
                 Long.parseLong(content.getProperty("catalog", "0")));
     }
 
+    private static Properties readProperties(Path file) throws IOException {
+        try {
+            return PropertiesFile.read(file, "node");
+        } catch (StartupRefusedException e) {
+            throw new StartupRefusedException(String.valueOf(e.getMessage()), DAMAGE_ACTION, e);
+        }
+    }
+
     private static int readVersion(Path file, Properties content) {
         String text = content.getProperty("version", "");
         if (!text.matches("[1-9][0-9]{0,4}")) {
             throw new StartupRefusedException(
-                    "The file " + file + " is damaged: it has no valid cluster version.",
-                    StartupRefusedException.JOIN_ANEW);
+                    "The file " + file + " is damaged: it has no valid cluster version.", DAMAGE_ACTION);
         }
         int version = Integer.parseInt(text);
         if (version > ClusterVersion.LATEST) {
