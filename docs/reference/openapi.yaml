@@ -3661,6 +3661,10 @@ components:
           description: the node's replicas
           items:
             $ref: "#/components/schemas/MeasurementsReplica"
+        ready:
+          type: boolean
+          description: "whether the node has joined and caught up, as its readiness\
+            \ probe requires; null if unknown"
       required:
       - clockErrorMillis
       - clockMillis

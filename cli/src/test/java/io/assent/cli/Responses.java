@@ -49,6 +49,7 @@ final class Responses {
     }
 
     static MeasurementsView.Node measured(String id, long offset, long error, long bytes) {
-        return new MeasurementsView.Node(id, 0, offset, error, 1, List.of(new MeasurementsView.Replica(0, bytes)));
+        return new MeasurementsView.Node(
+                id, 0, offset, error, 1, List.of(new MeasurementsView.Replica(0, bytes)), true);
     }
 }

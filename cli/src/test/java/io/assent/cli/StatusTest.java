@@ -3,6 +3,11 @@ package io.assent.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.cli.output.ExitCode;
+import io.assent.protocol.api.ClusterView;
+import io.assent.protocol.api.MeasurementsView;
+import io.assent.protocol.api.MissingNodeView;
+import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
@@ -18,7 +23,7 @@ class StatusTest {
         node.respond(Responses.LAYOUT, 200, Responses.layout("ACTIVE"));
 
         assertThat(node.run("status").expect(ExitCode.DEGRADED).out())
-                .containsPattern("n1 +DOWN +ACTIVE +1 +0")
+                .containsPattern("n1 +DOWN +- +ACTIVE +1 +0")
                 .containsPattern("0 +- +1 +1/3")
                 .contains("Group 0 has no quorum")
                 .doesNotContain("assent remove");
@@ -61,6 +66,56 @@ class StatusTest {
                         .expect(ExitCode.DEGRADED)
                         .json("/problems/0"))
                 .contains("n2 lags by 7");
+    }
+
+    @Test
+    void isUnhealthyIfANodeIsNotReady() {
+        roles("LEADER", "FOLLOWER");
+        node.respond(
+                Responses.MEASUREMENTS,
+                200,
+                Responses.measurements(
+                        Responses.measured("n1", 0, 0, 0),
+                        new MeasurementsView.Node("n2", 0, 0, 0, 1, List.of(), false)));
+
+        assertThat(node.run("status").expect(ExitCode.DEGRADED).out())
+                .containsPattern("n1 +UP +yes")
+                .containsPattern("n2 +UP +no")
+                .contains("Node n2 is not ready");
+    }
+
+    @Test
+    void doesNotMistakeALeaderThatRejectsTheCredentialsForADeadNode() {
+        roles("UNKNOWN", "FOLLOWER", "FOLLOWER");
+        MissingNodeView leader = new MissingNodeView("n1", MissingNodeView.REJECTS_CREDENTIALS);
+        node.respond(Responses.MEASUREMENTS, 200, new MeasurementsView(List.of(), List.of(leader)));
+
+        assertThat(node.run("status").expect(ExitCode.DEGRADED).out())
+                .contains("Node n1 rejects the credentials")
+                .doesNotContain("no leader", "--force");
+    }
+
+    @Test
+    void isUnhealthyIfAnEndpointBelongsToAnotherClusterOrRejectsTheCredentials() {
+        try (ScriptedNode other = new ScriptedNode()) {
+            String both = other.url() + "," + node.url();
+            node.respond(Responses.CLUSTER, 200, clusterOf("a"));
+            other.respond(Responses.CLUSTER, 200, clusterOf("a"));
+            Run.at(both, "status").expect(ExitCode.OK);
+
+            other.respond(Responses.CLUSTER, 200, clusterOf("b"));
+            assertThat(Run.at(both, "status").expect(ExitCode.DEGRADED).out()).contains("different clusters");
+
+            other.respond(Responses.CLUSTER, 401, Map.of());
+            assertThat(Run.at(both, "status").expect(ExitCode.DEGRADED).out()).contains(other.url() + " rejects");
+        }
+    }
+
+    private ClusterView clusterOf(String incarnation) {
+        ClusterView view = Responses.cluster(node.url(), "LEADER");
+        ClusterView.Group group = new ClusterView.Group(
+                0, incarnation, "n1", 1, view.groups().getFirst().replicas());
+        return new ClusterView(view.nodes(), List.of(group), "accept");
     }
 
     private void roles(String... roles) {

@@ -203,8 +203,8 @@ class ClusterChangeTest {
     void measurementsCompareTheClocksOfTheNodes() {
         String path = CLUSTER + "/measurements";
         long ahead = System.currentTimeMillis() + Duration.ofDays(2).toMillis();
-        MeasurementsView other =
-                new MeasurementsView(List.of(new MeasurementsView.Node("n2", ahead, 0, 0, 0, List.of())), List.of());
+        MeasurementsView other = new MeasurementsView(
+                List.of(new MeasurementsView.Node("n2", ahead, 0, 0, 0, List.of(), true)), List.of());
         OTHER.stubFor(get(path).willReturn(okJson(JsonMapper.shared().writeValueAsString(other))));
         otherHosts();
         register().expect(202);

@@ -18,6 +18,9 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 
 /** Sends requests to the first configured coordinator that can serve them. Every request is safe to retry. */
@@ -53,6 +56,31 @@ public final class ApiClient implements AutoCloseable {
         return send(Request.get("/v1/cluster")).as(ClusterView.class);
     }
 
+    /** Queries all endpoints in parallel, and returns their views by URL. Later requests try the failed ones last. */
+    public Map<String, ClusterView> clusterAtEach(BiConsumer<String, CommandException> onFailure) {
+        Map<String, CompletableFuture<ClusterView>> pending = new LinkedHashMap<>();
+        for (String url : order) {
+            pending.put(
+                    url,
+                    CompletableFuture.supplyAsync(
+                            () -> sendTo(url, Request.get("/v1/cluster")).as(ClusterView.class),
+                            Thread::startVirtualThread));
+        }
+        Map<String, ClusterView> views = new LinkedHashMap<>();
+        pending.forEach((url, view) -> {
+            try {
+                views.put(url, view.join());
+            } catch (CompletionException e) {
+                if (!(e.getCause() instanceof CommandException failure)) {
+                    throw e;
+                }
+                order.addLast(url);
+                onFailure.accept(url, failure);
+            }
+        });
+        return views;
+    }
+
     public LayoutView layout() {
         return send(Request.get("/v1/cluster/layout")).as(LayoutView.class);
     }
@@ -81,7 +109,9 @@ public final class ApiClient implements AutoCloseable {
             Deadline.after(timeout).pause(RETRY_PAUSE.multipliedBy(round));
             for (String url : List.copyOf(candidates)) {
                 try {
-                    return sendTo(url, request);
+                    Response response = sendTo(url, request);
+                    order.addFirst(url);
+                    return response;
                 } catch (CommandException e) {
                     if (e.exitCode() != ExitCode.UNAVAILABLE) {
                         throw e;
@@ -103,7 +133,6 @@ public final class ApiClient implements AutoCloseable {
                 new TransferLimits(Deadline.after(timeout), timeout, MAX_JSON_BYTES, "Request fewer results.");
         try {
             int status = transport.exchange(url, request, limits, body).statusCode();
-            order.addFirst(url);
             return new Response(url, status, body.toString(StandardCharsets.UTF_8));
         } catch (IOException e) {
             throw new UncheckedIOException(e);

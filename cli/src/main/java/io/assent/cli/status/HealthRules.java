@@ -3,6 +3,7 @@ package io.assent.cli.status;
 import io.assent.cli.output.Text;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 
@@ -11,7 +12,12 @@ record HealthRules(long maxLag, Duration maxSkew) {
 
     List<String> problems(List<StatusReport.Node> nodes, List<StatusReport.Group> groups) {
         List<String> problems = new ArrayList<>();
-        groups.forEach(group -> problemOf(group).ifPresent(text -> problems.add("Group " + group.id() + " " + text)));
+        List<String> denied = nodes.stream()
+                .filter(node -> node.state().equals(StatusReport.DENIED))
+                .map(StatusReport.Node::id)
+                .toList();
+        groups.forEach(
+                group -> problemOf(group, denied).ifPresent(text -> problems.add("Group " + group.id() + " " + text)));
         for (StatusReport.Node node : nodes) {
             problemsOf(node, groups).forEach(text -> problems.add("Node " + node.id() + " " + text));
         }
@@ -22,7 +28,10 @@ record HealthRules(long maxLag, Duration maxSkew) {
         return 2 * group.responding().size() <= group.nodes().size();
     }
 
-    private static Optional<String> problemOf(StatusReport.Group group) {
+    private static Optional<String> problemOf(StatusReport.Group group, List<String> denied) {
+        if ((lacksQuorum(group) || group.leader() == null) && !Collections.disjoint(group.nodes(), denied)) {
+            return Optional.of("cannot be checked while one of its nodes rejects the credentials.");
+        }
         if (lacksQuorum(group)) {
             return Optional.of("has no quorum. Start its nodes. If their data is lost, run \"assent backup"
                     + " create --allow-local\" and restore.");
@@ -33,6 +42,9 @@ record HealthRules(long maxLag, Duration maxSkew) {
     }
 
     private List<String> problemsOf(StatusReport.Node node, List<StatusReport.Group> groups) {
+        if (node.state().equals(StatusReport.DENIED)) {
+            return List.of("rejects the credentials. Give all nodes the same secrets and clients.");
+        }
         if (!node.state().equals("UP")) {
             // A removal needs a quorum.
             return groups.stream().anyMatch(HealthRules::lacksQuorum)
@@ -41,6 +53,9 @@ record HealthRules(long maxLag, Duration maxSkew) {
                             + " --force\" if it will never return.");
         }
         List<String> problems = new ArrayList<>();
+        if (Boolean.FALSE.equals(node.ready())) {
+            problems.add("is not ready. If this lasts, read its log, and check its Raft connections and certificate.");
+        }
         for (StatusReport.Group group : groups) {
             if (group.nodes().contains(node.id()) && !group.responding().contains(node.id())) {
                 problems.add("does not serve its replica of group " + group.id() + ". If this lasts, read its log.");

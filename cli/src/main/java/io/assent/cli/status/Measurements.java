@@ -2,18 +2,23 @@ package io.assent.cli.status;
 
 import io.assent.cli.client.ApiClient;
 import io.assent.protocol.api.MeasurementsView;
+import io.assent.protocol.api.MissingNodeView;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
 /** The clocks and replica sizes of the nodes that have reported them. Earlier releases report none. */
-public record Measurements(List<MeasurementsView.Node> nodes) {
+public record Measurements(List<MeasurementsView.Node> nodes, List<MissingNodeView> missing) {
 
     public static Measurements fetch(ApiClient client) {
-        return new Measurements(ApiClient.ifSupported(client::measurements)
-                .map(MeasurementsView::nodes)
-                .orElse(List.of()));
+        return ApiClient.ifSupported(client::measurements)
+                .map(view -> new Measurements(view.nodes(), view.missing()))
+                .orElseGet(() -> new Measurements(List.of(), List.of()));
+    }
+
+    boolean rejectsCredentials(String node) {
+        return missing.contains(new MissingNodeView(node, MissingNodeView.REJECTS_CREDENTIALS));
     }
 
     Optional<MeasurementsView.Node> of(String node) {

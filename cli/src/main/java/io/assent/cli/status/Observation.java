@@ -12,12 +12,13 @@ import org.jspecify.annotations.Nullable;
 /** Joins the three responses that describe a cluster into one row for each node and group. */
 record Observation(ClusterView cluster, @Nullable LayoutView layout, Measurements measurements) {
 
-    StatusReport report(HealthRules rules) {
+    StatusReport report(HealthRules rules, List<String> endpointProblems) {
         List<StatusReport.Group> groups =
                 cluster.groups().stream().map(this::group).toList();
         List<StatusReport.Node> nodes =
                 cluster.nodes().stream().map(node -> node(node, groups)).toList();
-        List<String> problems = rules.problems(nodes, groups);
+        List<String> problems = Stream.concat(endpointProblems.stream(), rules.problems(nodes, groups).stream())
+                .toList();
         return new StatusReport(problems.isEmpty(), cluster.version(), nodes, groups, layout, problems);
     }
 
@@ -50,7 +51,8 @@ record Observation(ClusterView cluster, @Nullable LayoutView layout, Measurement
         return new StatusReport.Node(
                 id,
                 node.url(),
-                node.state(),
+                measurements.rejectsCredentials(id) ? StatusReport.DENIED : node.state(),
+                measured.flatMap(each -> Optional.ofNullable(each.ready())).orElse(null),
                 placed.map(LayoutView.Node::state).orElse(null),
                 placed.map(LayoutView.Node::zone).orElse(null),
                 node.version(),

@@ -6,6 +6,7 @@ import io.assent.cli.output.CommandException;
 import io.assent.cli.output.ExitCode;
 import io.assent.protocol.api.LayoutView;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -18,8 +19,11 @@ public final class StatusCommand implements Callable<Integer> {
     @Option(names = "--max-lag", paramLabel = "ENTRIES", description = "The largest healthy lag. Default: 1000.")
     long maxLag = 1_000;
 
-    @Option(names = "--max-skew", paramLabel = "DURATION", description = "The largest healthy clock skew. Default: 5s.")
-    Duration maxSkew = Duration.ofSeconds(5);
+    @Option(
+            names = "--max-skew",
+            paramLabel = "DURATION",
+            description = "The largest healthy clock skew. Default: 10s.")
+    Duration maxSkew = Duration.ofSeconds(10);
 
     private final GlobalOptions options;
 
@@ -33,8 +37,9 @@ public final class StatusCommand implements Callable<Integer> {
             throw new CommandException(ExitCode.USAGE, "--max-lag must be 0 or more.");
         }
         ApiClient client = options.client();
+        List<String> endpointProblems = EndpointComparison.problems(client);
         StatusReport report = new Observation(client.cluster(), layout(client), Measurements.fetch(client))
-                .report(new HealthRules(maxLag, maxSkew));
+                .report(new HealthRules(maxLag, maxSkew), endpointProblems);
         options.printer().result(report, report.lines());
         return (report.healthy() ? ExitCode.OK : ExitCode.DEGRADED).code();
     }

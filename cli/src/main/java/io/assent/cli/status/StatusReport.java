@@ -22,6 +22,9 @@ record StatusReport(
         @Nullable LayoutView layout,
         List<String> problems) {
 
+    /** The state of a node that runs, but rejects the credentials. */
+    static final String DENIED = "DENIED";
+
     /**
      * One node.
      *
@@ -31,6 +34,7 @@ record StatusReport(
             String id,
             String url,
             String state,
+            @Nullable Boolean ready,
             @Nullable String membership,
             @Nullable String zone,
             @Nullable String release,
@@ -54,12 +58,25 @@ record StatusReport(
 
     List<String> lines() {
         Table nodeTable = new Table(
-                "NODE", "STATE", "MEMBERSHIP", "REPLICAS", "LEADS", "LAG", "SKEW", "ROOM", "ZONE", "RELEASE", "URL");
+                "NODE",
+                "STATE",
+                "READY",
+                "MEMBERSHIP",
+                "REPLICAS",
+                "LEADS",
+                "LAG",
+                "SKEW",
+                "ROOM",
+                "ZONE",
+                "RELEASE",
+                "URL");
         for (Node node : nodes) {
             Skew skew = node.clockSkew();
+            Boolean ready = node.ready();
             nodeTable.row(
                     node.id(),
                     node.state(),
+                    ready == null ? null : ready ? "yes" : "no",
                     node.membership(),
                     node.groups().size(),
                     node.leads().size(),

@@ -54,7 +54,8 @@ final class MeasurementsController {
                 .map(log -> log.state().group())
                 .map(group -> new MeasurementsView.Replica(group, sizes.bytesOf(group)))
                 .toList();
-        return new MeasurementsView.Node(layout.self().id(), clock.millis(), 0, 0, replicas.roomBytes(), hosted);
+        return new MeasurementsView.Node(
+                layout.self().id(), clock.millis(), 0, 0, replicas.roomBytes(), hosted, logs.isReady());
     }
 
     /** Compares another node's clock with this node's time in the middle of the round trip. */
@@ -64,6 +65,6 @@ final class MeasurementsController {
         long error = Math.ceilDiv(clock.millis() - sent, 2);
         long offset = node.clockMillis() - (sent + error);
         return new MeasurementsView.Node(
-                node.id(), node.clockMillis(), offset, error, node.roomBytes(), node.replicas());
+                node.id(), node.clockMillis(), offset, error, node.roomBytes(), node.replicas(), node.ready());
     }
 }

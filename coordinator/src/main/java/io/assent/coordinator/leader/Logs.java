@@ -22,6 +22,12 @@ public interface Logs {
         return false;
     }
 
+    /** Returns whether this node is a member, has caught up since startup, and has no lost acceptor still in use. */
+    default boolean isReady() {
+        return !awaitsAdmission()
+                && established().stream().allMatch(log -> log.status().caughtUp() && !log.awaitsAcceptorReplacement());
+    }
+
     /** Returns the log of a group, or an empty result if this node does not host that group. */
     default Optional<Log> of(int group) {
         return hosted().stream().filter(log -> log.state().group() == group).findFirst();

@@ -30,6 +30,9 @@ class HealthConfiguration {
     @Bean
     HealthIndicator replay(Logs logs) {
         return () -> {
+            if (logs.isReady()) {
+                return Health.up().build();
+            }
             if (logs.awaitsAdmission()) {
                 return Health.outOfService().withDetail("joining", true).build();
             }
@@ -37,13 +40,10 @@ class HealthConfiguration {
                     .filter(log -> !log.status().caughtUp())
                     .map((Log log) -> log.state().group())
                     .toList();
-            if (behind.isEmpty() && logs.established().stream().anyMatch(Log::awaitsAcceptorReplacement)) {
-                return Health.outOfService()
-                        .withDetail("replacingAcceptor", true)
-                        .build();
-            }
             return behind.isEmpty()
-                    ? Health.up().build()
+                    ? Health.outOfService()
+                            .withDetail("replacingAcceptor", true)
+                            .build()
                     : Health.outOfService().withDetail("replaying", behind).build();
         };
     }

@@ -1,6 +1,7 @@
 package io.assent.protocol.api;
 
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The response body of {@code GET /v1/cluster/measurements}: the clock and the disk usage of each node.
@@ -19,6 +20,7 @@ public record MeasurementsView(List<Node> nodes, List<MissingNodeView> missing) 
      * @param clockErrorMillis the maximum error of the offset, which is half of the round trip
      * @param roomBytes the free disk space above the node's reserve
      * @param replicas the node's replicas
+     * @param ready whether the node has joined and caught up, as its readiness probe requires; null if unknown
      */
     public record Node(
             String id,
@@ -26,7 +28,8 @@ public record MeasurementsView(List<Node> nodes, List<MissingNodeView> missing) 
             long clockOffsetMillis,
             long clockErrorMillis,
             long roomBytes,
-            List<Replica> replicas) {}
+            List<Replica> replicas,
+            @Nullable Boolean ready) {}
 
     /**
      * The size of a replica.

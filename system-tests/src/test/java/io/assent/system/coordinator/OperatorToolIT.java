@@ -74,7 +74,9 @@ class OperatorToolIT {
         endpoint = urls.getFirst();
         servers.awaitReady();
         assent(OK, "raise-version 2");
-        assertThat(assent(OK, "status")).containsPattern("n1 +UP +ACTIVE +0").contains("is healthy");
+        assertThat(assent(OK, "status"))
+                .containsPattern("n1 +UP +(yes|-) +ACTIVE +0")
+                .contains("is healthy");
     }
 
     private void resolveBranch(String id) {
@@ -156,7 +158,8 @@ class OperatorToolIT {
                 Timeouts.CONDITION,
                 () -> Optional.of(run(command))
                         .filter(run -> run.status() == expected
-                                || !run.output().matches("(?s).*(not respond|no running replica|with 503).*")));
+                                || !run.output()
+                                        .matches("(?s).*(not respond|not ready|no running replica|with 503).*")));
         assertThat(result.status())
                 .as("assent %s in %s:%n%s", command, directory, result.output())
                 .isEqualTo(expected);
