@@ -29,8 +29,9 @@ public record AbortReason(
         /** The leader that began the transaction no longer has a record of it, so it is presumed aborted. */
         PRESUMED,
         /** An operator aborted the transaction. The coordinator does not currently report this code. */
-        OPERATOR
-    }
+        OPERATOR,
+/** The transaction was chosen as the victim of a deadlock between services. */
+DEADLOCK }
 
     /** Creates a reason that has no branch and no message. */
     public static AbortReason of(Code code) {

@@ -88,7 +88,8 @@ final class DecisionController {
     /** Validates an abort request and returns the call to the leader. */
     LeaderCall abortCall(String id, @Nullable AbortRequest body, String path) {
         TransactionId transaction = ids.read(id);
-        AbortReason reason = new AbortReason(AbortReason.Code.INITIATOR, null, body == null ? null : body.message());
+        boolean deadlock = body != null && Boolean.TRUE.equals(body.deadlock());
+AbortReason reason = new AbortReason(deadlock ? AbortReason.Code.DEADLOCK : AbortReason.Code.INITIATOR, null, body == null ? null : body.message());
         FieldErrors errors = new FieldErrors();
         errors.requireLength(reason.message(), limits.message(), "message");
         errors.throwIfAny();

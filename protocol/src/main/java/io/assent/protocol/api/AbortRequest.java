@@ -9,9 +9,13 @@ import org.jspecify.annotations.Nullable;
  * @param message the initiator's explanation, which is included in the abort reason
  * @param branches the branches known to the initiator, in the same format as in a commit request; listed branches are
  *     sent ABORT even if they are not enlisted
+ * @param deadlock whether the transaction is the victim of a deadlock, which then becomes the abort reason
  */
 public record AbortRequest(
-        @Nullable String message, @Nullable List<@Nullable CommitBranch> branches) {
+        @Nullable String message, @Nullable List<@Nullable CommitBranch> branches, @Nullable Boolean deadlock) {
+
+/** Creates a request whose abort reason is the initiator. */
+public AbortRequest(@Nullable String message, @Nullable List<@Nullable CommitBranch> branches) { this(message, branches, null); }
 
     /** Creates a request that lists no branches, so that only enlisted branches are sent ABORT. */
     public AbortRequest(@Nullable String message) {
