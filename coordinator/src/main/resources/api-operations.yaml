@@ -207,6 +207,18 @@ POST /v1/outcomes/lookup:
   summary: Look up the outcomes of branches
   description: "Returns one outcome per branch, in request order: COMMITTED, ABORTED, PENDING or EXPIRED."
 
+POST /v1/waits:
+  operationId: reportWaits
+  tags: [participants]
+  summary: Report the branches that wait for locks or connections
+  description: >-
+    Replaces the previous report of the same instance. The response names the instance's branches that must roll back
+    to end a deadlock. The coordinator aborts nothing itself.
+  responses:
+    "200":
+      description: The victims that wait at the reporting instance
+      content: {application/json: {schema: {$ref: "#/components/schemas/VictimsView"}}}
+
 POST /v1/acceptor/votes:
   operationId: bringVotes
   tags: [acceptors]

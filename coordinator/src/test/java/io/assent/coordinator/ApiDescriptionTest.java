@@ -96,6 +96,7 @@ class ApiDescriptionTest {
                         "releaseTransactions",
                         "sendBatch",
                         "lookUpOutcomes",
+"reportWaits",
                         "getParticipants",
                         "getActivity",
                         "getCluster",

@@ -1,5 +1,6 @@
 package io.assent.coordinator.rest;
 
+import io.assent.protocol.api.VictimsView;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.assent.protocol.api.BatchAnswer;
 import io.assent.protocol.api.ConfirmationView;
@@ -62,7 +63,7 @@ class ApiDescription {
             LayoutView.class,
             LiveEventView.class,
             PlanView.class,
-            TransactionsView.class);
+            TransactionsView.class, VictimsView.class);
 
     @Bean
     OpenAPI openApi() {

@@ -1,5 +1,6 @@
 package io.assent.coordinator.rest;
 
+import io.assent.protocol.api.WaitReport;
 import com.fasterxml.jackson.databind.type.TypeFactory;
 import io.assent.protocol.api.BatchRequest;
 import io.assent.protocol.api.BranchRequest;
@@ -42,17 +43,19 @@ final class ApiSchemas implements ModelConverter {
      * The required fields of each request. Request records accept {@code null} for every field, so that one response
      * can list all missing fields.
      */
-    private static final Map<Class<?>, List<String>> REQUIRED_FIELDS = Map.of(
-            BranchRequest.class, List.of("participant", "endpoint"),
-            CommitBranch.class, List.of("participant"),
-            LookupRequest.class, List.of("branches"),
-            LookupRequest.Item.class, List.of("transaction", "branch"),
-            ResolutionRequest.class, List.of("branch", "outcome", "reason"),
-            BatchRequest.class, List.of("requests"),
-            LeaseRequest.class, List.of("count"),
-            LeasedIds.class, List.of("transactions"),
-            VotesForm.class, List.of("acceptor", "incarnation", "votes"),
-            VotesForm.Item.class, List.of("transaction", "branch", "participants"));
+    private static final Map<Class<?>, List<String>> REQUIRED_FIELDS = Map.ofEntries(
+            Map.entry(BranchRequest.class, List.of("participant", "endpoint")),
+            Map.entry(CommitBranch.class, List.of("participant")),
+            Map.entry(LookupRequest.class, List.of("branches")),
+            Map.entry(LookupRequest.Item.class, List.of("transaction", "branch")),
+            Map.entry(WaitReport.class, List.of("participant", "instance")),
+Map.entry(WaitReport.Entry.class, List.of("transaction")),
+Map.entry(ResolutionRequest.class, List.of("branch", "outcome", "reason")),
+            Map.entry(BatchRequest.class, List.of("requests")),
+            Map.entry(LeaseRequest.class, List.of("count")),
+            Map.entry(LeasedIds.class, List.of("transactions")),
+            Map.entry(VotesForm.class, List.of("acceptor", "incarnation", "votes")),
+            Map.entry(VotesForm.Item.class, List.of("transaction", "branch", "participants")));
 
     private final Properties descriptions;
 

@@ -42,6 +42,7 @@ public final class AccessRules {
             rule(POST, "/v1/leases/release", INITIATOR),
             rule(POST, "/v1/batch", Role.values()), // Each batch item is checked against its own rule.
             rule(POST, "/v1/outcomes/lookup", PARTICIPANT),
+            rule(POST, "/v1/waits", PARTICIPANT),
             rule(POST, "/v1/acceptor/votes", PARTICIPANT),
             rule(POST, "/v1/transactions/{id}/branches", INITIATOR, PARTICIPANT),
             rule(GET, "/v1/transactions/{id}", INITIATOR, OPERATOR, VIEWER),

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param participant required; the participant id
  * @param instance required; identifies the reporting process among the participant's instances
- * @param branches required; the instance's branches that wait, or that another session waits for
+ * @param branches the instance's branches that wait, or that another session waits for
  */
 public record WaitReport(@Nullable String participant, @Nullable String instance, @Nullable List<@Nullable Entry> branches) {
 
