@@ -1,8 +1,9 @@
 package io.assent.protocol.deadlock;
 
+import io.assent.protocol.TransactionId;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import io.assent.protocol.TransactionId;
+
 /**
  * A branch that waits or is waited for, as one instance of a participant has observed it.
  *
@@ -11,8 +12,13 @@ import io.assent.protocol.TransactionId;
  * @param transactions the blockers whose transaction the instance knows
  * @param sessions the database sessions of the other blockers
  */
-public record ObservedWait(TransactionId transaction, @Nullable String session, long ageMillis, @Nullable Resource resource,
-        List<TransactionId> transactions, List<String> sessions) {
+public record ObservedWait(
+        TransactionId transaction,
+        @Nullable String session,
+        long ageMillis,
+        @Nullable Resource resource,
+        List<TransactionId> transactions,
+        List<String> sessions) {
 
     /** The kinds of wait. The constant names are part of the wire format. */
     public enum Resource {
@@ -28,7 +34,11 @@ public record ObservedWait(TransactionId transaction, @Nullable String session, 
     }
 
     /** Returns the share of a report's limit that this branch takes. */
-    public int size() { return 1 + transactions.size() + sessions.size(); }
+    public int size() {
+        return 1 + transactions.size() + sessions.size();
+    }
 
-    ObservedWait withoutAge() { return new ObservedWait(transaction, session, 0, resource, transactions, sessions); }
+    ObservedWait withoutAge() {
+        return new ObservedWait(transaction, session, 0, resource, transactions, sessions);
+    }
 }

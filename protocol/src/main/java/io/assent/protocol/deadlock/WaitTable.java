@@ -1,23 +1,24 @@
 package io.assent.protocol.deadlock;
 
-import java.util.TreeMap;
-import java.util.List;
+import io.assent.protocol.TransactionId;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.TreeSet;
 import java.util.SortedMap;
 import java.util.SortedSet;
-import java.util.ArrayList;
-import java.util.Objects;
-import java.util.Map;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import io.assent.protocol.TransactionId;
+
 /**
  * The latest report of each participant instance, and the victims that have been selected.
  *
  * <p>The table only advises. A victim's own participant rolls its unprepared branch back, which it may do at any time.
- * A lost, late or false report can therefore delay or abort a transaction, but cannot split its outcome.
+ * A lost, late or false report can therefore delay or abort a transaction, but cannot split its outcome (P13).
  *
  * <p>Times are milliseconds of a monotonic clock. This class is not thread-safe.
  */
@@ -59,8 +60,12 @@ public final class WaitTable {
         expire(now);
         String reporter = key(participant, instance);
         Map<ObservedWait, Entry> earlier = new LinkedHashMap<>();
-        Objects.requireNonNullElse(reports.remove(reporter), List.<Entry>of()).forEach(entry -> earlier.put(entry.branch.withoutAge(), entry));
-        if (Stream.concat(entries().map(entry -> entry.branch), branches.stream()).mapToInt(ObservedWait::size).sum() > MAX_SIZE) {
+        Objects.requireNonNullElse(reports.remove(reporter), List.<Entry>of())
+                .forEach(entry -> earlier.put(entry.branch.withoutAge(), entry));
+        if (Stream.concat(entries().map(entry -> entry.branch), branches.stream())
+                        .mapToInt(ObservedWait::size)
+                        .sum()
+                > MAX_SIZE) {
             return Optional.empty();
         }
         List<Entry> current = new ArrayList<>();
@@ -71,12 +76,16 @@ public final class WaitTable {
             current.add(entry);
         }
         reports.put(reporter, current);
-        List<Deadlock> detected = WaitGraph.find(waits(now), deadlocksOf(entries()).map(Deadlock::victim).toList());
+        List<Deadlock> detected = WaitGraph.find(
+                waits(now), deadlocksOf(entries()).map(Deadlock::victim).toList());
         for (Deadlock deadlock : detected) {
-            entries().filter(entry -> entry.branch.resource() != null && entry.branch.transaction().equals(deadlock.victim()))
+            entries()
+                    .filter(entry -> entry.branch.resource() != null
+                            && entry.branch.transaction().equals(deadlock.victim()))
                     .forEach(entry -> entry.victimOf = deadlock);
         }
-        return Optional.of(new Result(detected, deadlocksOf(current.stream()).toList()));
+        return Optional.of(
+                new Result(detected, deadlocksOf(current.stream()).distinct().toList()));
     }
 
     /** Returns the current waits. */
@@ -86,14 +95,18 @@ public final class WaitTable {
         for (Entry entry : entries().toList()) {
             String session = entry.branch.session();
             if (session != null) {
-                bySession.merge(key(entry.participant, session), entry, (one, other) -> one.until > other.until ? one : other);
+                bySession.merge(
+                        key(entry.participant, session), entry, (one, other) -> one.until > other.until ? one : other);
             }
         }
-        return entries().filter(entry -> entry.branch.resource() != null).map(entry -> resolve(entry, bySession)).toList();
+        return entries()
+                .filter(entry -> entry.branch.resource() != null)
+                .map(entry -> resolve(entry, bySession, now))
+                .toList();
     }
 
     /** Replaces sessions with their transactions. A session that no instance claims is assumed to end by itself. */
-    private static Wait resolve(Entry waiter, Map<String, Entry> bySession) {
+    private static Wait resolve(Entry waiter, Map<String, Entry> bySession, long now) {
         ObservedWait branch = waiter.branch;
         SortedSet<TransactionId> blockers = new TreeSet<>(branch.transactions());
         long since = waiter.since;
@@ -110,17 +123,30 @@ public final class WaitTable {
             }
         }
         blockers.remove(branch.transaction());
-        return new Wait(branch.transaction(), waiter.participant, Objects.requireNonNull(branch.resource()), List.copyOf(blockers), branch.ageMillis(), since, until);
+        return new Wait(
+                branch.transaction(),
+                waiter.participant,
+                Objects.requireNonNull(branch.resource()),
+                List.copyOf(blockers),
+                branch.ageMillis() + now - waiter.until,
+                since,
+                until);
     }
 
     private void expire(long now) {
         reports.values().removeIf(report -> report.isEmpty() || now - report.getFirst().until > EXPIRY_MILLIS);
     }
 
-    private Stream<Entry> entries() { return reports.values().stream().flatMap(List::stream); }
+    private Stream<Entry> entries() {
+        return reports.values().stream().flatMap(List::stream);
+    }
 
-    private static Stream<Deadlock> deadlocksOf(Stream<Entry> entries) { return entries.flatMap(entry -> Stream.ofNullable(entry.victimOf)); }
+    private static Stream<Deadlock> deadlocksOf(Stream<Entry> entries) {
+        return entries.flatMap(entry -> Stream.ofNullable(entry.victimOf));
+    }
 
     /** A participant ID contains no space. */
-    private static String key(String participant, String name) { return participant + " " + name; }
+    private static String key(String participant, String name) {
+        return participant + " " + name;
+    }
 }
