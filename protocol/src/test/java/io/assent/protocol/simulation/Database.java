@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -122,6 +123,15 @@ final class Database {
         }
         session.effects.add(effect);
         return true;
+    }
+
+    /** Returns the other transactions that have written to an account's page. The accounts fill two pages. */
+    List<TransactionId> pageHolders(int account, TransactionId waiter) {
+        return Stream.concat(live.values().stream(), prepared.values().stream())
+                .filter(other -> other.effects.stream().anyMatch(effect -> effect.account() % 2 == account % 2))
+                .map(other -> other.transaction)
+                .filter(holder -> !holder.equals(waiter))
+                .toList();
     }
 
     private boolean isLocked(int account, Session by) {

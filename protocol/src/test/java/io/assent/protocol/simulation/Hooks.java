@@ -181,6 +181,11 @@ class Hooks {
         return branch.on(event);
     }
 
+    /** Resumes a unit of work when it may write. By default it does not wait, and fails if its row is locked. */
+    void awaitLock(ParticipantProcess process, RunningCall running, Runnable resume) {
+        resume.run();
+    }
+
     /** Whether a participant enlists its branch if the response may lose the branch header. */
     boolean enlistsItself() {
         return true;

@@ -1,5 +1,6 @@
 package io.assent.protocol.simulation;
 
+import io.assent.protocol.AbortReason;
 import io.assent.protocol.CommitMember;
 import io.assent.protocol.Member;
 import io.assent.protocol.Protocol;
@@ -396,7 +397,10 @@ final class Initiator {
                         place,
                         node.id(),
                         "abort",
-                        () -> node.ask(leader -> leader.abort(transaction, response), transaction, response));
+                        () -> node.ask(
+                                leader -> leader.abort(transaction, AbortReason.Code.INITIATOR, response),
+                                transaction,
+                                response));
         scheduler.after(scheduler.between(300, 900), "abort again", () -> abort(transaction));
     }
 

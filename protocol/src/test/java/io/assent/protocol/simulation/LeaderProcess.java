@@ -270,8 +270,8 @@ final class LeaderProcess implements LeaderTable {
         request(id, new CoordinatorEvent.CommitRequested(branches), response);
     }
 
-    void abort(TransactionId id, Consumer<Response> response) {
-        request(id, new CoordinatorEvent.AbortRequested(AbortReason.of(AbortReason.Code.INITIATOR)), response);
+    void abort(TransactionId id, AbortReason.Code reason, Consumer<Response> response) {
+        request(id, new CoordinatorEvent.AbortRequested(AbortReason.of(reason)), response);
     }
 
     private void request(TransactionId id, CoordinatorEvent event, Consumer<Response> response) {

@@ -290,7 +290,7 @@ final class ParticipantProcess {
         int since = life;
         scheduler.after(scheduler.between(1, 30), "unit", () -> {
             if (since == life) {
-                unitEnds(slot, running);
+                world.hooks().awaitLock(this, running, () -> unitEnds(slot, running));
             }
         });
     }
