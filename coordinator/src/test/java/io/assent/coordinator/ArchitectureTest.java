@@ -154,7 +154,7 @@ class ArchitectureTest {
     static final ArchRule REST_USES_ONLY_ALLOWED_PACKAGES = HouseRules.arrow(
             "io.assent.coordinator.rest..",
             "controllers delegate decisions to the runtime, and define the JSON of all responses",
-"io.assent.protocol.deadlock",
+            "io.assent.protocol.deadlock",
             IDS,
             MESSAGE,
             API,

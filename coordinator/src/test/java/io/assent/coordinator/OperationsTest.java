@@ -135,7 +135,7 @@ class OperationsTest {
                         "/v1/leases/release",
                         "/v1/batch",
                         "/v1/outcomes/lookup",
-"/v1/waits",
+                        "/v1/waits",
                         "/v1/participants",
                         "/v1/activity",
                         "/v1/cluster",

@@ -30,8 +30,9 @@ public record AbortReason(
         PRESUMED,
         /** An operator aborted the transaction. The coordinator does not currently report this code. */
         OPERATOR,
-/** The transaction was chosen as the victim of a deadlock between services. */
-DEADLOCK }
+        /** The transaction was chosen as the victim of a deadlock between services. */
+        DEADLOCK
+    }
 
     /** Creates a reason that has no branch and no message. */
     public static AbortReason of(Code code) {

@@ -123,8 +123,8 @@ class ArchitectureTest {
     @ArchTest
     static final ArchRule CLUSTER_CHANGES_USE_NO_COMMIT_PROTOCOL = role("cluster", ALONE, "io.assent.protocol.api");
 
-@ArchTest
-static final ArchRule DEADLOCK_DETECTION_USES_NO_COMMIT_PROTOCOL = role("deadlock", ALONE);
+    @ArchTest
+    static final ArchRule DEADLOCK_DETECTION_USES_NO_COMMIT_PROTOCOL = role("deadlock", ALONE);
 
     private static ArchRule role(String simpleName, String because, String... others) {
         return HouseRules.arrow(

@@ -1,6 +1,5 @@
 package io.assent.coordinator.rest;
 
-import io.assent.protocol.deadlock.ObservedWait;
 import io.assent.coordinator.leader.Timeline;
 import io.assent.coordinator.leader.Transaction;
 import io.assent.protocol.AbortReason;
@@ -9,6 +8,7 @@ import io.assent.protocol.Outcome;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.Vote;
 import io.assent.protocol.api.ProblemType;
+import io.assent.protocol.deadlock.ObservedWait;
 import io.swagger.v3.oas.models.media.JsonSchema;
 import io.swagger.v3.oas.models.media.Schema;
 import java.util.Arrays;
@@ -55,7 +55,7 @@ record ApiEnum(String schema, List<String> values, List<String> fields) {
             define(append(ATTENTION_CODES, "ANY"), "AttentionFilter", "?attention"),
             define(names(Timeline.Type.values()), "EventType", "EventView.type"),
             define(names(HeuristicKind.values()), "HeuristicKind", "HeuristicView.kind"),
-define(names(ObservedWait.Resource.values()), "WaitResource", "*.waitsFor"),
+            define(names(ObservedWait.Resource.values()), "WaitResource", "*.waitsFor"),
             define(List.of("COMMITTED", "ABORTED", "PENDING", "EXPIRED"), "BranchOutcome", "LookupAnswerItem.outcome"),
             define(List.of("COMPLETION", "DECISION"), "Awaited", "CommitRequest.await"),
             define(List.of("linearizable", "bounded", "local"), "Consistency", "?consistency"),

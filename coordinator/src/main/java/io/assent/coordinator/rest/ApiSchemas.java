@@ -1,6 +1,5 @@
 package io.assent.coordinator.rest;
 
-import io.assent.protocol.api.WaitReport;
 import com.fasterxml.jackson.databind.type.TypeFactory;
 import io.assent.protocol.api.BatchRequest;
 import io.assent.protocol.api.BranchRequest;
@@ -9,6 +8,7 @@ import io.assent.protocol.api.LeaseRequest;
 import io.assent.protocol.api.LeasedIds;
 import io.assent.protocol.api.LookupRequest;
 import io.assent.protocol.api.ResolutionRequest;
+import io.assent.protocol.api.WaitReport;
 import io.assent.protocol.message.VotesForm;
 import io.swagger.v3.core.converter.AnnotatedType;
 import io.swagger.v3.core.converter.ModelConverter;
@@ -49,8 +49,8 @@ final class ApiSchemas implements ModelConverter {
             Map.entry(LookupRequest.class, List.of("branches")),
             Map.entry(LookupRequest.Item.class, List.of("transaction", "branch")),
             Map.entry(WaitReport.class, List.of("participant", "instance")),
-Map.entry(WaitReport.Entry.class, List.of("transaction")),
-Map.entry(ResolutionRequest.class, List.of("branch", "outcome", "reason")),
+            Map.entry(WaitReport.Entry.class, List.of("transaction")),
+            Map.entry(ResolutionRequest.class, List.of("branch", "outcome", "reason")),
             Map.entry(BatchRequest.class, List.of("requests")),
             Map.entry(LeaseRequest.class, List.of("count")),
             Map.entry(LeasedIds.class, List.of("transactions")),

@@ -89,7 +89,10 @@ final class DecisionController {
     LeaderCall abortCall(String id, @Nullable AbortRequest body, String path) {
         TransactionId transaction = ids.read(id);
         boolean deadlock = body != null && Boolean.TRUE.equals(body.deadlock());
-AbortReason reason = new AbortReason(deadlock ? AbortReason.Code.DEADLOCK : AbortReason.Code.INITIATOR, null, body == null ? null : body.message());
+        AbortReason reason = new AbortReason(
+                deadlock ? AbortReason.Code.DEADLOCK : AbortReason.Code.INITIATOR,
+                null,
+                body == null ? null : body.message());
         FieldErrors errors = new FieldErrors();
         errors.requireLength(reason.message(), limits.message(), "message");
         errors.throwIfAny();

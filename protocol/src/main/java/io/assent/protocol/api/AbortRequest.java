@@ -12,10 +12,14 @@ import org.jspecify.annotations.Nullable;
  * @param deadlock whether the transaction is the victim of a deadlock, which then becomes the abort reason
  */
 public record AbortRequest(
-        @Nullable String message, @Nullable List<@Nullable CommitBranch> branches, @Nullable Boolean deadlock) {
+        @Nullable String message,
+        @Nullable List<@Nullable CommitBranch> branches,
+        @Nullable Boolean deadlock) {
 
-/** Creates a request whose abort reason is the initiator. */
-public AbortRequest(@Nullable String message, @Nullable List<@Nullable CommitBranch> branches) { this(message, branches, null); }
+    /** Creates a request whose abort reason is the initiator. */
+    public AbortRequest(@Nullable String message, @Nullable List<@Nullable CommitBranch> branches) {
+        this(message, branches, null);
+    }
 
     /** Creates a request that lists no branches, so that only enlisted branches are sent ABORT. */
     public AbortRequest(@Nullable String message) {

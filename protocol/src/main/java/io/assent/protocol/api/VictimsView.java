@@ -1,6 +1,7 @@
 package io.assent.protocol.api;
 
 import java.util.List;
+
 /**
  * The response body of {@code POST /v1/waits}.
  *
