@@ -13,6 +13,194 @@ servers:
 security:
 - secret: []
 paths:
+  /v1/waits:
+    get:
+      tags:
+      - participants
+      summary: List the current waits and the latest deadlocks
+      description: "The leader of group 0 keeps both in memory, and lists only the\
+        \ deadlocks that it has detected itself."
+      operationId: getWaits
+      responses:
+        "200":
+          description: The waits and deadlocks
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/WaitsView"
+        "400":
+          description: "urn:assent:problem:invalid-request: Invalid request; urn:assent:problem:malformed-id:\
+            \ Malformed transaction ID; urn:assent:problem:endpoint-not-allowed: Endpoint\
+            \ not allowed"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "401":
+          description: "urn:assent:problem:unauthenticated: Authentication required"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "403":
+          description: "urn:assent:problem:forbidden: Permission denied"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "404":
+          description: "urn:assent:problem:not-found: Transaction not found"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "409":
+          description: "urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+            \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
+            \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
+            \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
+            \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
+            \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
+            \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "410":
+          description: "urn:assent:problem:expired: Transaction outcome expired"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "413":
+          description: "urn:assent:problem:too-large: Request too large"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "422":
+          description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
+            \ used"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "429":
+          description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "503":
+          description: "urn:assent:problem:no-quorum: No leader reachable; urn:assent:problem:not-ready:\
+            \ Node not ready"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+    post:
+      tags:
+      - participants
+      summary: Report the branches that wait for locks or connections
+      description: Replaces the previous report of the same instance. The response
+        names the instance's branches that must roll back to end a deadlock. The coordinator
+        aborts nothing itself.
+      operationId: reportWaits
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/WaitReport"
+            example:
+              participant: bank-b
+              instance: bank-b-1
+              branches:
+              - transaction: 0000bigqm7gdregh000000o00002k0000ntnrpim
+                session: "4711"
+                ageMillis: 250
+                waitsFor: LOCK
+                blockingSessions:
+                - "4712"
+        required: true
+      responses:
+        "200":
+          description: The victims that wait at the reporting instance
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/VictimsView"
+        "400":
+          description: "urn:assent:problem:invalid-request: Invalid request; urn:assent:problem:malformed-id:\
+            \ Malformed transaction ID; urn:assent:problem:endpoint-not-allowed: Endpoint\
+            \ not allowed"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "401":
+          description: "urn:assent:problem:unauthenticated: Authentication required"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "403":
+          description: "urn:assent:problem:forbidden: Permission denied"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "404":
+          description: "urn:assent:problem:not-found: Transaction not found"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "409":
+          description: "urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+            \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
+            \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
+            \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
+            \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
+            \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
+            \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "410":
+          description: "urn:assent:problem:expired: Transaction outcome expired"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "413":
+          description: "urn:assent:problem:too-large: Request too large"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "422":
+          description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
+            \ used"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "429":
+          description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "503":
+          description: "urn:assent:problem:no-quorum: No leader reachable; urn:assent:problem:not-ready:\
+            \ Node not ready"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
   /v1/transactions:
     get:
       tags:
@@ -2917,6 +3105,65 @@ paths:
                 $ref: "#/components/schemas/ProblemView"
 components:
   schemas:
+    WaitReport:
+      type: object
+      properties:
+        participant:
+          type: string
+          description: the participant id
+        instance:
+          type: string
+          description: identifies the reporting process among the participant's instances
+        branches:
+          type:
+          - array
+          - "null"
+          description: "the instance's branches that wait, or that another session\
+            \ waits for"
+          items:
+            $ref: "#/components/schemas/WaitReportEntry"
+      required:
+      - instance
+      - participant
+    WaitReportEntry:
+      type: object
+      properties:
+        transaction:
+          type: string
+          description: the transaction id
+        session:
+          type: string
+          description: "the branch's session in the participant's database, if it\
+            \ has one"
+        ageMillis:
+          type: integer
+          format: int64
+          description: the time since the branch asked for its connection
+        waitsFor:
+          $ref: "#/components/schemas/WaitResource"
+          description: "LOCK if all blockers must end before the branch continues,\
+            \ CONNECTION if one is enough, and absent if the branch does not wait"
+        blockingTransactions:
+          type:
+          - array
+          - "null"
+          description: the blockers whose transaction the instance knows
+          items:
+            type: string
+        blockingSessions:
+          type:
+          - array
+          - "null"
+          description: the database sessions of the other blockers
+          items:
+            type: string
+      required:
+      - transaction
+    WaitResource:
+      type: string
+      enum:
+      - LOCK
+      - CONNECTION
     BeginRequest:
       type: object
       properties:
@@ -3102,6 +3349,10 @@ components:
             \ not enlisted"
           items:
             $ref: "#/components/schemas/CommitBranch"
+        deadlock:
+          type: boolean
+          description: "whether the transaction is the victim of a deadlock, which\
+            \ then becomes the abort reason"
     LookupRequest:
       type: object
       properties:
@@ -3816,6 +4067,7 @@ components:
       - COORDINATOR_LOST
       - PRESUMED
       - OPERATOR
+      - DEADLOCK
     BatchAnswer:
       type: object
       properties:
@@ -4558,6 +4810,109 @@ components:
       required:
       - missing
       - transactions
+    VictimsVictim:
+      type: object
+      properties:
+        transaction:
+          type: string
+          description: the transaction id
+        cycle:
+          type: string
+          description: describes the deadlock
+      required:
+      - cycle
+      - transaction
+    VictimsView:
+      type: object
+      properties:
+        victims:
+          type: array
+          description: the reported branches that must roll back to end a deadlock
+          items:
+            $ref: "#/components/schemas/VictimsVictim"
+      required:
+      - victims
+    WaitsDeadlock:
+      type: object
+      properties:
+        at:
+          type: string
+          format: date-time
+          description: the time of the detection
+        victim:
+          type: string
+          description: the id of the transaction that was told to roll back
+        cycle:
+          type: array
+          description: "up to 20 waits of the cycle, starting with the victim's"
+          items:
+            $ref: "#/components/schemas/WaitsWaiter"
+        length:
+          type: integer
+          format: int32
+          description: the number of waits in the whole cycle
+      required:
+      - at
+      - cycle
+      - length
+      - victim
+    WaitsView:
+      type: object
+      properties:
+        waits:
+          type: array
+          description: "up to 500 current waits, oldest branch first"
+          items:
+            $ref: "#/components/schemas/WaitsWaiter"
+        total:
+          type: integer
+          format: int32
+          description: "the number of current waits, including those that are not\
+            \ listed"
+        deadlocks:
+          type: array
+          description: "the last 100 deadlocks that this node has detected, newest\
+            \ first"
+          items:
+            $ref: "#/components/schemas/WaitsDeadlock"
+      required:
+      - deadlocks
+      - total
+      - waits
+    WaitsWaiter:
+      type: object
+      properties:
+        transaction:
+          type: string
+          description: the transaction id
+        participant:
+          type: string
+          description: the participant at which the transaction waits
+        waitsFor:
+          $ref: "#/components/schemas/WaitResource"
+          description: the kind of resource for which it waits
+        ageMillis:
+          type: integer
+          format: int64
+          description: the age of the branch
+        blockers:
+          type: array
+          description: "up to 10 distributed transactions that hold the resource;\
+            \ in a cycle, only the next one"
+          items:
+            type: string
+        blockerCount:
+          type: integer
+          format: int32
+          description: the number of distributed transactions that are known to hold
+            the resource
+      required:
+      - ageMillis
+      - blockerCount
+      - blockers
+      - participant
+      - transaction
+      - waitsFor
     AttentionFilter:
       type: string
       enum:

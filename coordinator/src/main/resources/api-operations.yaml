@@ -236,6 +236,16 @@ GET /v1/participants:
     Returns the state of each endpoint, its number of pending messages, and the oldest transaction that is awaiting its
     response. Unhealthy endpoints come first. If the nodes disagree, the worst state is reported.
 
+GET /v1/waits:
+  operationId: getWaits
+  tags: [participants]
+  summary: List the current waits and the latest deadlocks
+  description: The leader of group 0 keeps both in memory, and lists only the deadlocks that it has detected itself.
+  responses:
+    "200":
+      description: The waits and deadlocks
+      content: {application/json: {schema: {$ref: "#/components/schemas/WaitsView"}}}
+
 GET /v1/activity:
   operationId: getActivity
   tags: [cluster]

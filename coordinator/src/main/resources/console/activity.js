@@ -16,6 +16,7 @@ const ABORT_REASONS = {
   BRANCH_MISMATCH: "The commit request listed different branches",
   COORDINATOR_LOST: "The leader failed before the decision",
   PRESUMED: "The leader had no record of the transaction",
+  DEADLOCK: "The transaction was the victim of a deadlock",
 };
 
 /** The fields of an interval that hold the latencies of phases, with their titles. */

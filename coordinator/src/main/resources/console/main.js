@@ -10,11 +10,13 @@ import { openSignInDialog } from "./secret.js";
 import { formatDuration, formatTime, now } from "./time.js";
 import * as transactionPage from "./transaction.js";
 import * as searchPage from "./transactions.js";
+import * as waitsPage from "./waits.js";
 
 const REFRESH_INTERVAL_MILLIS = 5_000;
 const PAGES = new Map([
   ["transactions", searchPage],
   ["participants", participantsPage],
+  ["waits", waitsPage],
   ["cluster", clusterPage],
 ]);
 

@@ -154,6 +154,41 @@ class ConsoleIT {
         }
     }
 
+    @Test
+    void waitsPageOfAFollowerShowsADeadlockAndLinksToItsVictim() throws IOException {
+        startAll();
+        Api follower = nodes.api(findFollower());
+        String older = follower.post("/v1/transactions", "{'timeout':'1h'}", BEARER)
+                .expect(201)
+                .text("/id");
+        String victim = follower.post("/v1/transactions", "{'timeout':'1h'}", BEARER)
+                .expect(201)
+                .text("/id");
+        String victimLink = "…" + victim.substring(32);
+        String wait = victimLink + " waits at bank-b for a lock of …" + older.substring(32);
+        browser.open(follower.url() + "/console/#/waits");
+        enter(SECRET);
+        browser.awaitText("No participant reports a waiting transaction.");
+
+        await().atMost(TIMEOUT).untilAsserted(() -> {
+            follower.post(
+                    "/v1/waits", WaitReports.report("bank-a", WaitReports.lockWait(older, 9_000, victim)), BEARER);
+            follower.post("/v1/waits", WaitReports.report("bank-b", WaitReports.lockWait(victim, 200, older)), BEARER);
+            assertThat(textOf(".waits")).contains(wait);
+            assertThat(textOf(".deadlocks")).containsSubsequence("Victim", victimLink, wait, "waits at bank-a");
+        });
+        saveScreenshots("waits");
+
+        follower.post("/v1/transactions/" + victim + "/abort", "{'deadlock':true,'message':'<b>cycle</b>'}", BEARER)
+                .expect(200);
+        browser.awaitText("No participant reports a waiting transaction.");
+        browser.tabTo(victimLink);
+        browser.press("Enter");
+        browser.awaitText("DEADLOCK · <b>cycle</b>");
+        browser.open(follower.url() + "/console/#/");
+        browser.awaitText("The transaction was the victim of a deadlock");
+    }
+
     /** Finishes two transactions with two branches each: "order" commits, and "sold out" aborts on a NO vote. */
     private void finishOrders(ScriptedParticipant participant) {
         participant.replyWith("depot", "PREPARE", "{'type':'VOTE','vote':'NO','reason':'<i>empty</i>'}");

@@ -76,7 +76,8 @@ class RouteAccessTest {
             Map.entry("POST /v1/leases/release", "INITIATOR"),
             Map.entry("POST /v1/batch", EVERY_CLIENT), // Each item is authorized separately.
             Map.entry("POST /v1/outcomes/lookup", "PARTICIPANT"),
-Map.entry("POST /v1/waits", "PARTICIPANT"),
+            Map.entry("POST /v1/waits", "PARTICIPANT"),
+            Map.entry("GET /v1/waits", "OPERATOR VIEWER"),
             Map.entry("GET /v1/participants", "OPERATOR VIEWER"),
             Map.entry("GET /v1/activity", "OPERATOR VIEWER"),
             Map.entry("GET /v1/cluster", EVERY_CLIENT),

@@ -1,6 +1,5 @@
 package io.assent.coordinator.rest;
 
-import io.assent.protocol.api.VictimsView;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.assent.protocol.api.BatchAnswer;
 import io.assent.protocol.api.ConfirmationView;
@@ -10,6 +9,8 @@ import io.assent.protocol.api.LiveEventView;
 import io.assent.protocol.api.PlanView;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.api.TransactionsView;
+import io.assent.protocol.api.VictimsView;
+import io.assent.protocol.api.WaitsView;
 import io.swagger.v3.core.converter.ModelConverters;
 import io.swagger.v3.core.util.Json31;
 import io.swagger.v3.core.util.Yaml31;
@@ -63,7 +64,9 @@ class ApiDescription {
             LayoutView.class,
             LiveEventView.class,
             PlanView.class,
-            TransactionsView.class, VictimsView.class);
+            TransactionsView.class,
+            VictimsView.class,
+            WaitsView.class);
 
     @Bean
     OpenAPI openApi() {

@@ -51,6 +51,7 @@ public final class AccessRules {
             rule(GET, "/v1/events", OPERATOR, VIEWER),
             rule(POST, "/v1/transactions/{id}/resolution", OPERATOR),
             rule(GET, "/v1/participants", OPERATOR, VIEWER),
+            rule(GET, "/v1/waits", OPERATOR, VIEWER),
             rule(GET, "/v1/activity", OPERATOR, VIEWER),
             rule(GET, "/v1/cluster", Role.values()),
             rule("PATCH", "/v1/cluster", OPERATOR),
