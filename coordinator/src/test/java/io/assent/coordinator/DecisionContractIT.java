@@ -8,6 +8,7 @@ import io.assent.protocol.api.ProblemType;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -281,5 +282,27 @@ class DecisionContractIT extends SingleNodeFixture {
     private boolean needsAttention(String id) {
         Api.Reply stuck = api.get("/v1/transactions?attention=ANY&limit=500");
         return stuck.expect(200).response().body().contains(id);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void abortOfADeadlockVictimShowsItsReasonInTheViewAndTheMetrics(Protocol protocol) {
+        String single = begin(protocol);
+        String batched = begin(protocol);
+        String abort = "{'deadlock':true,'message':'the cycle'}";
+
+        api.post(path(single, "abort"), abort).expect(200);
+        api.post("/v1/batch", "{'requests':[{'transaction':'" + batched + "','abort':" + abort + "}]}")
+                .expect(200);
+
+        for (String id : List.of(single, batched)) {
+            Api.Reply view = api.get("/v1/transactions/" + id).expect(200);
+            assertThat(view.text("/reason/code")).isEqualTo("DEADLOCK");
+            assertThat(view.text("/reason/message")).isEqualTo("the cycle");
+        }
+        await().atMost(TIMEOUT)
+                .untilAsserted(() -> assertThat(
+                                api.get("/actuator/prometheus").response().body())
+                        .containsPattern("(?i)protocol=\"" + protocol + "\",reason=\"deadlock\"} 2"));
     }
 }

@@ -384,4 +384,14 @@ class ForwardingTest {
         assertThat(send("/v1/transactions", "GET").expect(200).text("/missing/0/reason"))
                 .contains("timed out", "Narrow the search", "could not be read", "check the history file");
     }
+
+    @Test
+    void forwardsWaitReportsAndQueriesToTheLeader() {
+        OTHER.stubFor(post("/v1/waits").willReturn(okJson("{\"victims\":[{\"cycle\":\"remote\"}]}")));
+        OTHER.stubFor(get("/v1/waits").willReturn(okJson("{\"total\":17}")));
+
+        assertThat(send("/v1/waits", WaitReports.report("a")).expect(200).text("/victims/0/cycle"))
+                .isEqualTo("remote");
+        assertThat(send("/v1/waits", "GET").expect(200).text("/total")).isEqualTo("17");
+    }
 }

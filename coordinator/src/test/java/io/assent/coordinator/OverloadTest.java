@@ -71,6 +71,7 @@ class OverloadTest {
                     .contains(ProblemType.OVERLOADED.urn());
             assertThat(group.requests()).isEmpty();
             api.post("/v1/transactions/" + id + "/commit", "{}").expect(200);
+            api.post("/v1/waits", WaitReports.report("bank-a")).expect(200);
         } finally {
             unblock.complete(true);
         }

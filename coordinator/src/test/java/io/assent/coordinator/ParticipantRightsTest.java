@@ -116,4 +116,10 @@ class ParticipantRightsTest {
         assertForbidden(post("/v1/acceptor/" + call, "{}").expect(ProblemType.FORBIDDEN), "the role NODE");
         assertForbidden(post("/v1/cluster/members", "{}").expect(ProblemType.FORBIDDEN), "the role NODE");
     }
+
+    @Test
+    void reportingTheWaitsOfAnotherParticipantIsForbidden() {
+        post("/v1/waits", WaitReports.report("bank-b")).expect(200);
+        assertForbidden(post("/v1/waits", WaitReports.report("shop")).expect(ProblemType.FORBIDDEN), "\"shop\"");
+    }
 }

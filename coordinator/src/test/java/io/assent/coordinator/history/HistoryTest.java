@@ -21,6 +21,7 @@ import io.assent.protocol.Vote;
 import io.assent.protocol.state.HeuristicOutcome;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -341,5 +342,20 @@ class HistoryTest {
             assertThat(store.find(id(2_000))).isEmpty();
             assertThat(store.find(id(5_999))).isPresent();
         }
+    }
+
+    @Test
+    void aDeadlockVictimIsNotableAndItsReasonIsStoredByName() throws InterruptedException {
+        Transaction victim = ended(1, new AbortReason(AbortReason.Code.DEADLOCK, null, "the cycle"));
+        FinishedTransaction stored = new FinishedTransaction(victim, TIMELINE);
+        History before = open(Selection.ALL, directory);
+        before.add(victim, () -> TIMELINE);
+        before.destroy();
+
+        assertThat(open(Selection.ALL, directory).find(id(1))).contains(stored);
+        assertThat(FinishedTransaction.isNotable(victim)).isTrue();
+        assertThat(BatchWriter.write(List.of(stored)))
+                .asString(StandardCharsets.ISO_8859_1)
+                .contains("DEADLOCK");
     }
 }
