@@ -116,7 +116,9 @@ final class ConfigurationCheck {
             return;
         }
         BigInteger number = new BigInteger(value);
-        if (name.equals(RETENTION) && number.compareTo(MIN_RETENTION_WITHOUT_UNIT) < 0) {
+        if (name.equals(RETENTION)
+                && number.compareTo(MIN_RETENTION_WITHOUT_UNIT) < 0
+                && looksLikeSeconds(number.longValue())) {
             throw new StartupRefusedException(
                     "assent.log.retention has no unit, so outcomes and idempotency keys would expire after " + value
                             + " milliseconds.",
@@ -125,5 +127,10 @@ final class ConfigurationCheck {
         if (number.signum() != 0) {
             warnings.accept(name + " has no unit, and is read as " + value + " " + unit);
         }
+    }
+
+    /** Earlier releases accept milliseconds, so a number such as 60000 must keep its meaning. */
+    private static boolean looksLikeSeconds(long number) {
+        return number % 86_400 == 0 || (number % 60 == 0 && number % 500 != 0);
     }
 }

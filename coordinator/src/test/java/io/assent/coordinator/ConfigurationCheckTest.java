@@ -92,6 +92,7 @@ class ConfigurationCheckTest {
                 .isThrownBy(() -> warnings("assent.log.retention=3600"))
                 .withMessageContaining("3600 milliseconds");
         assertThat(warnings("assent.log.retention=3600ms")).isEmpty();
+        assertThat(warnings("assent.log.retention=60000")).hasSize(1);
     }
 
     @Test

@@ -68,7 +68,8 @@ final class DeletedFiles {
         LockSupport.parkNanos(SETTLING_TIME.toNanos());
         try {
             log.machine().takeSnapshotNow();
-            return "Its entries have been saved in a snapshot. Restart the node, and do not delete files in its data directory.";
+            return "Its entries have been saved in a snapshot. Restart the node, and do not"
+                    + " delete files in its data directory.";
         } catch (IOException e) {
             return "Its entries could not be saved: " + e + ". " + StartupRefusedException.JOIN_ANEW;
         }
