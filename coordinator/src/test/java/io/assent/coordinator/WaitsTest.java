@@ -73,7 +73,9 @@ class WaitsTest {
                     .isEmpty();
             Api.Reply reply = send("b", lockWait(younger, 200, older)).expect(200);
             assertThat(reply.text("/victims/0/transaction")).isEqualTo(younger);
-            assertThat(reply.text("/victims/0/cycle")).contains("waits at b for a lock of " + older);
+            assertThat(reply.text("/victims/0/cycle"))
+                    .contains("waits at b for a lock of " + older.substring(0, 29))
+                    .doesNotContain(older);
         });
 
         assertThat(deadlocks.count()).isGreaterThan(before);

@@ -18,6 +18,9 @@ public record Deadlock(List<Wait> cycle) {
     /** Keeps the description within the default limit for the message of an abort request. */
     private static final int MAX_DESCRIBED_WAITS = 5;
 
+    /** Identifies a transaction without the secret part of its ID, with which a reader could take part in it. */
+    private static final int SHOWN_ID_LENGTH = 29;
+
     /** Selects the youngest waiting branch as the victim. */
     static Deadlock of(List<Wait> cycle) {
         Wait victim = Collections.min(
@@ -41,7 +44,7 @@ public record Deadlock(List<Wait> cycle) {
             Wait wait = cycle.get(i);
             text.add("waits at " + wait.participant() + " for a "
                     + wait.resource().name().toLowerCase(Locale.ROOT) + " of "
-                    + cycle.get((i + 1) % cycle.size()).transaction());
+                    + cycle.get((i + 1) % cycle.size()).transaction().toString().substring(0, SHOWN_ID_LENGTH) + "...");
         }
         return text.toString();
     }

@@ -6,9 +6,9 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Deque;
 import java.util.List;
+import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Set;
-import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
@@ -34,8 +34,8 @@ public final class WaitGraph {
         }
     }
 
-    private final SortedMap<TransactionId, List<Edge>> blocked = new TreeMap<>();
-    private final SortedMap<TransactionId, List<Edge>> byBlocker = new TreeMap<>();
+    private final NavigableMap<TransactionId, List<Edge>> blocked = new TreeMap<>();
+    private final NavigableMap<TransactionId, List<Edge>> byBlocker = new TreeMap<>();
 
     private WaitGraph(List<Wait> waits) {
         for (Wait wait : waits) {
@@ -122,7 +122,7 @@ public final class WaitGraph {
     /** Every blocked transaction waits for another blocked one, so any path leads into a cycle. */
     private List<Wait> cycle() {
         List<Wait> path = new ArrayList<>();
-        SortedMap<TransactionId, Integer> positions = new TreeMap<>();
+        NavigableMap<TransactionId, Integer> positions = new TreeMap<>();
         TransactionId next = memberOfKnot();
         while (!positions.containsKey(next)) {
             positions.put(next, path.size());

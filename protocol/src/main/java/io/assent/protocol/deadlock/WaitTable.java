@@ -5,10 +5,10 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.SortedMap;
-import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
@@ -53,7 +53,7 @@ public final class WaitTable {
      */
     public record Result(List<Deadlock> detected, List<Deadlock> toAbort) {}
 
-    private final SortedMap<String, List<Entry>> reports = new TreeMap<>();
+    private final NavigableMap<String, List<Entry>> reports = new TreeMap<>();
 
     /** Replaces an instance's report. Returns empty, and drops that report, if the table is full. */
     public Optional<Result> report(String participant, String instance, List<ObservedWait> branches, long now) {
@@ -91,7 +91,7 @@ public final class WaitTable {
     /** Returns the current waits. */
     public List<Wait> waits(long now) {
         expire(now);
-        SortedMap<String, Entry> bySession = new TreeMap<>();
+        NavigableMap<String, Entry> bySession = new TreeMap<>();
         for (Entry entry : entries().toList()) {
             String session = entry.branch.session();
             if (session != null) {
@@ -108,7 +108,7 @@ public final class WaitTable {
     /** Replaces sessions with their transactions. A session that no instance claims is assumed to end by itself. */
     private static Wait resolve(Entry waiter, Map<String, Entry> bySession, long now) {
         ObservedWait branch = waiter.branch;
-        SortedSet<TransactionId> blockers = new TreeSet<>(branch.transactions());
+        NavigableSet<TransactionId> blockers = new TreeSet<>(branch.transactions());
         long since = waiter.since;
         long until = waiter.until;
         for (String session : branch.sessions()) {

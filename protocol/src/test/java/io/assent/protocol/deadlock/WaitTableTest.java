@@ -72,7 +72,8 @@ class WaitTableTest {
         Deadlock repeated = report("b", waiting(length, LOCK, 1)).toAbort().getFirst();
         assertThat(repeated.cycle()).hasSize(length);
         assertThat(repeated.describe())
-                .startsWith(id(length) + " waits at b for a lock of " + id(1))
+                .startsWith(id(length) + " waits at b for a lock of "
+                        + id(1).toString().substring(0, 29))
                 .hasSizeLessThan(800);
     }
 
