@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BiFunction;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.springframework.asm.ClassReader;
@@ -19,17 +20,13 @@ public final class Bytecode {
 
     private Bytecode() {}
 
-    /** Chooses the visitor of a method. */
-    @FunctionalInterface
-    public interface Methods {
-
-        /** Returns null to skip the method. */
-        @Nullable
-        MethodVisitor visit(int access, String name, String descriptor);
-    }
-
-    /** Visits the methods of the class with this internal name. A generated class has no file, and is skipped. */
-    public static void read(String type, @Nullable ClassLoader loader, Methods methods) {
+    /**
+     * Visits the methods of the class with this internal name. A generated class has no file, and is skipped.
+     *
+     * @param methods maps a method's access flags and its name with descriptor to its visitor, or to null to skip it
+     */
+    public static void read(
+            String type, @Nullable ClassLoader loader, BiFunction<Integer, String, @Nullable MethodVisitor> methods) {
         try (InputStream bytes = new ClassPathResource(type + ".class", loader).getInputStream()) {
             ClassVisitor visitor = new ClassVisitor(SpringAsmInfo.ASM_VERSION) {
                 @Override
@@ -39,7 +36,7 @@ public final class Bytecode {
                         String descriptor,
                         @Nullable String generics,
                         String @Nullable [] thrown) {
-                    return methods.visit(access, name, descriptor);
+                    return methods.apply(access, name + descriptor);
                 }
             };
             new ClassReader(bytes).accept(visitor, ClassReader.SKIP_DEBUG | ClassReader.SKIP_FRAMES);
@@ -62,7 +59,7 @@ public final class Bytecode {
         read(
                 Type.getInternalName(type),
                 type.getClassLoader(),
-                (access, name, descriptor) -> name.equals(method) ? collector : null);
+                (access, signature) -> signature.startsWith(method + "(") ? collector : null);
         return called.stream().anyMatch(callee.asMatchPredicate());
     }
 

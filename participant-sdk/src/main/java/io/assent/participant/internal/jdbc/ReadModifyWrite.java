@@ -18,6 +18,9 @@ final class ReadModifyWrite {
     /** A second condition, such as that of optimistic locking, is assumed to detect a concurrent change. */
     private static final Pattern CONDITION = Pattern.compile("\\band\\b");
 
+    /** An assignment such as {@code total = total + ?} builds on the current value. */
+    private static final Pattern RELATIVE = Pattern.compile("\\b(\\w+)\\s*=\\s*\\(?(\\w+\\.)?\\1\\s*[-+]");
+
     private final List<String> queries = new ArrayList<>();
     private final Runnable onDetection;
     private boolean lockedRows;
@@ -36,7 +39,10 @@ final class ReadModifyWrite {
             queries.clear();
         } else if (update.lookingAt()
                 && !CONDITION.matcher(text).find()
-                && queries.stream().anyMatch(query -> query.contains(update.group(1)))) {
+                && !RELATIVE.matcher(text).find()
+                && queries.stream()
+                        .anyMatch(Pattern.compile("(?<!\\w)" + Pattern.quote(update.group(1)) + "(?!\\w)")
+                                .asPredicate())) {
             onDetection.run();
         }
     }

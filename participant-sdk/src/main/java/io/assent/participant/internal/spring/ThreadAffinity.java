@@ -111,8 +111,8 @@ final class ThreadAffinity {
         if (depth > MAX_DEPTH || NOT_FOLLOWED.matcher(owner).lookingAt() || !visited.add(owner + signature)) {
             return;
         }
-        Bytecode.read(owner, origin.getClassLoader(), (access, name, descriptor) -> {
-            if (!signature.equals(name + descriptor)) {
+        Bytecode.read(owner, origin.getClassLoader(), (access, method) -> {
+            if (!signature.equals(method)) {
                 return null;
             }
             if ((access & Opcodes.ACC_SYNCHRONIZED) != 0) {
