@@ -113,7 +113,11 @@ public final class BranchField {
         parameters.put("seen", branch.seen() == 1 ? null : branch.seen());
         parameters.put("one-phase", member.onePhase() ? true : null);
         parameters.put("vote", member.vote() == null ? null : TokenItem.valueOf(tokenOf(member.vote())));
-        parameters.put("reason", reasonOf(member, reason));
+        String explanation = reasonOf(member, reason);
+        parameters.put("reason", explanation);
+        parameters.put(
+                "deadlock",
+                explanation != null && reason != null && reason.code() == AbortReason.Code.DEADLOCK ? true : null);
         return itemOf(member.participant(), parameters);
     }
 
@@ -163,7 +167,9 @@ public final class BranchField {
                 members.add(member(name.get(), name.getParams()));
                 if (members.getLast().member().vote() == Vote.NO
                         && name.getParams().get("reason") instanceof StringItem reason) {
-                    refusal = new AbortReason(AbortReason.Code.VOTE_NO, name.get(), reason.get());
+                    boolean deadlock = name.getParams().get("deadlock") instanceof BooleanItem flag && flag.get();
+                    refusal = new AbortReason(
+                            deadlock ? AbortReason.Code.DEADLOCK : AbortReason.Code.VOTE_NO, name.get(), reason.get());
                 }
             }
         }

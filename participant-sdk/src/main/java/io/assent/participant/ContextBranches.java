@@ -38,7 +38,18 @@ final class ContextBranches {
 
     /** Records the live branches at the given host. */
     synchronized void addLive(String host, List<BranchMember> members) {
-        Map<String, LiveMember> live = liveByHost.computeIfAbsent(host, h -> new TreeMap<>());
+        putLive(liveByHost.computeIfAbsent(host, h -> new TreeMap<>()), members);
+    }
+
+    /** Returns the given live branches and all others that are known here, one per participant. */
+    synchronized List<LiveMember> live(List<LiveMember> upstream) {
+        Map<String, LiveMember> live = new TreeMap<>();
+        upstream.forEach(branch -> live.put(branch.participant(), branch));
+        putLive(live, all());
+        return List.copyOf(live.values());
+    }
+
+    private static void putLive(Map<String, LiveMember> live, List<BranchMember> members) {
         for (BranchMember member : members) {
             String token = member.member().token();
             if (token != null) {

@@ -10,6 +10,8 @@ import io.assent.protocol.api.KeysView;
 import io.assent.protocol.api.LookupAnswer;
 import io.assent.protocol.api.LookupRequest;
 import io.assent.protocol.api.TransactionView;
+import io.assent.protocol.api.VictimsView;
+import io.assent.protocol.api.WaitReport;
 import java.net.URI;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -102,6 +104,23 @@ public interface CoordinatorClient {
      */
     default Outcome abort(TransactionId transaction, @Nullable String message, List<Member> branches, Deadline until) {
         return abort(transaction, message, until);
+    }
+
+    /** Requests abort, with a deadlock as the reason. The default implementation makes an ordinary request. */
+    default Outcome abortAsVictim(
+            TransactionId transaction, @Nullable String message, List<Member> branches, Deadline until) {
+        return abort(transaction, message, branches, until);
+    }
+
+    /**
+     * Reports which branches wait for which, and returns the victims of deadlocks among them.
+     *
+     * @throws CoordinatorUnavailableException if no coordinator responded in time, or this client does not override
+     *     this method
+     */
+    default VictimsView reportWaits(WaitReport report, Deadline until) {
+        throw new CoordinatorUnavailableException(
+                getClass().getName() + " does not report waits. Implement or delegate reportWaits.", null);
     }
 
     /**

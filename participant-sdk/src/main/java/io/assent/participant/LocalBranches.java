@@ -1,6 +1,8 @@
 package io.assent.participant;
 
+import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -29,6 +31,26 @@ public interface LocalBranches {
     /** Reverts the effect of {@link #enter} when closed on the same thread. */
     @FunctionalInterface
     interface Scope extends TransactionContext.Scope {}
+
+    /**
+     * Registers an incoming call, for which a shutdown then waits.
+     *
+     * @return empty if this instance is shutting down and has no branch of the transaction
+     * @throws BranchRefusedException if the caller knows that another instance holds the branch
+     */
+    default Optional<Scope> acceptCall(TransactionContext context) {
+        return Optional.of(() -> {});
+    }
+
+    /**
+     * Waits until the current thread may initiate a transaction, so that threads remain for the requests that
+     * complete transactions.
+     *
+     * @throws org.springframework.transaction.CannotCreateTransactionException if the timeout expires
+     */
+    default Scope admitInitiator(Duration timeout) {
+        return () -> {};
+    }
 
     /**
      * Allows {@code @Branch} methods to work in the transaction's branch. Called on the thread that serves a request of

@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
  * @param timeLeft the transaction's remaining time when the call was sent
  * @param prepareNow whether this is the transaction's last call to this service, so that the branch must be prepared
  *     before the response is sent
- * @param live the live branches that the caller knows at this service
+ * @param live the live branches that the caller knows
  * @param waiting the participants whose active branch is waiting, directly or indirectly, for this call
  * @param path what the caller knows about the path that the response will take
  */

@@ -230,6 +230,12 @@ public final class TransactionContext {
         return Optional.ofNullable(rollbackOnly);
     }
 
+    /** Returns whether the transaction is rollback-only because it is the victim of a deadlock between services. */
+    public boolean isDeadlockVictim() {
+        AbortReason reason = rollbackOnly;
+        return reason != null && reason.code() == AbortReason.Code.DEADLOCK;
+    }
+
     /**
      * Returns whether the initiating method itself marked the transaction rollback-only, through
      * {@link #setRollbackOnly(String)}. The abort is then expected.
@@ -308,6 +314,11 @@ public final class TransactionContext {
     /** Returns the live branches reported in responses from the given host. */
     public List<LiveMember> liveAt(String host) {
         return branches.liveAt(host);
+    }
+
+    /** Returns all live branches that are known here: this service's own, its caller's, and those in responses. */
+    public List<LiveMember> live() {
+        return branches.live(call == null ? List.of() : call.live());
     }
 
     /**

@@ -19,6 +19,7 @@ class ArchitectureTest {
     private static final String MESSAGE = "io.assent.protocol.message";
     private static final String API = "io.assent.protocol.api";
     private static final String ROLE = "io.assent.protocol.participant";
+    private static final String WAITS = "io.assent.protocol.deadlock";
     private static final String ROOT = "io.assent.participant";
     private static final String INITIATOR = "io.assent.participant.initiator";
     private static final String DIALECT = "io.assent.participant.facts";
@@ -49,7 +50,8 @@ class ArchitectureTest {
             IDS,
             MESSAGE,
             API,
-            ROLE);
+            ROLE,
+            WAITS);
 
     @ArchTest
     static final ArchRule SPRING_INTEGRATION_DOES_NOT_DEPEND_ON_JDBC_OR_HTTP = HouseRules.arrow(
@@ -73,7 +75,8 @@ class ArchitectureTest {
             SPRING,
             ACTION,
             IDS,
-            ROLE);
+            ROLE,
+            WAITS);
 
     @ArchTest
     static final ArchRule ACTIONS_DO_NOT_DEPEND_ON_JDBC = HouseRules.arrow(

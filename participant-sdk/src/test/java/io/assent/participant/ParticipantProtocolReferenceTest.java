@@ -61,6 +61,8 @@ class ParticipantProtocolReferenceTest {
                         Headers.PREPARE,
                         Headers.BRANCHES,
                         Headers.WAITING,
+                        Headers.RESEND,
+                        Headers.UNPROPAGATED,
                         Headers.PATH,
                         Headers.BRANCH);
     }

@@ -17,6 +17,7 @@ import io.assent.participant.internal.branch.ObservedResource;
 import io.assent.participant.internal.branch.ParticipantIdentity;
 import io.assent.participant.internal.branch.ParticipantMessages;
 import io.assent.participant.internal.branch.Peers;
+import io.assent.participant.internal.branch.WaitReporter;
 import io.assent.participant.internal.jdbc.ParticipantDatabase;
 import io.assent.participant.internal.spring.BranchWork;
 import io.assent.participant.internal.spring.ResourceBinding;
@@ -40,6 +41,13 @@ final class BranchBeans extends ParticipantBeans.Registrar {
         own.define(ParticipantIdentity.class, () -> identity(own));
         own.define(BranchWork.class, () -> work(own));
         own.define(BranchRecovery.class, () -> recovery(own));
+        own.define(
+                WaitReporter.class,
+                () -> new WaitReporter(
+                        own.id(),
+                        own.get(ParticipantDatabase.Opened.class).waits(),
+                        own.shared(CoordinatorClient.class)));
+        own.define(BranchDrain.AfterRequests.class, () -> own.get(BranchDrain.class).new AfterRequests());
         own.define(
                 BranchDrain.class,
                 () -> new BranchDrain(own.get(Branches.class), own.properties().drain()));
@@ -92,6 +100,7 @@ final class BranchBeans extends ParticipantBeans.Registrar {
     private static BranchWork work(ParticipantBeans own) {
         return new BranchWork(
                 own.get(Branches.class),
+                own.get(BranchDrain.class),
                 own.shared(UnitsOfWork.class),
                 own.get(ParticipantIdentity.class),
                 own.get(Incarnations.class),

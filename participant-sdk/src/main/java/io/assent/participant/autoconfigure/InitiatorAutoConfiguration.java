@@ -90,11 +90,16 @@ public final class InitiatorAutoConfiguration {
 
         @Bean
         FilterRegistrationBean<TransactionFilter> assentTransactionFilter(
-                CoordinatorClient coordinators, ObjectProvider<LocalBranches> local, InitiatorProperties properties) {
-            FilterRegistrationBean<TransactionFilter> registration = new FilterRegistrationBean<>(new TransactionFilter(
+                CoordinatorClient coordinators,
+                ObjectProvider<LocalBranches> local,
+                InitiatorProperties properties,
+                ObjectProvider<ParticipantProperties> participant) {
+            TransactionFilter filter = new TransactionFilter(
                     coordinators,
                     properties.initiator().timeout(),
-                    SingletonSupplier.of(() -> local.getIfAvailable(() -> LocalBranches.NONE))));
+                    SingletonSupplier.of(() -> local.getIfAvailable(() -> LocalBranches.NONE)));
+            participant.ifAvailable(own -> filter.setFallbackUrl(own.fallbackUrl()));
+            FilterRegistrationBean<TransactionFilter> registration = new FilterRegistrationBean<>(filter);
             registration.setName("assentTransactionFilter"); // Avoids a name clash with application filters.
             registration.setOrder(FILTER_ORDER);
             return registration;

@@ -8,6 +8,7 @@ import io.assent.participant.internal.branch.DirectVotes;
 import io.assent.participant.internal.branch.Peers;
 import io.assent.participant.internal.http.AcceptorClient;
 import io.assent.participant.internal.http.PeerClient;
+import io.assent.participant.internal.http.TomcatThreads;
 import io.assent.participant.internal.spring.BranchWork;
 import io.assent.participant.internal.spring.OrmSupport;
 import io.assent.participant.internal.spring.OwnBranches;
@@ -29,6 +30,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.util.ClassUtils;
 
 /** Configures the service as a participant, whose databases take part in distributed transactions through XA. */
 @AutoConfiguration(after = {InitiatorAutoConfiguration.class, UnitAutoConfiguration.class})
@@ -111,7 +113,16 @@ public final class ParticipantAutoConfiguration {
 
     @Bean
     LocalBranches assentOwnBranches(
-            UnitsOfWork units, ObjectProvider<PlatformTransactionManager> manager, ObjectProvider<OrmSupport> orm) {
-        return new OwnBranches(units, manager, orm.getIfAvailable(() -> OrmSupport.NONE));
+            UnitsOfWork units,
+            ObjectProvider<PlatformTransactionManager> manager,
+            ObjectProvider<OrmSupport> orm,
+            ApplicationContext application) {
+        boolean tomcat = ClassUtils.isPresent(
+                "org.springframework.boot.tomcat.TomcatWebServer", getClass().getClassLoader());
+        return new OwnBranches(
+                units,
+                manager,
+                orm.getIfAvailable(() -> OrmSupport.NONE),
+                tomcat ? TomcatThreads.admissionFor(application) : LocalBranches.NONE::admitInitiator);
     }
 }

@@ -42,7 +42,13 @@ final class CoordinatedRunner implements TransactionRunner {
             TransactionSettings settings, @Nullable IdempotencyKey key, DistributedTransactions.Work<T> work)
             throws Throwable {
         TransactionContext existing = TransactionContext.current();
-        if (existing == null || settings.propagation() == Propagation.REQUIRES_NEW) {
+        if (existing == null) {
+            TransactionContext.Scope admitted = local.admitInitiator(settings.timeout());
+            try (admitted) {
+                return initiate(settings, key, work);
+            }
+        }
+        if (settings.propagation() == Propagation.REQUIRES_NEW) {
             return initiate(settings, key, work);
         }
         if (key != null) {

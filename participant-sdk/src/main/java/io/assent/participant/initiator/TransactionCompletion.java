@@ -5,6 +5,7 @@ import io.assent.participant.CompletionCallbacks;
 import io.assent.participant.CoordinatorClient;
 import io.assent.participant.CoordinatorRefusedException;
 import io.assent.participant.Deadline;
+import io.assent.participant.DistributedDeadlockException;
 import io.assent.participant.LocalBranches;
 import io.assent.participant.OutcomeUnknownException;
 import io.assent.participant.TransactionAbortedException;
@@ -57,6 +58,7 @@ final class TransactionCompletion {
 
     /** Completes a transaction whose work threw the given exception. */
     void complete(Predicate<Throwable> rollbackOn, Throwable failure) {
+        abortIfVictim(failure);
         try {
             if (rollbackOn.test(failure)) {
                 abort(failure.toString());
@@ -72,6 +74,7 @@ final class TransactionCompletion {
     /** Completes a transaction whose work did not fail. */
     void complete() {
         beforeCommit();
+        abortIfVictim(null);
         beforeCompletion();
         context.rejectCallsInFlight();
         if (!context.isRollbackOnly() && context.idIfBegun().isPresent()) {
@@ -92,6 +95,16 @@ final class TransactionCompletion {
         }
     }
 
+    /** Gives every victim the same exception, wherever its wait was cancelled, so that a retry can select it. */
+    private void abortIfVictim(@Nullable Throwable failure) {
+        if (context.isDeadlockVictim()) {
+            String message = context.rollbackOnlyReason().orElseThrow().message();
+            abort(message);
+            throw new DistributedDeadlockException(
+                    message + ". The transaction has aborted and can be retried.", failure);
+        }
+    }
+
     private void beforeCommit() {
         if (context.synchronizations().isEmpty() || context.isRollbackOnly()) {
             return;
@@ -109,6 +122,7 @@ final class TransactionCompletion {
                 entered.close();
             }
         } catch (RuntimeException | Error e) {
+            abortIfVictim(e);
             abort(e.toString());
             throw e;
         }
@@ -166,7 +180,9 @@ final class TransactionCompletion {
         } catch (TransactionAbortedException e) {
             status = TransactionSynchronization.STATUS_ROLLED_BACK;
             local.rollBack(context);
-            throw AbortExplanation.explain(e, context, coordinators);
+            throw e.reason().code() == AbortReason.Code.DEADLOCK
+                    ? new DistributedDeadlockException(String.valueOf(e.getMessage()), e)
+                    : AbortExplanation.explain(e, context, coordinators);
         } catch (CoordinatorRefusedException e) {
             Outcome outcome = abortAfterRejection(transaction, until);
             if (outcome == Outcome.ABORTED) {
@@ -255,7 +271,11 @@ final class TransactionCompletion {
             try {
                 outcome = observe(
                         "abort",
-                        () -> coordinators.abort(transaction, message, context.commitMembers(), context.deadline()));
+                        () -> context.isDeadlockVictim()
+                                ? coordinators.abortAsVictim(
+                                        transaction, message, context.commitMembers(), context.deadline())
+                                : coordinators.abort(
+                                        transaction, message, context.commitMembers(), context.deadline()));
             } catch (RuntimeException e) {
                 LOG.warn(
                         "The abort request failed. The transaction will abort when it times out: transaction={}",

@@ -17,6 +17,10 @@ import io.assent.protocol.api.ClusterView;
 import io.assent.protocol.api.LookupAnswer;
 import io.assent.protocol.api.LookupRequest;
 import io.assent.protocol.api.TransactionView;
+import io.assent.protocol.api.VictimsView;
+import io.assent.protocol.api.WaitReport;
+import io.assent.protocol.deadlock.ObservedWait;
+import io.assent.protocol.deadlock.WaitTable;
 import io.assent.protocol.message.Message;
 import io.assent.protocol.message.MessageBatch;
 import io.assent.protocol.message.MessageForm;
@@ -42,6 +46,10 @@ public class InProcessCoordinator implements CoordinatorClient {
     private static final AtomicInteger SEQUENCE = new AtomicInteger();
     private static final IncarnationKey KEY = new IncarnationKey(new byte[IncarnationKey.LENGTH]);
 
+    /** Shared, so that it sees the waits of several instances. */
+    private static final WaitTable WAITS = new WaitTable();
+
+    private final AtomicInteger reports = new AtomicInteger();
     private final ObjectProvider<ParticipantMessages> participant;
     private final Map<String, Outcome> outcomes = new ConcurrentHashMap<>();
 
@@ -172,5 +180,35 @@ public class InProcessCoordinator implements CoordinatorClient {
                 List.of(),
                 List.of(new ClusterView.Group(0, issue().incarnationText(), null, TERM, List.of())),
                 "accept");
+    }
+
+    /** Returns the number of wait reports that the application has sent. */
+    public int reports() {
+        return reports.get();
+    }
+
+    @Override
+    public VictimsView reportWaits(WaitReport report, Deadline until) {
+        reports.incrementAndGet();
+        List<ObservedWait> branches = report.branches().stream()
+                .map(entry -> new ObservedWait(
+                        TransactionId.parse(entry.transaction()),
+                        entry.session(),
+                        entry.ageMillis(),
+                        entry.waitsFor() == null ? null : ObservedWait.Resource.valueOf(entry.waitsFor()),
+                        entry.blockingTransactions().stream()
+                                .map(TransactionId::parse)
+                                .toList(),
+                        entry.blockingSessions()))
+                .toList();
+        synchronized (WAITS) {
+            return new VictimsView(WAITS
+                    .report(report.participant(), report.instance(), branches, System.nanoTime() / 1_000_000)
+                    .orElseThrow()
+                    .toAbort()
+                    .stream()
+                    .map(deadlock -> new VictimsView.Victim(deadlock.victim().toString(), deadlock.describe()))
+                    .toList());
+        }
     }
 }

@@ -30,7 +30,10 @@ final class MariaDbServer extends InstalledServer {
 
     @Override
     List<String> create(String database) {
-        return List.of("CREATE DATABASE " + database, "GRANT ALL ON " + database + ".* TO " + USER + "@'%'");
+        return List.of(
+                "CREATE DATABASE " + database,
+                "GRANT ALL ON " + database + ".* TO " + USER + "@'%'",
+                "GRANT PROCESS ON *.* TO " + USER + "@'%'");
     }
 
     @Override

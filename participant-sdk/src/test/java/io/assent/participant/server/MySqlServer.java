@@ -19,7 +19,8 @@ final class MySqlServer extends InstalledServer {
     private MySqlServer() {
         super("mysql", MySqlServer::initialize);
         administer("CREATE USER " + USER + "@'%' IDENTIFIED BY '" + PASSWORD + "'");
-        administer("GRANT XA_RECOVER_ADMIN ON *.* TO " + USER + "@'%'");
+        administer("GRANT XA_RECOVER_ADMIN, PROCESS ON *.* TO " + USER + "@'%'");
+        administer("GRANT SELECT ON performance_schema.* TO " + USER + "@'%'");
     }
 
     static synchronized MySqlServer shared() {

@@ -63,7 +63,7 @@ public final class Headers {
     /** On a business call: {@code now} when it is the last one to this participant in this transaction. */
     public static final String PREPARE = "Assent-Prepare";
 
-    /** On a business call: the live branches that earlier responses from the called host reported. */
+    /** On a business call: the live branches that the caller knows. */
     public static final String BRANCHES = "Assent-Branches";
 
     /** On a business call: the participants whose branches are waiting for the response to this call. */
@@ -77,6 +77,12 @@ public final class Headers {
 
     /** On a call without a transaction: the caller has one, which did not reach the thread that sent the call. */
     public static final String UNPROPAGATED = "Assent-Unpropagated";
+
+    /**
+     * On a business call: the caller can send it again. In a 503 response to such a call: nothing was executed, because
+     * the instance is shutting down.
+     */
+    public static final String RESEND = "Assent-Resend";
 
     /** In the response to a business call: the branches that the call used. */
     public static final String BRANCH = "Assent-Branch";

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param reason the abort reason; present only if the transaction aborted
  * @param errors the invalid request fields; absent if there are none
  * @param current the decided transaction; present only for branch-mismatch
- * @param instanceUrl the base URL of the instance that holds the branch; present only for branch-elsewhere
+ * @param instanceUrl the base URL at which to send the call again; only in the response of a participant
  */
 public record ProblemView(
         String type,

@@ -11,6 +11,8 @@ import io.assent.protocol.api.ClusterView;
 import io.assent.protocol.api.LookupAnswer;
 import io.assent.protocol.api.LookupRequest;
 import io.assent.protocol.api.TransactionView;
+import io.assent.protocol.api.VictimsView;
+import io.assent.protocol.api.WaitReport;
 import java.net.URI;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -69,6 +71,11 @@ final class CrashingCoordinatorClient implements CoordinatorClient {
     @Override
     public LookupAnswer lookup(List<LookupRequest.Item> branches, Deadline until) {
         return points.around("asking-lookup", () -> client.lookup(branches, until));
+    }
+
+    @Override
+    public VictimsView reportWaits(WaitReport report, Deadline until) {
+        return client.reportWaits(report, until);
     }
 
     @Override

@@ -222,6 +222,6 @@ public final class ActionWorker implements SmartLifecycle {
     /** Stops after {@link BranchDrain}, so that the branches that end during the drain still get their calls. */
     @Override
     public int getPhase() {
-        return SmartLifecycle.DEFAULT_PHASE - 768;
+        return BranchDrain.LAST_PHASE - 256;
     }
 }

@@ -17,6 +17,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -112,7 +113,7 @@ public final class JournaledActions implements ActionRunner {
         if (lock == null) {
             journal.writeIntent(unit.access(), intent, null);
         } else {
-            writeLockedIntent(journal, unit, intent, lock);
+            unit.access().awaitLock(blockedBy -> writeLockedIntent(journal, unit, intent, lock, blockedBy));
         }
         Object result = reserve.apply(intent.id());
         try {
@@ -125,7 +126,8 @@ public final class JournaledActions implements ActionRunner {
         return result;
     }
 
-    private static void writeLockedIntent(ActionJournal journal, WritingUnit unit, Intent intent, Lock lock) {
+    private static void writeLockedIntent(
+            ActionJournal journal, WritingUnit unit, Intent intent, Lock lock, Consumer<TransactionId> blockedBy) {
         Deadline until = Deadline.in(lock.timeout());
         while (true) {
             try {
@@ -134,7 +136,8 @@ public final class JournaledActions implements ActionRunner {
             } catch (DuplicateKeyException | CannotAcquireLockException failure) {
                 Optional<TransactionId> holder = journal.holderOf(lock.key());
                 boolean own = holder.equals(Optional.of(unit.transaction()));
-                if (own || until.isOver()) {
+                holder.ifPresent(blockedBy);
+                if (own || until.isOver() || unit.access().violation() != null) {
                     // A lock timeout or a deadlock alone does not show that another action has the key.
                     boolean taken = holder.isPresent() || failure instanceof DuplicateKeyException;
                     throw taken ? lock.conflict().apply(own) : failure;

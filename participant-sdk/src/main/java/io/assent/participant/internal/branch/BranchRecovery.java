@@ -123,6 +123,9 @@ public final class BranchRecovery implements SmartLifecycle, DisposableBean {
                     "Rolling back a branch whose transaction has ended without it: transaction={}",
                     branch.transaction());
             branch.dispatch(new BranchEvent.WorkAbandoned(BranchEvent.AbandonReason.TRANSACTION_ENDED));
+            if (branch.inDoubt().isPresent()) {
+                branch.dispatch(new BranchEvent.OutcomeLearned(LookupOutcome.ABORTED));
+            }
         });
     }
 
@@ -256,6 +259,6 @@ public final class BranchRecovery implements SmartLifecycle, DisposableBean {
     /** Stops after {@link BranchDrain}, so that recovery keeps running while the drain waits for outcomes. */
     @Override
     public int getPhase() {
-        return BranchDrain.PHASE - 1;
+        return BranchDrain.LAST_PHASE - 1;
     }
 }

@@ -43,7 +43,7 @@ public final class Branches implements AutoCloseable {
     private final Duration maxLookupDelay;
     private final Map<TransactionId, LiveBranch> live = new ConcurrentHashMap<>();
     private final RecentAborts recentAborts = new RecentAborts();
-    private volatile boolean shuttingDown;
+
     private volatile CommitGate commitGate = CommitGate.OPEN;
 
     /** The number of tasks on {@link #callbackThreads} for each transaction that has any. */
@@ -180,21 +180,6 @@ public final class Branches implements AutoCloseable {
                 branch.dispatch(new BranchEvent.HorizonPassed());
             }
         }
-    }
-
-    /** Rejects new branches from now on, for shutdown. Calls may still join an existing branch. */
-    void beginShutdown() {
-        shuttingDown = true;
-    }
-
-    /** Accepts new branches again, after a stopped application context has been restarted. */
-    void endShutdown() {
-        shuttingDown = false;
-    }
-
-    /** Returns whether new branches are rejected because of a shutdown. */
-    public boolean isShuttingDown() {
-        return shuttingDown;
     }
 
     /**

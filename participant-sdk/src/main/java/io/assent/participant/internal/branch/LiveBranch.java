@@ -14,7 +14,6 @@ import io.assent.protocol.message.Reply;
 import io.assent.protocol.participant.BranchAction;
 import io.assent.protocol.participant.BranchCondition;
 import io.assent.protocol.participant.BranchEvent;
-import io.assent.protocol.participant.BranchEvent.PrepareResult;
 import io.assent.protocol.participant.BranchStep;
 import io.assent.protocol.participant.ParticipantBranch;
 import io.assent.protocol.participant.PendingOperation;
@@ -23,11 +22,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
@@ -49,9 +46,6 @@ public final class LiveBranch {
 
     private static final Logger LOG = LoggerFactory.getLogger(LiveBranch.class);
 
-    /** The pause between two reads of the facts whose results must agree. */
-    private static final Duration READ_RETRY_DELAY = Duration.ofMillis(100);
-
     /** Twice as long as a coordinator waits for all members to pre-commit. */
     private static final Duration PRE_COMMIT_TIMEOUT = Duration.ofSeconds(10);
 
@@ -68,6 +62,7 @@ public final class LiveBranch {
     private Isolation isolation = Isolation.DEFAULT;
     private boolean dropped;
     private volatile boolean knownToInitiator;
+    private volatile boolean votedEarly;
     private volatile boolean completedWork;
 
     /** The time after which no coordinator can still be waiting for other members to pre-commit. */
@@ -148,9 +143,16 @@ public final class LiveBranch {
         return state.isInDoubt() ? Optional.of(collaborators.lookupBackoff()) : Optional.empty();
     }
 
-    /** Returns whether the branch has unprepared work of which the initiator may know nothing. */
+    /** Returns whether the initiator may know nothing of the branch's unprepared work, or of its early vote. */
     boolean mayBeOrphaned() {
-        return !knownToInitiator && state.condition() instanceof BranchCondition.Working && state.explanation() == null;
+        boolean undecided = state.condition() instanceof BranchCondition.Working
+                || (votedEarly && state.isInDoubt() && !deadline.isOver());
+        return !knownToInitiator && undecided && state.explanation() == null;
+    }
+
+    /** Returns whether this service has worked in the branch as the transaction's initiator. */
+    boolean isOwn() {
+        return knownToInitiator;
     }
 
     /** Returns whether a unit has ended without being undone. */
@@ -349,6 +351,7 @@ public final class LiveBranch {
             if (work == null || work.running() || !Objects.equals(token, work.token())) {
                 return Optional.empty();
             }
+            votedEarly = true;
             BranchAction response = perform(new BranchEvent.VoteRequested());
             return Optional.of(response instanceof BranchAction.ReportVote reported ? reported.vote() : Vote.NO);
         });
@@ -403,7 +406,8 @@ public final class LiveBranch {
             event = null;
             for (BranchAction action : step.actions()) {
                 switch (action) {
-                    case BranchAction.Reporting reporting -> event = execute(reporting);
+                    case BranchAction.Reporting reporting ->
+                        event = new ResourceOperations(resource, isolation, deadline).execute(reporting);
                     case BranchAction.RefuseWork rejection -> response = rejection;
                     case BranchAction.ReportVote vote -> response = vote;
                     case BranchAction.Reply reply -> response = reply;
@@ -447,47 +451,5 @@ public final class LiveBranch {
                                     transaction, peer.participant(), inquiry.term(), false, state.participant()),
                             reported -> dispatch(new BranchEvent.PeerReplied(inquiry.term(), reported)));
         }
-    }
-
-    private BranchEvent execute(BranchAction.Reporting action) {
-        return switch (action) {
-            case BranchAction.BeginWork work ->
-                resource.begin(new ResourceBranch.Opening(work.open(), work.insertRow(), isolation, deadline))
-                        .<BranchEvent>map(BranchEvent.WorkNotBegun::new)
-                        .orElseGet(() ->
-                                new BranchEvent.WorkBegan(UUID.randomUUID().toString(), 0));
-            case BranchAction.EndAndPrepare p -> prepare();
-            case BranchAction.CommitPrepared c -> new BranchEvent.CommitEnded(resource.commitPrepared());
-            case BranchAction.CommitOnePhase c -> commitOnePhase();
-            case BranchAction.RollBackLive r -> {
-                resource.rollBackLive();
-                yield new BranchEvent.RollbackEnded();
-            }
-            case BranchAction.RollBack r -> {
-                resource.rollBack();
-                yield new BranchEvent.RollbackEnded();
-            }
-            case BranchAction.WriteTombstone t -> new BranchEvent.TombstoneEnded(resource.writeTombstone());
-            case BranchAction.WriteKnown known -> new BranchEvent.KnownWritten(resource.writeKnown(known.members()));
-            case BranchAction.ReadFacts read -> {
-                if (read.again()) {
-                    LockSupport.parkNanos(READ_RETRY_DELAY.toNanos());
-                }
-                yield resource.readFacts();
-            }
-        };
-    }
-
-    private BranchEvent commitOnePhase() {
-        boolean committed = resource.commitOnePhase();
-        return new BranchEvent.CommitEnded(
-                committed, committed ? null : resource.objection().orElse(null));
-    }
-
-    private BranchEvent prepare() {
-        PrepareResult result = resource.prepare();
-        boolean failed = result == PrepareResult.FAILED || result == PrepareResult.UNKNOWN;
-        return new BranchEvent.PrepareEnded(
-                result, failed ? resource.objection().orElse(null) : null);
     }
 }

@@ -12,7 +12,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds unprepared branches whose transaction has ended without them (rule P12).
+ * Finds branches whose transaction has ended without them (rule P12), including those that have voted early.
  *
  * <p>An initiator learns of a branch from the response to its call. If that call times out, the initiator aborts the
  * transaction, but no ABORT message reaches the branch. The branch would then hold its locks until its deadline, so the

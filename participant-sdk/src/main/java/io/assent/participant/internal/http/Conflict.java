@@ -1,5 +1,6 @@
 package io.assent.participant.internal.http;
 
+import io.assent.protocol.api.Headers;
 import io.assent.protocol.api.ProblemType;
 import java.net.URI;
 import org.jspecify.annotations.Nullable;
@@ -11,14 +12,12 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * A problem response with status 409, which may report that another instance holds the branch or that the branch is
- * lost.
+ * A problem response that may report that another instance must take the call, or that the branch is lost.
  *
- * @param holderUrl the URI of the same call at the instance that holds the branch, or null if the problem has another
- *     type or names no usable instance
- * @param lost whether the branch with the earlier work is gone, so that the transaction can only abort
+ * @param type the problem's type, or null if it is not one of Assent's
+ * @param instanceUrl the URI of the same call at another instance, or null if the problem names no usable one
  */
-record Conflict(@Nullable URI holderUrl, boolean lost) {
+record Conflict(@Nullable ProblemType type, @Nullable URI instanceUrl) {
 
     /** The maximum number of bytes to read from the body. */
     static final int MAX_BODY_BYTES = 64 * 1024;
@@ -27,17 +26,19 @@ record Conflict(@Nullable URI holderUrl, boolean lost) {
 
     /** Returns whether a response can be such a problem. */
     static boolean isPossible(int status, HttpHeaders headers) {
-        return status == HttpStatus.CONFLICT.value()
+        return (status == HttpStatus.CONFLICT.value()
+                        || (status == HttpStatus.SERVICE_UNAVAILABLE.value()
+                                && headers.containsHeader(Headers.RESEND)
+                                && !headers.containsHeader(Headers.BRANCH)))
                 && MediaType.APPLICATION_PROBLEM_JSON.isCompatibleWith(headers.getContentType());
     }
 
     /** Parses the body of the response to a request for this URI. */
     static Conflict read(byte[] body, URI requested) {
         JsonNode problem = problem(body);
-        String type = problem.path("type").asString("");
         return new Conflict(
-                type.equals(ProblemType.BRANCH_ELSEWHERE.urn()) ? resolveHolderUrl(problem, requested) : null,
-                type.equals(ProblemType.BRANCH_LOST.urn()));
+                ProblemType.ofUrn(problem.path("type").asString("")).orElse(null),
+                resolveHolderUrl(problem, requested));
     }
 
     private static JsonNode problem(byte[] body) {

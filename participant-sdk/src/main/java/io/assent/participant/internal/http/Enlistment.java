@@ -132,11 +132,13 @@ final class Enlistment {
         }
         aborted = true;
         try {
-            Outcome outcome = coordinators.abort(
-                    transaction,
-                    context.rollbackOnlyReason().map(Enlistment::describe).orElse("A branch was rolled back"),
-                    context.answerMembers().stream().map(BranchMember::member).toList(),
-                    requestDeadline());
+            String message =
+                    context.rollbackOnlyReason().map(Enlistment::describe).orElse("A branch was rolled back");
+            List<Member> members =
+                    context.answerMembers().stream().map(BranchMember::member).toList();
+            Outcome outcome = context.isDeadlockVictim()
+                    ? coordinators.abortAsVictim(transaction, message, members, requestDeadline())
+                    : coordinators.abort(transaction, message, members, requestDeadline());
             return outcome == Outcome.ABORTED ? Optional.empty() : Optional.of(transactionOver("it committed"));
         } catch (RuntimeException e) {
             LOG.warn("Failed to abort a rollback-only transaction: transaction={}: {}", transaction, e.getMessage());

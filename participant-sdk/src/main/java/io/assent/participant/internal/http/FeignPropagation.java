@@ -13,6 +13,7 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.springframework.cloud.openfeign.loadbalancer.FeignBlockingLoadBalancerClient;
 import org.springframework.cloud.openfeign.loadbalancer.RetryableFeignBlockingLoadBalancerClient;
@@ -70,7 +71,7 @@ public final class FeignPropagation implements Capability, Ordered {
                 : template.methodMetadata().template().path();
     }
 
-    /** Sends the call. A resend targets one specific instance, and therefore bypasses the load balancer. */
+    /** Sends the call. A redirected one names its instance, and therefore bypasses the load balancer. */
     private static Response send(
             OutgoingCall call, Client client, Client direct, Request original, Request.Options options)
             throws IOException {
@@ -79,8 +80,11 @@ public final class FeignPropagation implements Capability, Ordered {
         Request request = copy(original, call.uri().toString(), headers);
         Response response;
         try {
-            response = client.execute(request, options);
+            response = (call.isRedirected() ? direct : client).execute(request, options);
         } catch (IOException | RuntimeException e) {
+            if (call.failsOver(e)) {
+                return send(call, client, direct, original, options);
+            }
             call.onFailure(e);
             throw e;
         }
@@ -91,9 +95,11 @@ public final class FeignPropagation implements Capability, Ordered {
         try (response) {
             problem = response.body().asInputStream().readNBytes(Conflict.MAX_BODY_BYTES);
         }
-        return call.onConflict(problem)
-                ? send(call, direct, direct, original, options)
-                : response.toBuilder().body(problem).build();
+        if (!call.onConflict(problem)) {
+            return response.toBuilder().body(problem).build();
+        }
+        LockSupport.parkNanos(call.pause().toNanos());
+        return send(call, client, direct, original, options);
     }
 
     private static Request markUnpropagated(Request request) {

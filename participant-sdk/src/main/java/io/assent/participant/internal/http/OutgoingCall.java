@@ -6,12 +6,14 @@ import io.assent.participant.TransactionContext;
 import io.assent.protocol.AbortReason;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.Headers;
+import io.assent.protocol.api.ProblemType;
 import java.net.URI;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -21,12 +23,22 @@ import org.springframework.transaction.TransactionTimedOutException;
 
 /**
  * One business call of a transaction, independent of the HTTP client. It adds the propagation headers and records the
- * branches that the response names. The call is sent once, and once more only if another instance of the called service
- * holds the branch.
+ * branches that the response names. The call is sent again only if an instance of the called service has turned it
+ * away, because it is shutting down or another instance holds the branch.
  */
 final class OutgoingCall implements AutoCloseable {
 
     private static final String UNPROVEN = "unproven";
+
+    /** The resends that follow each other without a pause, which is enough to pass a round-robin balancer. */
+    private static final int IMMEDIATE_RESENDS = 3;
+
+    private static final int MAX_RESENDS_DURING_SHUTDOWN = 40;
+
+    /** Each of these waits up to a second for the key of the branch's row. */
+    private static final int MAX_RESENDS_TO_FIND_HOLDER = 8;
+
+    private static final Duration RESEND_PAUSE = Duration.ofMillis(250);
     private static final Logger LOG = LoggerFactory.getLogger(OutgoingCall.class);
 
     private final Propagator propagator;
@@ -37,6 +49,11 @@ final class OutgoingCall implements AutoCloseable {
     private final String method;
     private final String host;
     private final @Nullable String template;
+    private final URI original;
+    private final AtomicInteger turnedAway = new AtomicInteger();
+    private final AtomicInteger searches = new AtomicInteger();
+    private volatile @Nullable URI fallback;
+    private volatile boolean reportedWork;
     private volatile URI uri;
     private volatile String path = "";
     private volatile boolean proven;
@@ -49,6 +66,7 @@ final class OutgoingCall implements AutoCloseable {
         this.context = context;
         this.method = method;
         this.uri = uri;
+        this.original = uri;
         this.host = host(uri);
         this.template = template;
         try {
@@ -65,6 +83,16 @@ final class OutgoingCall implements AutoCloseable {
         return uri;
     }
 
+    /** Returns whether the request goes to another address than the application chose. */
+    boolean isRedirected() {
+        return !uri.equals(original);
+    }
+
+    /** Returns the time to wait before the request is sent again. */
+    Duration pause() {
+        return turnedAway.get() > IMMEDIATE_RESENDS ? RESEND_PAUSE : Duration.ZERO;
+    }
+
     /** Adds the headers to a request that is about to be sent. This begins the transaction if necessary. */
     void beforeSend(HttpHeaders headers) {
         addHeaders(headers);
@@ -72,6 +100,16 @@ final class OutgoingCall implements AutoCloseable {
         proven = paths.contains(path);
         headers.set(Headers.PATH, proven ? TransactionFilter.PROVEN : UNPROVEN);
         awaitingResponse = true;
+    }
+
+    /** Returns whether to send the request to the fallback of an instance that turned it away and has now exited. */
+    boolean failsOver(Throwable failure) {
+        URI other = fallback;
+        if (other == null || isRedirected() || !ConnectFailures.isConnectFailure(failure)) {
+            return false;
+        }
+        uri = other;
+        return true;
     }
 
     /** Records that the request ended without a response, so that it may or may not have been executed. */
@@ -90,6 +128,7 @@ final class OutgoingCall implements AutoCloseable {
         awaitingResponse = false;
         List<String> lines = headers.getOrEmpty(Headers.BRANCH);
         Optional<BranchField.Answer> reported = lines.isEmpty() ? Optional.empty() : recordBranches(lines);
+        reportedWork = reported.filter(header -> !header.members().isEmpty()).isPresent();
         boolean success = status >= 200 && status < 300;
         reported.ifPresent(header -> updatePath(success, header.ended()));
         if (lines.isEmpty() && proven && success) {
@@ -99,24 +138,37 @@ final class OutgoingCall implements AutoCloseable {
     }
 
     /**
-     * Examines the body of a 409 response. If the branch with the earlier work is gone, the transaction must not commit,
+     * Examines the body of a rejection. If the branch with the earlier work is gone, the transaction must not commit,
      * whatever the application makes of the response (rule L8).
      *
      * @return whether to send the request again, to {@link #uri}
      */
     boolean onConflict(byte[] body) {
         Conflict conflict = Conflict.read(body, uri);
-        if (conflict.lost()) {
+        if (conflict.type() == ProblemType.BRANCH_LOST) {
             abort(
                     AbortReason.Code.BRANCH_MISMATCH,
                     host + " has lost its branch, including the changes of earlier calls");
         }
-        URI holder = conflict.holderUrl();
-        if (holder == null || redirected) {
+        URI other = conflict.instanceUrl();
+        if (redirected || reportedWork) {
+            return false; // Another attempt would repeat the work in the reported branches.
+        }
+        if (conflict.type() == ProblemType.NOT_READY) {
+            int count = turnedAway.incrementAndGet();
+            fallback = other;
+            uri = other != null && count >= IMMEDIATE_RESENDS ? other : uri;
+            return count <= MAX_RESENDS_DURING_SHUTDOWN;
+        }
+        if (conflict.type() != ProblemType.BRANCH_ELSEWHERE) {
             return false;
         }
+        if (other == null) {
+            // A concurrent call has opened the branch, so the holder is not known yet.
+            return searches.incrementAndGet() <= MAX_RESENDS_TO_FIND_HOLDER;
+        }
         redirected = true;
-        uri = holder;
+        uri = other;
         return true;
     }
 
@@ -142,7 +194,10 @@ final class OutgoingCall implements AutoCloseable {
         if (!context.protocol().allowsShortcuts() || !propagator.acceptsVotes()) {
             headers.remove(Headers.PREPARE);
         }
-        setOrRemove(headers, Headers.BRANCHES, BranchField.writeLive(context.liveAt(host)));
+        headers.set(Headers.RESEND, "?1");
+        // The called service may pass the transaction on to any of the branches.
+        String live = BranchField.writeLive(context.live());
+        setOrRemove(headers, Headers.BRANCHES, live.isEmpty() ? BranchField.writeLive(context.liveAt(host)) : live);
         setOrRemove(headers, Headers.WAITING, BranchField.writeParticipants(context.waiting()));
     }
 

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
 import java.util.List;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.springframework.core.Ordered;
 import org.springframework.http.HttpHeaders;
@@ -71,6 +72,9 @@ public final class PropagationInterceptor implements ClientHttpRequestIntercepto
                 return response;
             }
         } catch (IOException | RuntimeException e) {
+            if (call.failsOver(e)) {
+                return send(call, new RedirectedRequest(request, call.uri()), body, execution);
+            }
             call.onFailure(e);
             throw e;
         }
@@ -79,6 +83,7 @@ public final class PropagationInterceptor implements ClientHttpRequestIntercepto
             return new BufferedResponse(response, problem);
         }
         response.close();
+        LockSupport.parkNanos(call.pause().toNanos());
         return send(call, new RedirectedRequest(request, call.uri()), body, execution);
     }
 

@@ -11,9 +11,7 @@ import io.assent.participant.internal.http.CoordinatorRetry.Limits;
 import io.assent.protocol.AbortReason;
 import io.assent.protocol.Member;
 import io.assent.protocol.Outcome;
-import io.assent.protocol.Protocol;
 import io.assent.protocol.TransactionId;
-import io.assent.protocol.Vote;
 import io.assent.protocol.api.AbortRequest;
 import io.assent.protocol.api.BatchRequest;
 import io.assent.protocol.api.BeginRequest;
@@ -30,6 +28,8 @@ import io.assent.protocol.api.LookupRequest;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.api.ReasonView;
 import io.assent.protocol.api.TransactionView;
+import io.assent.protocol.api.VictimsView;
+import io.assent.protocol.api.WaitReport;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
@@ -167,15 +167,7 @@ public final class RestCoordinatorClient implements CoordinatorClient {
 
     @Override
     public BranchView enlist(TransactionId transaction, Member branch, Deadline until) {
-        BranchRequest request = new BranchRequest(
-                branch.participant(),
-                branch.endpoint(),
-                branch.fallbackEndpoint(),
-                names(branch.protocols()),
-                branch.onePhase(),
-                branch.token(),
-                branch.calls(),
-                name(branch.vote()));
+        BranchRequest request = MemberForms.enlistment(branch);
         return callOrThrowUnavailable(
                 "enlist a branch",
                 transaction.group(),
@@ -189,7 +181,7 @@ public final class RestCoordinatorClient implements CoordinatorClient {
 
     @Override
     public TransactionView commit(TransactionId transaction, List<Member> branches, Deadline until) {
-        List<@Nullable CommitBranch> commitBranches = commitBranches(branches);
+        List<@Nullable CommitBranch> commitBranches = MemberForms.commitBranches(branches);
         return callOrThrowUnknown(transaction, until, node -> {
             CommitRequest request =
                     new CommitRequest(commitBranches, null, commitWait(until).toString());
@@ -210,32 +202,6 @@ public final class RestCoordinatorClient implements CoordinatorClient {
     private static Duration commitWait(Deadline until) {
         Duration left = until.left();
         return Duration.ofMillis(Math.max(1, (left.compareTo(COMMIT_WAIT) < 0 ? left : COMMIT_WAIT).toMillis()));
-    }
-
-    private static List<@Nullable CommitBranch> commitBranches(List<Member> members) {
-        return members.stream()
-                .<@Nullable CommitBranch>map(RestCoordinatorClient::commitBranch)
-                .toList();
-    }
-
-    private static CommitBranch commitBranch(Member member) {
-        return new CommitBranch(
-                member.participant(),
-                member.endpoint(),
-                member.fallbackEndpoint(),
-                names(member.protocols()),
-                member.onePhase(),
-                member.token(),
-                member.calls(),
-                name(member.vote()));
-    }
-
-    private static List<@Nullable String> names(List<Protocol> protocols) {
-        return protocols.stream().<@Nullable String>map(Protocol::name).toList();
-    }
-
-    private static @Nullable String name(@Nullable Vote vote) {
-        return vote == null ? null : vote.name();
     }
 
     /** Returns the response if it has an outcome. A coordinator whose wait expired responds with 202 and none. */
@@ -303,11 +269,41 @@ public final class RestCoordinatorClient implements CoordinatorClient {
     @Override
     public Outcome abort(TransactionId transaction, @Nullable String message, List<Member> branches, Deadline until) {
         try {
-            return abort(transaction, new AbortRequest(shorten(message), commitBranches(branches)), until);
+            return abort(transaction, new AbortRequest(shorten(message), MemberForms.commitBranches(branches)), until);
         } catch (CoordinatorRefusedException e) {
             // An older coordinator does not accept branches here, or one of them may be invalid. Abort without them.
             return abort(transaction, message, until);
         }
+    }
+
+    @Override
+    public Outcome abortAsVictim(
+            TransactionId transaction, @Nullable String message, List<Member> branches, Deadline until) {
+        try {
+            return abort(
+                    transaction, new AbortRequest(shorten(message), MemberForms.commitBranches(branches), true), until);
+        } catch (CoordinatorRefusedException e) {
+            return abort(transaction, message, branches, until);
+        }
+    }
+
+    /** Tries each node once, because the next report replaces this one. A failure does not affect {@link #contact}. */
+    @Override
+    public VictimsView reportWaits(WaitReport report, Deadline until) {
+        NoResponseException last = null;
+        for (URI node : coordinators.inOrder(0)) {
+            try {
+                return enlistHttp
+                        .send(HttpMethod.POST, URI.create(node + "/v1/waits"), report, VictimsView.class)
+                        .body();
+            } catch (NoResponseException e) {
+                last = e;
+            }
+            if (until.isOver()) {
+                break;
+            }
+        }
+        throw new CoordinatorUnavailableException("No coordinator accepted the report. Last error: " + last, last);
     }
 
     private Outcome abort(TransactionId transaction, AbortRequest request, Deadline until) {

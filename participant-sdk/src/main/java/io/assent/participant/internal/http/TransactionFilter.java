@@ -20,14 +20,17 @@ import jakarta.servlet.ServletException;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
+import java.net.URI;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.NestedExceptionUtils;
+import org.springframework.http.HttpHeaders;
 import org.springframework.web.context.request.async.WebAsyncUtils;
 import org.springframework.web.filter.OncePerRequestFilter;
 
@@ -44,6 +47,7 @@ public final class TransactionFilter extends OncePerRequestFilter {
     private final CoordinatorClient coordinators;
     private final Duration defaultTimeout;
     private final Supplier<LocalBranches> local;
+    private @Nullable URI fallback;
 
     /**
      * Creates the filter.
@@ -82,7 +86,42 @@ public final class TransactionFilter extends OncePerRequestFilter {
             reject(request, response, ProblemType.INVALID_REQUEST, e.getMessage());
             return;
         }
-        serve(TransactionContext.received(call), request, response, chain);
+        admit(TransactionContext.received(call), request, response, chain);
+    }
+
+    /** Turns a call away before the application sees it, so that the caller can send it to another instance. */
+    private void admit(
+            TransactionContext context, HttpServletRequest request, HttpServletResponse response, FilterChain chain)
+            throws ServletException, IOException {
+        Optional<LocalBranches.Scope> accepted;
+        try {
+            accepted = local.get().acceptCall(context);
+        } catch (BranchRefusedException e) {
+            ProblemResponse.of(e).write(request, response);
+            return;
+        }
+        if (accepted.isEmpty() && request.getHeader(Headers.RESEND) != null) {
+            response.setHeader(Headers.RESEND, "?1");
+            response.setHeader(HttpHeaders.CONNECTION, "close");
+            new ProblemResponse(
+                            ProblemType.NOT_READY,
+                            "This instance is shutting down and has not executed the call. Send it to another"
+                                    + " instance.",
+                            context.id(),
+                            fallback)
+                    .write(request, response);
+            return;
+        }
+        try {
+            serve(context, request, response, chain);
+        } finally {
+            accepted.ifPresent(LocalBranches.Scope::close);
+        }
+    }
+
+    /** Sets the URL at which callers can reach other instances while this one shuts down. */
+    public void setFallbackUrl(@Nullable URI url) {
+        fallback = url == null ? null : URI.create(url.getScheme() + "://" + url.getRawAuthority());
     }
 
     private void serve(

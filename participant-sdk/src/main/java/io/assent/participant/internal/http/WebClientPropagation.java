@@ -90,9 +90,10 @@ public final class WebClientPropagation implements ExchangeFilterFunction, AutoC
                         ? response.bodyToMono(byte[].class)
                                 .defaultIfEmpty(new byte[0])
                                 .flatMap(problem -> call.onConflict(problem)
-                                        ? send(call, request, next)
+                                        ? send(call, request, next).delaySubscription(call.pause())
                                         : Mono.just(withBody(response, problem)))
-                        : Mono.just(response));
+                        : Mono.just(response))
+                .onErrorResume(call::failsOver, failure -> send(call, request, next));
     }
 
     private static ClientResponse withBody(ClientResponse response, byte[] body) {

@@ -9,6 +9,7 @@ import java.util.Arrays;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -102,5 +103,19 @@ abstract class AbstractMySqlDialect implements Dialect, BuiltInDialect {
     @Override
     public final boolean mayReconnect() {
         return true;
+    }
+
+    /** These engines report a statement that does not fit the branch's state as a syntax error. */
+    @Override
+    public final SQLException explain(SQLException failure, @Nullable String firstError) {
+        if (!"XAE07".equals(failure.getSQLState())) {
+            return failure;
+        }
+        String problem = String.valueOf(failure.getMessage()).contains("ROLLBACK ONLY")
+                ? "The database has rolled the branch back. Retry the whole distributed transaction. First error: "
+                        + firstError
+                : "A stored procedure or statement cannot start or end a transaction inside a branch. Remove"
+                        + " its START TRANSACTION, COMMIT or DDL, or run it with propagation NOT_SUPPORTED.";
+        return new SQLException(problem, failure.getSQLState(), failure.getErrorCode(), failure);
     }
 }

@@ -1,16 +1,20 @@
 package io.assent.participant.internal.jdbc;
 
 import io.assent.participant.ResourceBranch;
+import io.assent.participant.TransactionContext;
 import io.assent.participant.WorkOutsideBranchException;
 import io.assent.participant.internal.advice.ThrowingCall;
 import io.assent.participant.internal.branch.BranchRead;
 import io.assent.participant.internal.spring.BranchAccess;
 import io.assent.participant.internal.spring.OutsideWorkErrors;
+import io.assent.protocol.AbortReason;
+import io.assent.protocol.TransactionId;
 import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLNonTransientConnectionException;
 import java.sql.SQLRecoverableException;
+import java.sql.SQLTransactionRollbackException;
 import java.sql.Savepoint;
 import java.sql.Statement;
 import java.util.Objects;
@@ -19,6 +23,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.dao.DataAccessResourceFailureException;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.transaction.InvalidIsolationLevelException;
 import org.springframework.transaction.annotation.Isolation;
@@ -46,10 +51,13 @@ final class BranchSession implements BranchAccess {
     private volatile @Nullable String error;
     private volatile @Nullable String violation;
     private volatile @Nullable SQLException connectionFailure;
+    private volatile @Nullable String deadlock;
+    private volatile @Nullable XaSession session;
     private volatile boolean cancelled;
     private volatile boolean ended;
     private boolean readOnly;
     private boolean hasSessionState;
+    private boolean hasRunStatement;
     private boolean hasAccessedData;
     private @Nullable SessionSettings settings;
     private @Nullable Runnable onCommit;
@@ -114,6 +122,15 @@ final class BranchSession implements BranchAccess {
     /** Returns whether a statement has run or a setting has changed. */
     boolean isUsed() {
         return settings != null;
+    }
+
+    private XaSession session() throws SQLException {
+        XaSession known = session;
+        if (known == null) {
+            known = XaSession.of(target.get());
+            session = known;
+        }
+        return known;
     }
 
     private SessionSettings settings() {
@@ -195,20 +212,57 @@ final class BranchSession implements BranchAccess {
         try {
             return whileUsable(() -> {
                 settings().saveBefore(sql.text());
+                hasRunStatement = true;
                 if (!hasAccessedData && !sql.onlyConfigures()) {
                     rejectIfSelectionHasEnded();
                     hasAccessedData = true;
                 }
-                return JdbcProxies.forward(statement, method, args);
+                BranchPermit permit = session().permit();
+                permit.begin(failAsVictim());
+                try {
+                    return JdbcProxies.forward(statement, method, args);
+                } finally {
+                    permit.end();
+                }
             });
         } finally {
             running = null;
         }
     }
 
+    /** Returns the action with which another thread ends this thread's wait. */
+    private Consumer<AbortReason> failAsVictim() {
+        Thread waiting = Thread.currentThread();
+        return reason -> {
+            deadlock = reason.message();
+            violation = reason.message();
+            cancel();
+            try {
+                session().engine().lockWaits().wake(session().connection(), waiting);
+            } catch (SQLException e) {
+                LOG.debug("Failed to end a lock wait", e);
+            }
+        };
+    }
+
+    @Override
+    public void awaitLock(Consumer<Consumer<TransactionId>> acquire) {
+        BranchPermit permit;
+        try {
+            permit = session().permit();
+        } catch (SQLException e) {
+            throw new DataAccessResourceFailureException("The branch has lost its connection", e);
+        }
+        try {
+            acquire.accept(permit.begin(failAsVictim())::blockedBy);
+        } finally {
+            permit.end();
+        }
+    }
+
     /** A unit that has only selected a tenant can have meant that only for later units, which do not inherit it. */
     private void rejectIfSelectionHasEnded() throws SQLException {
-        if (!settings().selectsData() && XaSession.of(target.get()).hasUnusedSelection()) {
+        if (!settings().selectsData() && session().hasUnusedSelection()) {
             String problem = "an earlier local transaction selected a schema, role or parameter, which ended with it"
                     + " and does not apply to this statement. Add @Transactional to the @DistributedTransactional"
                     + " method, or select it in each transactional method";
@@ -224,7 +278,8 @@ final class BranchSession implements BranchAccess {
                             + " or @DistributedTransactional returns.");
         }
         if (cancelled) {
-            throw new SQLException("The distributed transaction is aborting. This unit of work will be rolled back.");
+            throw explain(new SQLException(
+                    "The distributed transaction is aborting. This unit of work will be rolled back."));
         }
         if (connectionFailure != null) {
             throw new SQLNonTransientConnectionException(
@@ -241,17 +296,15 @@ final class BranchSession implements BranchAccess {
         }
     }
 
-    /** MariaDB and MySQL report a statement that does not fit the branch's state as a syntax error. */
     private SQLException explain(SQLException failure) {
-        if (!"XAE07".equals(failure.getSQLState())) {
-            return failure;
+        if (deadlock != null) {
+            // Not the cause, because Spring would translate that and report a timeout.
+            SQLException victim = new SQLTransactionRollbackException(deadlock, "40001");
+            victim.addSuppressed(failure);
+            return victim;
         }
-        String problem = String.valueOf(failure.getMessage()).contains("ROLLBACK ONLY")
-                ? "The database has rolled the branch back. Retry the whole distributed transaction. First error: "
-                        + error
-                : "A stored procedure or statement cannot start or end a transaction inside a branch. Remove"
-                        + " its START TRANSACTION, COMMIT or DDL, or run it with propagation NOT_SUPPORTED.";
-        return new SQLException(problem, failure.getSQLState(), failure.getErrorCode(), failure);
+        XaSession known = session;
+        return known == null ? failure : known.engine().explain(failure, error);
     }
 
     private void record(SQLException failure) {
@@ -369,7 +422,7 @@ final class BranchSession implements BranchAccess {
     @Override
     public void onReadModifyWrite(Consumer<Isolation> action) {
         try {
-            Isolation safe = XaSession.of(target.get()).engine().isolationAgainstLostUpdates();
+            Isolation safe = session().engine().isolationAgainstLostUpdates();
             if (target.get().getTransactionIsolation() < safe.value()) {
                 readModifyWrite = new ReadModifyWrite(() -> action.accept(safe));
             }
@@ -404,8 +457,10 @@ final class BranchSession implements BranchAccess {
             if (settings != null
                     && connectionFailure == null
                     && (reading == null || reading.lease().isOpen())) {
-                if (reading == null && settings.selectsData()) {
-                    XaSession.of(target.get()).setUnusedSelection(!hasAccessedData);
+                TransactionContext context = TransactionContext.current();
+                if (reading == null && settings.selectsData() && context != null && context.isInitiated()) {
+                    // A wrapper calls setSchema for every local transaction, also for an empty one.
+                    session().setUnusedSelection(hasRunStatement && !hasAccessedData);
                 }
                 settings.restore();
             }

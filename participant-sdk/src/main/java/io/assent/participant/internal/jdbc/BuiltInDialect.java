@@ -3,6 +3,9 @@ package io.assent.participant.internal.jdbc;
 import io.assent.participant.facts.Dialect;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.List;
+import javax.transaction.xa.XAResource;
+import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.annotation.Isolation;
 
 /** The engine-specific behavior of the SDK's own dialects that is not part of the public {@link Dialect}. */
@@ -26,6 +29,21 @@ interface BuiltInDialect {
     /** Returns the weakest level at which a transaction cannot overwrite a change that it has not read. */
     default Isolation isolationAgainstLostUpdates() {
         return Isolation.SERIALIZABLE;
+    }
+
+    /** Returns the engine's view of its locks. Without one, only waits for files and connections are reported. */
+    default LockWaits lockWaits() {
+        return (connection, database, traits) -> List.of();
+    }
+
+    /** Returns the XA interface of a session. */
+    default XAResource resource(XAResource driver, Connection connection) {
+        return driver;
+    }
+
+    /** Replaces a misleading error of a statement in a branch. */
+    default SQLException explain(SQLException failure, @Nullable String firstError) {
+        return failure;
     }
 
     /** Prepares a connection for completing a branch that another connection has prepared. */

@@ -10,6 +10,7 @@ import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.stream.IntStream;
@@ -100,12 +101,13 @@ final class FactStore {
      * another connection for the check if this one may read an older snapshot.
      */
     private boolean insertAndCheckHorizon(Connection branch, TransactionId transaction) throws SQLException {
-        if (dialect instanceof PipelinedInsert pipeline && seesLatest(branch)) {
+        if (dialect instanceof PipelinedInsert pipeline) {
             return pipeline.insertAndFind(
-                    branch,
-                    LOCK_TIMEOUT,
-                    insertStatement(transaction, "C"),
-                    DatabaseLedger.horizonQuery(traits, transaction));
+                            branch,
+                            LOCK_TIMEOUT,
+                            insertStatement(transaction, "C"),
+                            DatabaseLedger.horizonQuery(traits, transaction))
+                    || (!seesLatest(branch) && isForgotten(transaction));
         }
         insert(branch, transaction, "C", LOCK_TIMEOUT);
         return seesLatest(branch)
@@ -140,6 +142,12 @@ final class FactStore {
         }
         String query = "SELECT fact FROM " + branchTable + BY_KEY + " AND " + condition;
         return Sql.text(branch, query, transaction.toString(), participant).isPresent();
+    }
+
+    /** Returns the query of {@link #isVisibleInBranch} without parameters. Neither ID can contain a quote. */
+    String intactQuery(TransactionId transaction) {
+        return "SELECT fact FROM " + branchTable + " WHERE transaction_id = '" + transaction + "' AND participant = '"
+                + participant + "' AND " + Objects.requireNonNull(traits.intactCondition());
     }
 
     /**

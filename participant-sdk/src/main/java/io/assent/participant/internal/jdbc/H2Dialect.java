@@ -204,4 +204,9 @@ final class H2Dialect implements Dialect, BuiltInDialect {
     public Isolation isolationAgainstLostUpdates() {
         return Isolation.REPEATABLE_READ;
     }
+
+    @Override
+    public LockWaits lockWaits() {
+        return new H2LockWaits();
+    }
 }

@@ -52,4 +52,9 @@ final class MariaDbDialect extends AbstractMySqlDialect {
                 "SET STATEMENT innodb_lock_wait_timeout = " + wholeSeconds(timeout) + " FOR " + insert,
                 values);
     }
+
+    @Override
+    public LockWaits lockWaits() {
+        return InnoDbLockWaits.MARIADB;
+    }
 }

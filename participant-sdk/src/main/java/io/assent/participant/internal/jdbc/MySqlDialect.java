@@ -87,4 +87,9 @@ final class MySqlDialect extends AbstractMySqlDialect {
             ReflectionUtils.invokeMethod(setter, connection, false);
         }
     }
+
+    @Override
+    public LockWaits lockWaits() {
+        return InnoDbLockWaits.MYSQL;
+    }
 }

@@ -6,6 +6,7 @@ import io.assent.participant.ResourceBranch;
 import io.assent.participant.StartupRefusedException;
 import io.assent.participant.facts.Dialect;
 import io.assent.participant.internal.action.ActionJournal;
+import io.assent.participant.internal.branch.WaitSource;
 import io.assent.participant.internal.spring.BranchAccess;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -45,12 +46,14 @@ public final class ParticipantDatabase implements AutoCloseable {
      * @param ledger its incarnations and horizons
      * @param access creates the access of a unit of work to its branch
      * @param journal its actions, usable only after {@link ParticipantDatabase#prepareJournal}
+     * @param waits the waits of its branches
      */
     public record Opened(
             BranchResource resource,
             Ledger ledger,
             Function<Supplier<ResourceBranch>, BranchAccess> access,
-            ActionJournal journal) {}
+            ActionJournal journal,
+            WaitSource waits) {}
 
     private final String participant;
     private final WatchedDataSource dataSource;
@@ -150,7 +153,8 @@ public final class ParticipantDatabase implements AutoCloseable {
                 resource,
                 ledger,
                 branch -> BranchSession.forUnit(branch, traits),
-                new DatabaseJournal(pool.spares(), dialect, traits, resource.facts(), ledger));
+                new DatabaseJournal(pool.spares(), dialect, traits, resource.facts(), ledger),
+                new DatabaseWaits(resource, traits));
     }
 
     /**

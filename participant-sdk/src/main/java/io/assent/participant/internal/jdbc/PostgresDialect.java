@@ -8,6 +8,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Set;
 import java.util.stream.Stream;
+import javax.transaction.xa.XAResource;
 import org.springframework.transaction.annotation.Isolation;
 
 /** The dialect for PostgreSQL, where an error aborts a branch unless it is rolled back to a savepoint. */
@@ -77,13 +78,17 @@ final class PostgresDialect implements Dialect, BuiltInDialect, PipelinedInsert 
     @Override
     public boolean insertAndFind(Connection connection, Duration timeout, Sql.Bound insert, Sql.Bound query)
             throws SQLException {
-        String statements = withLockTimeout(timeout, insert.text()) + "; SELECT EXISTS (" + query.text() + ")::text, "
-                + RESTORE_LOCK_TIMEOUT;
+        String statements = withLockTimeout(timeout, insert.text()) + "; SELECT EXISTS (" + query.text()
+                + ")::text || ' ' || pg_backend_pid(), " + RESTORE_LOCK_TIMEOUT;
         String[] values =
                 Stream.concat(insert.values().stream(), query.values().stream()).toArray(String[]::new);
         String found = Sql.lastText(connection, statements, values)
                 .orElseThrow(() -> new SQLException("The driver returned no result for: " + statements));
-        return Boolean.parseBoolean(found);
+        if (connection.isWrapperFor(XaSession.class)) {
+            // Behind a pooler, each transaction can have another server process.
+            XaSession.of(connection).permit().setSession(found.substring(found.indexOf(' ') + 1));
+        }
+        return found.startsWith("true");
     }
 
     private String withLockTimeout(Duration timeout, String insert) {
@@ -135,5 +140,15 @@ final class PostgresDialect implements Dialect, BuiltInDialect, PipelinedInsert 
     @Override
     public Isolation isolationAgainstLostUpdates() {
         return Isolation.REPEATABLE_READ;
+    }
+
+    @Override
+    public LockWaits lockWaits() {
+        return new PostgresLockWaits();
+    }
+
+    @Override
+    public XAResource resource(XAResource driver, Connection connection) {
+        return new PostgresXaResource(driver, connection);
     }
 }

@@ -2,6 +2,7 @@ package io.assent.participant.internal.jdbc;
 
 import io.assent.participant.Deadline;
 import io.assent.participant.ResourceBranch;
+import io.assent.participant.TransactionContext;
 import io.assent.participant.facts.Dialect.Prepared;
 import io.assent.participant.internal.jdbc.XaDatabase.XaCall;
 import io.assent.protocol.Member;
@@ -33,6 +34,8 @@ import org.springframework.transaction.annotation.Isolation;
  * can then have no further effect, and another session can complete the branch.
  */
 final class XaBranch implements ResourceBranch {
+
+    static final String DAMAGED = "an error or a statement has rolled back or ended the branch's database transaction";
 
     private static final Logger LOG = LoggerFactory.getLogger(XaBranch.class);
 
@@ -86,9 +89,10 @@ final class XaBranch implements ResourceBranch {
     }
 
     private Optional<Obstacle> open(Opening opening) {
+        BranchPermit permit = new BranchPermit(xid.transaction(), countOtherBranches());
         XaLease opened;
         try {
-            opened = database.pool().borrow(opening.until().left());
+            opened = database.pool().borrow(permit, opening.until().left());
         } catch (SQLException e) {
             LOG.warn(
                     "Failed to obtain a connection for a branch: transaction={} cause={}",
@@ -100,6 +104,7 @@ final class XaBranch implements ResourceBranch {
             if (opening.isolation() != Isolation.DEFAULT) {
                 opened.connection().setTransactionIsolation(opening.isolation().value());
             }
+            opened.session().assignTo(permit);
             opened.session().begin(xid);
             lease = opened;
             ended = false;
@@ -112,6 +117,14 @@ final class XaBranch implements ResourceBranch {
             LOG.warn("Failed to open a branch: transaction={}", xid.transaction(), e);
             return Optional.of(Obstacle.FAILED);
         }
+    }
+
+    /** A caller of an earlier release names only the branches that wait for its call. */
+    private static int countOtherBranches() {
+        TransactionContext context = TransactionContext.current();
+        return context == null
+                ? 0
+                : Math.max(context.live().size(), context.waiting().size());
     }
 
     @Override
@@ -178,7 +191,7 @@ final class XaBranch implements ResourceBranch {
         if (!rowInserted) {
             return completeReadOnly(open);
         }
-        if (!isIntact()) {
+        if (!(open.session().resource() instanceof PostgresXaResource) && !isIntact()) {
             return failPrepare(describeDamage());
         }
         try {
@@ -190,13 +203,15 @@ final class XaBranch implements ResourceBranch {
     }
 
     private String describeDamage() {
-        return "an error or a statement has rolled back or ended the branch's database transaction"
-                + (failureReason == null ? "" : ": " + failureReason);
+        return DAMAGED + (failureReason == null ? "" : ": " + failureReason);
     }
 
     private PrepareResult prepare(XaLease open) {
         try {
-            int result = open.session().resource().prepare(xid);
+            XAResource resource = open.session().resource();
+            int result = resource instanceof PostgresXaResource postgres
+                    ? postgres.prepareIf(database.facts().intactQuery(xid.transaction()), xid)
+                    : resource.prepare(xid);
             if (result != XAResource.XA_OK) {
                 failPrepare("XA prepare returned " + result);
                 return PrepareResult.UNKNOWN; // It has written its row, so it cannot be read-only.

@@ -5,10 +5,7 @@ import com.zaxxer.hikari.HikariDataSource;
 import io.assent.participant.facts.Dialect;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.SQLTransientConnectionException;
 import java.time.Duration;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
@@ -20,7 +17,8 @@ import org.slf4j.LoggerFactory;
  * The participant's pool of XA sessions, separate from the application's pool.
  *
  * <p>In addition to the sessions for branches, it has {@value #SPARES} for recovery and the participant's tables.
- * Decisions can therefore be applied even while all other sessions are waiting for one.
+ * {@link BranchAdmission} lends only some of them to branches, so decisions can be applied even while all branches
+ * are waiting for one.
  */
 final class XaPool implements AutoCloseable {
 
@@ -29,7 +27,7 @@ final class XaPool implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(XaPool.class);
 
     private final HikariDataSource pool;
-    private final Semaphore branchPermits;
+    private final BranchAdmission admission;
     private final Dialect dialect;
     private final Duration connectionTimeout;
     private final int branches;
@@ -53,7 +51,7 @@ final class XaPool implements AutoCloseable {
         this.dialect = dialect;
         this.branches = branches;
         this.connectionTimeout = settings.maxWait();
-        this.branchPermits = new Semaphore(branches, true);
+        this.admission = new BranchAdmission(branches);
         HikariConfig config = new HikariConfig();
         config.setDataSource(new XaSessionSource(xaDataSource, dialect, settings.initSql(), timeout));
         config.setPoolName(name);
@@ -82,22 +80,18 @@ final class XaPool implements AutoCloseable {
      * @param maxWait how long to wait for a session, capped by the pool's own limit
      * @throws SQLException if no session becomes available in time or none can be opened
      */
-    XaLease borrow(Duration maxWait) throws SQLException {
-        Duration timeout = maxWait.compareTo(connectionTimeout) < 0 ? maxWait : connectionTimeout;
+    XaLease borrow(BranchPermit permit, Duration maxWait) throws SQLException {
+        admission.acquire(permit, maxWait.compareTo(connectionTimeout) < 0 ? maxWait : connectionTimeout);
         try {
-            if (!branchPermits.tryAcquire(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
-                throw new SQLTransientConnectionException("All " + branches + " connections for branches are in use");
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new SQLTransientConnectionException("Interrupted while waiting for a connection for a branch", e);
-        }
-        try {
-            return lease(branchPermits::release);
+            return lease(() -> admission.release(permit));
         } catch (SQLException | RuntimeException e) {
-            branchPermits.release();
+            admission.release(permit);
             throw e;
         }
+    }
+
+    BranchAdmission admission() {
+        return admission;
     }
 
     /** Borrows a session for recovery, to list, commit or roll back branches that another session has prepared. */

@@ -40,6 +40,8 @@ final class XaSession {
     private boolean closed;
     private boolean closeRequested;
     private boolean unusedSelection;
+    private @Nullable String id;
+    private @Nullable BranchPermit permit;
 
     /** The number of the last savepoint. */
     private int savepoints;
@@ -56,8 +58,9 @@ final class XaSession {
         this.xaConnection = xaConnection;
         this.dialect = dialect;
         this.engine = BuiltInDialect.of(dialect);
-        this.resource = xaConnection.getXAResource();
+        XAResource driver = xaConnection.getXAResource();
         this.handle = xaConnection.getConnection();
+        this.resource = engine.resource(driver, handle);
         this.connection = JdbcProxies.of(Connection.class, handle, this::invoke);
         this.networkTimeout = new NetworkTimeout(handle, timeout);
     }
@@ -81,6 +84,20 @@ final class XaSession {
     /** Returns the network timeout of the session. */
     NetworkTimeout networkTimeout() {
         return networkTimeout;
+    }
+
+    /** Gives the session to the branch that is about to begin. */
+    void assignTo(BranchPermit next) throws SQLException {
+        if (id == null) {
+            id = engine.lockWaits().sessionOf(handle);
+        }
+        next.setSession(id);
+        permit = next;
+    }
+
+    /** Returns the permit of the session's branch. */
+    BranchPermit permit() {
+        return Objects.requireNonNull(permit);
     }
 
     /** Starts a branch. From now on, no call on the {@link #connection} ends it. */

@@ -1,5 +1,6 @@
 package io.assent.participant.internal.spring;
 
+import io.assent.protocol.TransactionId;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.annotation.Isolation;
@@ -58,6 +59,13 @@ public interface BranchAccess {
      * @param action receives an isolation level that prevents this, if the branch has a weaker one
      */
     void onReadModifyWrite(Consumer<Isolation> action);
+
+    /**
+     * Includes a wait for a lock of the SDK in deadlock detection. A victim's access is {@linkplain #cancel cancelled}.
+     *
+     * @param acquire polls for the lock, and passes each holder that it finds to its argument
+     */
+    void awaitLock(Consumer<Consumer<TransactionId>> acquire);
 
     /** Returns whether a cancellation may have kept the application from resetting the state of the resource. */
     boolean mayHaveLeftState();

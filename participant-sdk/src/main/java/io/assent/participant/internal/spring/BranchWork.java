@@ -6,6 +6,7 @@ import io.assent.participant.LiveMember;
 import io.assent.participant.ReceivedCall;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.WorkOutsideBranchException;
+import io.assent.participant.internal.branch.BranchDrain;
 import io.assent.participant.internal.branch.BranchRead;
 import io.assent.participant.internal.branch.Branches;
 import io.assent.participant.internal.branch.Incarnations;
@@ -38,6 +39,7 @@ import org.springframework.transaction.support.TransactionSynchronization;
 public final class BranchWork {
 
     private final Branches branches;
+    private final BranchDrain drain;
     private final UnitsOfWork units;
     private final ParticipantIdentity identity;
     private final Incarnations incarnations;
@@ -51,11 +53,13 @@ public final class BranchWork {
     /** Creates an instance for one participant. */
     public BranchWork(
             Branches branches,
+            BranchDrain drain,
             UnitsOfWork units,
             ParticipantIdentity identity,
             Incarnations incarnations,
             ResourceBinding binding) {
         this.branches = branches;
+        this.drain = drain;
         this.units = units;
         this.identity = identity;
         this.incarnations = incarnations;
@@ -65,6 +69,10 @@ public final class BranchWork {
     /** Registers an action to run after each unit of work, and again once the outcome of its branch is known. */
     public void afterWork(Runnable action) {
         afterWork.add(action);
+    }
+
+    BranchDrain drain() {
+        return drain;
     }
 
     String participant() {
@@ -253,7 +261,7 @@ public final class BranchWork {
 
     private void checkCanOpenBranch(TransactionContext context, TransactionId transaction) {
         rejectIfHeldElsewhere(context, transaction);
-        if (branches.isShuttingDown()) {
+        if (!drain.admits(context)) {
             throw new BranchRefusedException(
                     ProblemType.NOT_READY,
                     transaction,

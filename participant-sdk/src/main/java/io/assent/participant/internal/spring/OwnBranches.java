@@ -4,8 +4,11 @@ import io.assent.participant.BranchMember;
 import io.assent.participant.LocalBranches;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.TransactionContext.Scope;
+import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ObjectProvider;
@@ -19,16 +22,48 @@ public final class OwnBranches implements LocalBranches {
     private final UnitsOfWork units;
     private final ObjectProvider<PlatformTransactionManager> manager;
     private final OrmSupport orm;
+    private final Function<Duration, Scope> admission;
 
     /**
      * Creates an instance for the service's participants.
      *
      * @param manager provides the transaction manager whose request-scoped resources are suspended
+     * @param admission implements {@link #admitInitiator}
      */
-    public OwnBranches(UnitsOfWork units, ObjectProvider<PlatformTransactionManager> manager, OrmSupport orm) {
+    public OwnBranches(
+            UnitsOfWork units,
+            ObjectProvider<PlatformTransactionManager> manager,
+            OrmSupport orm,
+            Function<Duration, Scope> admission) {
+        this.admission = admission;
         this.orm = orm;
         this.units = units;
         this.manager = manager;
+    }
+
+    @Override
+    public Optional<Scope> acceptCall(TransactionContext context) {
+        List<BranchWork> all = units.participants().all();
+        boolean holdsBranch =
+                all.stream().anyMatch(participant -> participant.workIn(context).isPresent());
+        if (!holdsBranch) {
+            all.forEach(participant -> participant.rejectIfHeldElsewhere(context, context.id()));
+        }
+        boolean serving = true;
+        for (BranchWork participant : all) {
+            serving &= participant.drain().accept(context);
+        }
+        Scope accepted = () -> all.forEach(participant -> participant.drain().release(context));
+        if (serving || holdsBranch) {
+            return Optional.of(accepted);
+        }
+        accepted.close();
+        return Optional.empty();
+    }
+
+    @Override
+    public Scope admitInitiator(Duration timeout) {
+        return admission.apply(timeout);
     }
 
     @Override

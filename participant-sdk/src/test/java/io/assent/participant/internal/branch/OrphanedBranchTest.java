@@ -8,6 +8,7 @@ import io.assent.participant.server.DatabaseServer;
 import io.assent.protocol.Member;
 import io.assent.protocol.SystemTest;
 import io.assent.protocol.TransactionId;
+import io.assent.protocol.Vote;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.UUID;
@@ -46,6 +47,25 @@ class OrphanedBranchTest {
         assertThat(insert(bank, active, account).status()).isEqualTo(200);
         assertThat(coordinator.send(bank.endpoint(), abort(active, member.participant())))
                 .isPresent();
+    }
+
+    @Test
+    void branchWhoseEarlyVoteWasLostRollsBackWithoutWaitingForRecovery(@TempDir Path folder) {
+        try (Bank patient = Bank.start(
+                coordinator, folder, "assent.participant.lookup.after=1h", "assent.participant.lookup.longest=1h")) {
+            TransactionId abandoned = coordinator.transaction();
+            await().atMost(TIMEOUT).until(() -> patient.bean(Incarnations.class).isKnown(abandoned));
+            Bank.Response response = patient.call(
+                    abandoned,
+                    () -> patient.work().branch(() -> patient.accounts().insert(account)),
+                    "Assent-Prepare",
+                    "now");
+            assertThat(response.member().vote()).isEqualTo(Vote.YES);
+
+            coordinator.stubOutcome(abandoned, Bank.ID, "ABORTED");
+
+            await().atMost(TIMEOUT).until(() -> patient.hasRecord(abandoned, "A"));
+        }
     }
 
     @Test

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import com.github.tomakehurst.wiremock.client.ResponseDefinitionBuilder;
 import com.github.tomakehurst.wiremock.http.Fault;
 import com.github.tomakehurst.wiremock.verification.LoggedRequest;
 import io.assent.participant.TransactionAbortedException;
@@ -31,7 +30,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.springframework.http.HttpStatus;
 import org.springframework.web.client.HttpClientErrorException;
 import org.springframework.web.client.HttpServerErrorException;
 import org.springframework.web.client.ResourceAccessException;
@@ -73,7 +71,7 @@ class PropagationTest extends InitiatorFixture {
     }
 
     @Test
-    void secondCallToAHostSendsTheBranchTokensOfItsEarlierResponses() {
+    void callSendsTheBranchTokensOfAllEarlierResponses() {
         bankA.respondWithBranches(
                 "\"bank-a.files\";endpoint=\"http://127.0.0.1:1/f\";token=\"f1\";calls=1, " + A
                         + ";token=\"k3\";calls=1",
@@ -82,10 +80,12 @@ class PropagationTest extends InitiatorFixture {
 
         template().execute(transaction -> call(bankB) + call(bankA) + call(bankA));
 
-        assertThat(bankA.calls().get(0).containsHeader("Assent-Branches")).isFalse();
+        String ofBankB = "\"bank-b\";token=\"other\";endpoint=\"http://127.0.0.1:1/b\"";
+        assertThat(bankB.calls().getFirst().containsHeader("Assent-Branches")).isFalse();
+        assertThat(bankA.calls().get(0).getHeader("Assent-Branches")).isEqualTo(ofBankB);
         assertThat(bankA.calls().get(1).getHeader("Assent-Branches"))
                 .isEqualTo("\"bank-a\";token=\"k3\";endpoint=\"http://127.0.0.1:1/a\","
-                        + " \"bank-a.files\";token=\"f1\";endpoint=\"http://127.0.0.1:1/f\"");
+                        + " \"bank-a.files\";token=\"f1\";endpoint=\"http://127.0.0.1:1/f\", " + ofBankB);
     }
 
     @Test
@@ -384,113 +384,6 @@ class PropagationTest extends InitiatorFixture {
                     .isInstanceOf(HttpServerErrorException.class);
 
             assertThat(bankA.calls()).hasSize(1);
-        }
-    }
-
-    @Nested
-    class ConflictResponses {
-
-        @Test
-        void misroutedCallIsRetriedAtTheInstanceThatHoldsTheBranch() {
-            bankA.respond(elsewhere(bankB.url() + "/"));
-            bankB.respondWithBranches(A + ";token=\"k3\";calls=2");
-
-            template().execute(transaction -> call(bankA));
-
-            assertThat(bankB.calls().getFirst().getUrl()).isEqualTo("/accounts/1/debit?dry=no");
-            assertThat(bankB.calls().getFirst().getBodyAsString()).isEqualTo("5.00");
-            assertThat(bankB.calls().getFirst().getHeader("Assent-Transaction"))
-                    .isEqualTo(StubCoordinator.TRANSACTION.toString());
-            assertThat(coordinator
-                            .commitBody()
-                            .path("branches")
-                            .path(0)
-                            .path("calls")
-                            .asInt())
-                    .isEqualTo(1);
-        }
-
-        @Test
-        void secondBranchElsewhereResponseIsThrownWithoutAnotherRetry() {
-            bankA.respond(elsewhere(bankB.url()));
-            bankB.respond(elsewhere(bankA.url()));
-
-            assertThatThrownBy(() -> template().execute(transaction -> call(bankA)))
-                    .isInstanceOfSatisfying(
-                            HttpClientErrorException.class,
-                            refused -> assertThat(refused.getResponseBodyAsString())
-                                    .contains("branch-elsewhere"));
-
-            assertThat(bankA.calls()).hasSize(1);
-            assertThat(bankB.calls()).hasSize(1);
-        }
-
-        @Test
-        void branchLostResponseAbortsEvenIfTheApplicationCatchesTheError_L8() {
-            bankA.respond(ok(A + ";token=\"k3\";calls=1"), problem("branch-lost", ""));
-
-            assertThatThrownBy(() -> template().execute(transaction -> {
-                        call(bankA);
-                        assertThatThrownBy(() -> call(bankA))
-                                .isInstanceOfSatisfying(
-                                        HttpClientErrorException.class,
-                                        refused -> assertThat(refused.getResponseBodyAsString())
-                                                .contains("branch-lost"));
-                        return "swallowed";
-                    }))
-                    .isInstanceOf(TransactionAbortedException.class)
-                    .hasMessageContaining("has lost its branch");
-
-            assertThat(coordinator.requests()).containsExactly("begin", "abort");
-        }
-
-        @Test
-        void branchLostResponseToAReroutedCallAbortsTheTransaction_L8() {
-            bankA.respond(elsewhere(bankB.url()));
-            bankB.respond(problem("branch-lost", ""));
-
-            assertThatThrownBy(() -> template().execute(transaction -> {
-                        assertThatThrownBy(() -> call(bankA)).isInstanceOf(HttpClientErrorException.class);
-                        return "swallowed";
-                    }))
-                    .isInstanceOf(TransactionAbortedException.class);
-        }
-
-        @Test
-        void caught409OfAnotherProblemTypeDoesNotAbortTheTransaction() {
-            bankA.respond(ok(A + ";calls=1"), problem("transaction-over", ""));
-
-            template().execute(transaction -> {
-                call(bankA);
-                assertThatThrownBy(() -> call(bankA)).isInstanceOf(HttpClientErrorException.class);
-                return "swallowed";
-            });
-
-            assertThat(coordinator.requests()).containsExactly("begin", "commit");
-        }
-
-        @ParameterizedTest
-        @ValueSource(
-                strings = {"", "not a url", "ftp://127.0.0.1/", "http://user@127.0.0.1:1/", "http://127.0.0.1:1/?a"})
-        void callIsNotReroutedToAnInvalidInstanceUrl(String url) {
-            bankA.respond(elsewhere(url));
-
-            assertThatThrownBy(() -> template().execute(transaction -> call(bankA)))
-                    .isInstanceOfSatisfying(HttpClientErrorException.class, refused -> {
-                        assertThat(refused.getStatusCode()).isEqualTo(HttpStatus.CONFLICT);
-                        assertThat(refused.getResponseBodyAsString()).contains("branch-elsewhere");
-                    });
-        }
-
-        private ResponseDefinitionBuilder elsewhere(String holder) {
-            return problem("branch-elsewhere", ",\"instanceUrl\":\"" + holder + "\"");
-        }
-
-        private ResponseDefinitionBuilder problem(String type, String more) {
-            return aResponse()
-                    .withStatus(409)
-                    .withHeader("Content-Type", "application/problem+json")
-                    .withBody("{\"type\":\"urn:assent:problem:" + type + "\",\"status\":409" + more + "}");
         }
     }
 }

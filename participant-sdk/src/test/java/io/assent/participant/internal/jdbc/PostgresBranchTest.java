@@ -60,7 +60,7 @@ class PostgresBranchTest extends BranchContract {
     }
 
     @Test
-    void beginningPreparingAndCommittingABranchTakesFiveDatabaseRoundTrips() throws SQLException {
+    void beginningPreparingAndCommittingABranchTakesThreeDatabaseRoundTrips() throws SQLException {
         try (Engine counted = new Engine(url() + "?socketFactory=" + CountingSockets.class.getName())) {
             // The pool adds round trips for a connection that is new or has been idle.
             int fewest = Integer.MAX_VALUE;
@@ -73,8 +73,8 @@ class PostgresBranchTest extends BranchContract {
                 fewest = Math.min(fewest, CountingSockets.roundTrips() - before);
             }
             assertThat(fewest)
-                    .as("begin, row and horizon, integrity check, prepare, commit")
-                    .isEqualTo(5);
+                    .as("begin with row and horizon, integrity check with prepare, commit")
+                    .isEqualTo(3);
         }
     }
 

@@ -2,6 +2,7 @@ package io.assent.participant.internal.jdbc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.assent.participant.parity.InProcessCoordinator;
 import java.sql.SQLException;
 import java.time.Duration;
 import org.h2.jdbcx.JdbcDataSource;
@@ -21,7 +22,8 @@ class XaPoolTest {
         Duration timeout = Duration.ofSeconds(30);
 
         try (XaPool pool = new XaPool(() -> database, new H2Dialect(), "test", 1, PoolSettings.UNKNOWN, timeout)) {
-            pool.borrow(timeout).release();
+            pool.borrow(new BranchPermit(InProcessCoordinator.issue(), 0), timeout)
+                    .release();
 
             assertThat(pool.spares().getLoginTimeout()).isEqualTo(PoolSettings.DEFAULT_WAIT.toSeconds());
         }
