@@ -11,6 +11,7 @@ import io.assent.demo.cluster.TransferLoad;
 import io.assent.launcher.ChildProcess;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Server;
+import io.assent.participant.DistributedDeadlockException;
 import io.assent.participant.TransactionAbortedException;
 import io.assent.participant.internal.http.RestCoordinatorClient;
 import io.assent.protocol.Protocol;
@@ -31,6 +32,7 @@ import org.springframework.web.client.HttpClientErrorException;
 final class DemoScenario {
 
     private static final BigDecimal OPENING_BALANCE = new BigDecimal("100.00");
+    private static final int DEADLOCK_ATTEMPTS = 5;
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
     private final LocalCluster cluster;
@@ -74,6 +76,7 @@ final class DemoScenario {
         awaitCommits();
         load.stop();
         Duration laterGap = load.takeLongestCommitGap();
+        resolveDeadlock();
         settle();
         return audit(failoverGap, Collections.max(List.of(failoverGap, laterGap)));
     }
@@ -238,6 +241,21 @@ final class DemoScenario {
         }
     }
 
+    /** On a slow machine, H2's lock timeout of two seconds can come first. */
+    private void resolveDeadlock() {
+        output.heading("Two transfers that lock the same accounts in opposite orders");
+        for (int attempt = 0; attempt < DEADLOCK_ATTEMPTS; attempt++) {
+            List<Throwable> failures = scripted.executeCrosswise(
+                    scripted.debit(cluster.bankA(), "1.00", false), scripted.credit(cluster.bankB(), "1.00", false));
+            failures.forEach(failure -> output.event(String.valueOf(failure.getMessage())));
+            if (failures.size() == 1 && failures.getFirst() instanceof DistributedDeadlockException) {
+                output.event("The other transfer committed.");
+                return;
+            }
+        }
+        throw new DemoException("The deadlock did not end with exactly one victim.");
+    }
+
     private void kill(Server victim, String message, String... scriptedTransactions) {
         victim.kill();
         InFlight inFlight = InFlight.atSurvivors(client, cluster, List.of(scriptedTransactions));
@@ -256,7 +274,7 @@ final class DemoScenario {
     }
 
     private void settle() {
-        output.heading("Stopping the clients and waiting for open transactions");
+        output.heading("Waiting for open transactions");
         await(
                 "no branch is prepared and every commit is acknowledged",
                 () -> cluster.banks().stream().allMatch(client::isSettled)

@@ -14,6 +14,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.Phaser;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.MediaType;
 import org.springframework.web.client.RestClient;
@@ -29,7 +34,7 @@ public final class ScriptedTransfers {
 
     private final DistributedTransactionTemplate template;
     private final RestClient http;
-    private final List<Attempt> attempts = new ArrayList<>();
+    private final List<Attempt> attempts = new CopyOnWriteArrayList<>();
 
     public ScriptedTransfers(CoordinatorClient coordinators, Protocol protocol) {
         Duration timeout = Duration.ofSeconds(90);
@@ -63,6 +68,28 @@ public final class ScriptedTransfers {
         } finally {
             attempts.add(new Attempt(progress.id, progress.result));
         }
+    }
+
+    /** Runs two transfers that lock the same accounts in opposite orders, and returns the failures. */
+    public List<Throwable> executeCrosswise(Step one, Step other) {
+        Phaser firstCalls = new Phaser(2);
+        List<Future<String>> transfers = new ArrayList<>();
+        try (ExecutorService threads = Executors.newFixedThreadPool(2)) {
+            for (List<Step> order : List.of(List.of(one, other), List.of(other, one))) {
+                transfers.add(threads.submit(() -> {
+                    try {
+                        return execute(
+                                List.of(order.getFirst(), id -> firstCalls.arriveAndAwaitAdvance(), order.getLast()));
+                    } finally {
+                        firstCalls.forceTermination();
+                    }
+                }));
+            }
+        }
+        return transfers.stream()
+                .filter(transfer -> transfer.state() == Future.State.FAILED)
+                .map(Future::exceptionNow)
+                .toList();
     }
 
     /** The ID of a running transfer and its outcome as far as it is known. */
