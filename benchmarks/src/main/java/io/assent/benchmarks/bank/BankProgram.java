@@ -12,17 +12,15 @@ import org.jspecify.annotations.Nullable;
  *
  * @param jar the executable sample bank
  * @param library a jar with additional classes, or null
- * @param withAction whether each distributed transfer also runs an action
+ * @param jvm further JVM options
  */
-public record BankProgram(Path jar, @Nullable Path library, boolean withAction, Pinning pinning) {
+public record BankProgram(Path jar, @Nullable Path library, List<String> jvm, Pinning pinning) {
 
     private static final String LAUNCHER = "org.springframework.boot.loader.launch.PropertiesLauncher";
 
     List<String> command(List<String> arguments) {
         List<String> options = new ArrayList<>(List.of("-Xms512m", "-Xmx1g"));
-        if (withAction) {
-            options.add("-Dbenchmark.action=true");
-        }
+        options.addAll(jvm);
         if (library != null) {
             options.add("-Dloader.path=" + library.toAbsolutePath());
         }

@@ -24,7 +24,7 @@ public final class Banks implements AutoCloseable {
     public static final int ACCOUNTS = 256;
 
     /** The ID prefix of the accounts used for atomic transfers. */
-    static final char ATOMIC = 'a';
+    public static final char ATOMIC = 'a';
 
     /** The ID prefix of the accounts used for pairs of local transactions, which are not atomic. */
     static final char NON_ATOMIC = 't';

@@ -110,7 +110,11 @@ final class TransferFixture implements AutoCloseable {
                 .map(name -> BankDatabase.start(engine, name, pinning, directory))
                 .toList();
         Path bankJar = variant == Approach.BASELINE ? Objects.requireNonNull(settings.baseline()) : settings.bankJar();
-        BankProgram program = new BankProgram(bankJar, settings.bankLibrary(), variant == Approach.ACTION, pinning);
+        BankProgram program = new BankProgram(
+                bankJar,
+                settings.bankLibrary(),
+                List.of("-Dbenchmark.action=" + (variant == Approach.ACTION)),
+                pinning);
         this.banks = Banks.start(program, databases, cluster.urls(), new Control(), directory);
     }
 
