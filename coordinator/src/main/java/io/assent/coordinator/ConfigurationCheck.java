@@ -75,6 +75,14 @@ final class ConfigurationCheck {
      */
     void run(Consumer<String> warnings) {
         checkNames(warnings);
+        if (binder.bind("assent.node.data-dir", String.class)
+                .map(String::isBlank)
+                .orElseGet(() -> false)) {
+            throw new StartupRefusedException(
+                    "assent.node.data-dir is empty.",
+                    "Set it to the node's data directory. If it comes from a variable, check that the variable is"
+                            + " set.");
+        }
         known.types().forEach((name, type) -> {
             String unit = DEFAULT_UNITS.get(type);
             if (unit != null) {

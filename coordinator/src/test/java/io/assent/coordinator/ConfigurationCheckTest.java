@@ -2,6 +2,7 @@ package io.assent.coordinator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.assent.coordinator.node.StartupRefusedException;
 import java.io.IOException;
@@ -84,6 +85,11 @@ class ConfigurationCheckTest {
 
         assertThat(names).contains("assent.security.ssl-bundle", "assent.node.id");
         assertThat(warnings(names)).isEmpty();
+    }
+
+    @Test
+    void refusesAnEmptyDataDirectory() {
+        assertThatThrownBy(() -> warnings("assent.node.data-dir=")).hasMessageContaining("data-dir is empty");
     }
 
     @Test

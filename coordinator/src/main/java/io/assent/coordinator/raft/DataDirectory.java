@@ -213,6 +213,7 @@ final class DataDirectory implements AutoCloseable {
      */
     private void checkMembers(Topology.Group group, @Nullable NodeMarker content) throws IOException {
         StoredMembership membership = GroupFiles.in(groupsDirectory(), group).membership();
+        membership.warnIfAddressDiffers(topology.localPeer());
         Set<String> stored = membership.nodes();
         Set<String> configured = Set.copyOf(group.nodes());
         if (stored.isEmpty() || stored.equals(configured)) {

@@ -2,9 +2,9 @@ package io.assent.coordinator.raft;
 
 import io.assent.coordinator.node.StartupRefusedException;
 import java.io.IOException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -89,14 +89,26 @@ record LocalReplica(String id, boolean joins, boolean restores, boolean hasData)
                 && !hasFiles(topology.dataDir().resolve("acceptors"));
     }
 
-    /** Returns whether a directory contains files other than lock files, which a failed startup may leave behind. */
-    static boolean hasFiles(Path directory) throws IOException {
-        if (!Files.isDirectory(directory)) {
-            return false;
+    /**
+     * Returns whether a directory contains files other than lock files, which a failed startup may leave behind.
+     * Follows links, with which operators move a part of the data to another disk.
+     */
+    static boolean hasFiles(Path path) throws IOException {
+        if (Files.isSymbolicLink(path) && !Files.exists(path)) {
+            throw new StartupRefusedException(
+                    "The link " + path + " points to " + Files.readSymbolicLink(path) + ", which does not exist.",
+                    "If a volume is not mounted, mount it. If its data is lost, delete the link.");
         }
-        try (Stream<Path> walk = Files.walk(directory)) {
-            return walk.filter(Files::isRegularFile)
-                    .anyMatch(file -> !file.getFileName().toString().equals("lock"));
+        if (!Files.isDirectory(path) || path.endsWith("lost+found")) {
+            return Files.isRegularFile(path) && !path.endsWith("lock");
         }
+        try (DirectoryStream<Path> entries = Files.newDirectoryStream(path)) {
+            for (Path entry : entries) {
+                if (hasFiles(entry)) {
+                    return true;
+                }
+            }
+        }
+        return false;
     }
 }

@@ -108,7 +108,7 @@ final class RaftServerStarter {
         } catch (UnknownHostException e) {
             throw new StartupRefusedException(
                     "The Raft host " + peer.host() + " cannot be resolved.",
-                    "Correct the raft address of node " + peer.node() + " in assent.cluster.nodes.",
+                    "Correct the raft address of node " + peer.node() + " in assent.cluster.nodes or assent.node.raft.",
                     e);
         }
         if (!loopback && credentials.tls() == null && !properties.open()) {
@@ -164,7 +164,7 @@ final class RaftServerStarter {
             throw new StartupRefusedException(
                     "The replicated log cannot listen on " + peer.address() + ": " + rootCauseMessage(e) + ".",
                     "Stop the process that uses the address, or correct the raft address of node " + peer.node()
-                            + " in assent.cluster.nodes.",
+                            + " in assent.cluster.nodes or assent.node.raft.",
                     e);
         }
     }

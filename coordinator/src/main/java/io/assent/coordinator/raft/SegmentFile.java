@@ -1,6 +1,7 @@
 package io.assent.coordinator.raft;
 
 import io.assent.coordinator.node.DurableFiles;
+import io.assent.coordinator.node.StartupRefusedException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -51,6 +52,10 @@ record SegmentFile(
 
     private static final long OPEN = Long.MAX_VALUE;
     private static final Pattern NAME = Pattern.compile("log_(?:inprogress_(\\d{1,18})|(\\d{1,18})-(\\d{1,18}))");
+
+    /** Ratis accepts any extension after the name of an open segment. */
+    private static final Pattern COPY = Pattern.compile("log_inprogress_\\d+\\..*");
+
     private static final byte[] HEADER = "RaftLog1".getBytes(StandardCharsets.US_ASCII);
 
     /** Ratis syncs the log after this many entries at the latest. */
@@ -84,6 +89,10 @@ record SegmentFile(
                             name.group(1) != null
                                     ? scan(file, Long.parseLong(name.group(1)), OPEN)
                                     : scan(file, Long.parseLong(name.group(2)), Long.parseLong(name.group(3)) + 1));
+                } else if (COPY.matcher(String.valueOf(file.getFileName())).matches()) {
+                    throw new StartupRefusedException(
+                            "The file " + file + " would be mistaken for a log segment.",
+                            "Move it out of the data directory.");
                 }
             }
         }

@@ -15,6 +15,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.storage.RaftStorage;
@@ -163,6 +164,18 @@ final class SnapshotStore implements StateMachineStorage {
                 file.verifySize(snapshot.directory());
             }
         }
+    }
+
+    /** Returns a file of the latest snapshot that has been deleted, without which the node could not start again. */
+    synchronized Optional<Path> findDeletedFile() {
+        Snapshot snapshot = latest;
+        return installing || snapshot == null
+                ? Optional.empty()
+                : snapshot.files().stream()
+                        .filter(file -> file.size() > 0)
+                        .map(file -> snapshot.directory().resolve(file.name()))
+                        .filter(Files::notExists)
+                        .findFirst();
     }
 
     /** Deletes all snapshots except the given number of latest ones and those that are being transferred. */

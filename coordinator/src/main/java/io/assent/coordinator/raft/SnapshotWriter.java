@@ -257,6 +257,12 @@ final class SnapshotWriter implements AutoCloseable {
         } catch (IOException e) {
             source.onSnapshotDamaged(e);
         }
+        if (failure == null) {
+            snapshots.findDeletedFile().ifPresent(file -> {
+                LOG.error("A file of the latest snapshot was deleted. A new snapshot will replace it: file={}", file);
+                failure = "the file " + file + " was deleted";
+            });
+        }
         if (failure != null && System.nanoTime() - retryAt >= 0) {
             runInBackground(true);
         } else {

@@ -51,6 +51,23 @@ record StoredMembership(Path directory) {
                 : replicasOf(stored).stream().map(ClusterNode::nodeOf).collect(Collectors.toCollection(TreeSet::new));
     }
 
+    /** Only warns, because both addresses may lead to this node. */
+    void warnIfAddressDiffers(Topology.Peer self) throws IOException {
+        LogEntryProto stored = read();
+        if (stored == null || replicasOf(stored).size() == 1) {
+            return;
+        }
+        stored.getConfigurationEntry().getPeersList().stream()
+                .filter(peer -> ClusterNode.nodeOf(peer.getId().toStringUtf8()).equals(self.node())
+                        && !peer.getAddress().equals(self.address()))
+                .forEach(peer -> LOG.warn(
+                        "The cluster lists node {} with the Raft address {}, but this node is configured with {}."
+                                + " Configure the listed address, unless it also leads to this node.",
+                        self.node(),
+                        peer.getAddress(),
+                        self.address()));
+    }
+
     /** Returns the replicas that an entry lists. During a membership change, these are the new members. */
     static List<String> replicasOf(LogEntryProto entry) {
         return entry.getConfigurationEntry().getPeersList().stream()

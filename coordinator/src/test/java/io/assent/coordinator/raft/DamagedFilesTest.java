@@ -2,6 +2,7 @@ package io.assent.coordinator.raft;
 
 import static io.assent.coordinator.raft.LogCluster.MAX_WAIT;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
@@ -170,6 +171,51 @@ class DamagedFilesTest {
             assertThat(node.fatalErrors().getFirst()).contains("was deleted", "saved in a snapshot");
         } finally {
             node.raft().closeAbruptly();
+        }
+        assertThat(start(data)).isNull();
+    }
+
+    @Test
+    void aLogBehindALinkIsNeitherRestoredNorReplaced() throws IOException {
+        Path data = copyOf(image);
+        Path moved = Files.move(data.resolve("raft"), directory.resolve("other-disk"));
+        Files.createSymbolicLink(data.resolve("raft"), moved);
+        Topology plain = topology(data);
+        Topology restoring = new Topology("n1", data, plain.peers(), plain.groups(), false, directory);
+        Topology joining = new Topology("n1", data, plain.peers(), plain.groups(), true, null);
+
+        assertThat(List.of(LocalReplica.of(restoring, null), LocalReplica.of(joining, null)))
+                .containsOnly(new LocalReplica("n1", false, false, true));
+        assertThat(start(data)).isNull();
+
+        FileSystemUtils.deleteRecursively(moved);
+        assertThatThrownBy(() -> LocalReplica.of(restoring, null)).hasMessageContaining("which does not exist");
+    }
+
+    @Test
+    void aCopyOfTheOpenSegmentIsNamedAtStartup() throws IOException {
+        Path data = copyOf(image);
+        Path open = segmentsIn(data).getLast();
+        Path copy = Files.copy(open, Path.of(open + ".bak"));
+
+        assertThat(start(data)).hasMessageContaining(copy.toString());
+    }
+
+    @Test
+    void aRunningNodeReplacesADeletedSnapshot() throws IOException {
+        Path data = copyOf(image);
+        try (LogCluster cluster = new LogCluster(directory, 1, 1, SETTINGS)) {
+            GroupStateMachine machine =
+                    cluster.start(1, cluster.create(topology(data))).log(0).machine();
+            cluster.commit(0);
+            machine.takeSnapshotNow();
+            FileSystemUtils.deleteRecursively(
+                    machine.snapshots().getLatestSnapshot().path());
+            cluster.commit(0);
+
+            await().atMost(MAX_WAIT)
+                    .until(() ->
+                            Files.exists(machine.snapshots().getLatestSnapshot().path()));
         }
         assertThat(start(data)).isNull();
     }
