@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import org.springframework.util.Assert;
 
 /** Changes a cluster, and records when each change happened. */
 final class PlannedChanges {
@@ -123,12 +124,13 @@ final class PlannedChanges {
     }
 
     private void await(String description, Predicate<LayoutView> condition) {
-        Polling.untilPresent(
-                description,
-                CHANGE_TIMEOUT,
-                POLL_INTERVAL,
-                () -> control.get(cluster.runningUrls().getFirst().resolve("/v1/cluster/layout"), LayoutView.class)
-                        .filter(condition));
+        Polling.untilPresent(description, CHANGE_TIMEOUT, POLL_INTERVAL, () -> {
+            for (CoordinatorNode node : cluster.nodes()) {
+                Assert.state(node.isRunning(), () -> node.id() + " has exited. See " + node.log());
+            }
+            return control.get(cluster.urls().getFirst().resolve("/v1/cluster/layout"), LayoutView.class)
+                    .filter(condition);
+        });
     }
 
     List<Period> periods() {

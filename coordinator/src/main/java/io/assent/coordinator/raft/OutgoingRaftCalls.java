@@ -4,6 +4,7 @@ import io.assent.coordinator.store.DamagedFileException;
 import java.io.IOException;
 import java.security.MessageDigest;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.apache.ratis.grpc.server.GrpcServicesImpl;
@@ -11,6 +12,7 @@ import org.apache.ratis.proto.RaftProtos.FileChunkProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.Message;
 import org.apache.ratis.thirdparty.io.grpc.CallOptions;
 import org.apache.ratis.thirdparty.io.grpc.Channel;
@@ -61,6 +63,21 @@ final class OutgoingRaftCalls implements ClientInterceptor {
         return new Call<>(next.newCall(method, options));
     }
 
+    /**
+     * Moves the data of a request into a copy. Ratis keeps each request until its timeout, even after the response, so
+     * eight seconds of a fast transfer would fill the heap. It does not read the data again.
+     */
+    static InstallSnapshotRequestProto takeChunks(InstallSnapshotRequestProto request) {
+        InstallSnapshotRequestProto.Builder copy = request.toBuilder();
+        List<FileChunkProto> chunks = request.getSnapshotChunk().getFileChunksList();
+        for (int i = 0; i < chunks.size(); i++) {
+            copy.getSnapshotChunkBuilder()
+                    .setFileChunks(i, chunks.get(i).toBuilder().build());
+            new DirectFieldAccessor(chunks.get(i)).setPropertyValue("data_", ByteString.EMPTY);
+        }
+        return copy.build();
+    }
+
     private final class Call<Q, R> extends SimpleForwardingClientCall<Q, R> {
 
         private final MessageDigest digest = MD5FileUtil.newMD5();
@@ -78,12 +95,14 @@ final class OutgoingRaftCalls implements ClientInterceptor {
         @Override
         @SuppressWarnings("unchecked")
         public void sendMessage(Q request) {
-            RaftMessage message = new RaftMessage((Message) request);
+            Message owned =
+                    request instanceof InstallSnapshotRequestProto install ? takeChunks(install) : (Message) request;
+            RaftMessage message = new RaftMessage(owned);
             GroupLog log = groups.get(message.group());
-            if (log != null && request instanceof InstallSnapshotRequestProto install) {
+            if (log != null && owned instanceof InstallSnapshotRequestProto install) {
                 install.getSnapshotChunk().getFileChunksList().forEach(chunk -> verify(chunk, log));
             }
-            super.sendMessage(log == null ? request : (Q) message.withIncarnation(log.incarnation()));
+            super.sendMessage((Q) (log == null ? owned : message.withIncarnation(log.incarnation())));
         }
 
         /** The receiver would reject a damaged file, and Ratis would send it again forever. */

@@ -136,7 +136,7 @@ final class RatisSettings {
     private static void configureSnapshots(RaftProperties settings, LogProperties.Snapshot snapshot) {
         // SnapshotWriter takes the snapshots and purges the log, because Ratis would do so on the applying thread.
         RaftServerConfigKeys.Snapshot.setAutoTriggerEnabled(settings, false);
-        // Ratis keeps eight chunks of a transfer in the heap.
+        // Eight chunks of a transfer are in flight at a time.
         RaftServerConfigKeys.Log.Appender.setSnapshotChunkSizeMax(settings, SizeInBytes.ONE_MB);
         // Ratis multiplies this by eight. After a failed transfer, it waits that long before it contacts the follower.
         GrpcConfigKeys.Server.setInstallSnapshotRequestTimeout(settings, TimeDuration.ONE_SECOND);

@@ -2,6 +2,7 @@ package io.assent.coordinator.raft;
 
 import io.assent.coordinator.node.DurableFiles;
 import io.assent.coordinator.store.StoredFile;
+import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -201,7 +202,7 @@ final class SnapshotStore implements StateMachineStorage {
         }
         Map<Path, Instant> written = new HashMap<>();
         for (Path transfer : list(received, "snapshot-")) {
-            written.put(transfer, lastWrite(transfer));
+            written.put(transfer, Instant.ofEpochMilli(lastWrite(transfer.toFile())));
         }
         for (Map.Entry<Path, Instant> transfer : written.entrySet()) {
             Instant last = transfer.getValue();
@@ -211,11 +212,12 @@ final class SnapshotStore implements StateMachineStorage {
         }
     }
 
-    private static Instant lastWrite(Path tree) throws IOException {
-        try (Stream<Path> paths = Files.walk(tree)) {
-            return Instant.ofEpochMilli(
-                    paths.mapToLong(path -> path.toFile().lastModified()).max().orElse(0));
-        }
+    /** Tolerates files that a running transfer renames meanwhile. */
+    private static long lastWrite(File tree) {
+        return Stream.ofNullable(tree.listFiles())
+                .flatMap(Stream::of)
+                .mapToLong(SnapshotStore::lastWrite)
+                .reduce(tree.lastModified(), Math::max);
     }
 
     /** Syncs a snapshot as it arrives. Syncing gigabytes at its end would exceed the timeout of the last chunk. */
