@@ -51,10 +51,10 @@ public record SlotRange(int from, int to) {
     public static int slotOf(String key) {
         int crc = 0;
         for (byte b : key.getBytes(StandardCharsets.UTF_8)) {
-            crc ^= (b & 0xff) << 8;
-            for (int bit = 0; bit < 8; bit++) {
-                crc = (crc & 0x8000) != 0 ? crc << 1 ^ 0x1021 : crc << 1;
-            }
+            // Divides by x^16 + x^12 + x^5 + 1 a byte at a time. A slot move calls this for every comparison of keys.
+            int quotient = ((crc >> 8) ^ b) & 0xff;
+            quotient ^= quotient >> 4;
+            crc = (crc << 8) ^ (quotient << 12) ^ (quotient << 5) ^ quotient;
         }
         return (crc & 0xffff) % SLOTS;
     }
