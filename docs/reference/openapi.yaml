@@ -4272,8 +4272,8 @@ components:
           description: the decided transaction; present only for branch-mismatch
         instanceUrl:
           type: string
-          description: the base URL of the instance that holds the branch; present
-            only for branch-elsewhere
+          description: the base URL at which to send the call again; only in the response
+            of a participant
       required:
       - status
       - title
