@@ -212,7 +212,10 @@ final class RunningService implements AutoCloseable {
     }
 
     Call call(Runnable work, Map<String, String> headers) {
-        TransactionId transaction = InProcessCoordinator.issue();
+        return call(InProcessCoordinator.issue(), work, headers);
+    }
+
+    Call call(TransactionId transaction, Runnable work, Map<String, String> headers) {
         MockHttpServletRequest request = new MockHttpServletRequest("POST", "/");
         request.addHeader(Headers.TRANSACTION, transaction.toString());
         request.addHeader(Headers.TIMEOUT, "PT5M");

@@ -302,8 +302,11 @@ class SeveralDatabasesTest {
     void queryOfTheSecondDatabaseIsRejectedIfAnotherInstanceHoldsThatDatabasesBranch() {
         String elsewhere =
                 BranchField.writeLive(List.of(new LiveMember("stock", "token", "http://127.0.0.1:2/assent")));
+        // Without a branch here, the whole request would be redirected.
+        RunningService.Call first = service.call(() -> work.shopBranch(() -> rows(service.shop())));
 
         service.call(
+                        first.transaction(),
                         () -> work.shopBranch(() -> assertThatThrownBy(
                                         () -> variants.readStock(() -> rows(service.stock())))
                                 .hasMessageContaining("holds this branch")),
