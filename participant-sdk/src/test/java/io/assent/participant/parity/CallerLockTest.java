@@ -2,6 +2,7 @@ package io.assent.participant.parity;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.assent.participant.Branch;
 import io.assent.participant.server.DatabaseServer;
 import io.assent.protocol.SystemTest;
 import java.sql.Connection;
@@ -45,6 +46,37 @@ class CallerLockTest {
                             () -> service.branch(() -> service.jdbc().execute(Connection::getTransactionIsolation))))
                     .isEqualTo(Connection.TRANSACTION_READ_COMMITTED);
         });
+    }
+
+    static class Overloads {
+
+        @Branch
+        public void run() {}
+
+        @Branch
+        public <T> T run(Callable<T> work) throws Exception {
+            return work.call();
+        }
+    }
+
+    @Test
+    void methodIsProtectedAlthoughItsOverloadWasCalledWithoutALock() {
+        JdbcService.runner().withBean(Overloads.class).run(application -> {
+            JdbcService service = withCounter(application);
+            Overloads overloads = application.getBean(Overloads.class);
+            ReceivedRequests requests = new ReceivedRequests(application);
+            requests.serve(Executors.callable((Runnable) overloads::run));
+
+            requests.serve(() -> underLock(() -> overloads.run(() -> increment(service, ""))));
+
+            assertThat(requests.serve(
+                            () -> overloads.run(() -> service.jdbc().execute(Connection::getTransactionIsolation))))
+                    .isEqualTo(Connection.TRANSACTION_REPEATABLE_READ);
+        });
+    }
+
+    private synchronized int underLock(Callable<Integer> work) throws Exception {
+        return work.call();
     }
 
     private void assertNoUpdateIsLost(WebApplicationContextRunner runner) {

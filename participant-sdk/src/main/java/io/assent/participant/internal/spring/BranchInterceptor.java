@@ -15,6 +15,7 @@ import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.IllegalTransactionStateException;
+import org.springframework.transaction.annotation.Isolation;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.web.context.request.RequestContextHolder;
 import org.springframework.web.context.request.ServletRequestAttributes;
@@ -25,7 +26,6 @@ import org.springframework.web.context.request.ServletRequestAttributes;
  */
 public final class BranchInterceptor implements MethodInterceptor {
 
-    private final CallerLocks callerLocks = new CallerLocks();
     private final @Nullable UnitsOfWork units;
     private final Supplier<OrmSupport> orm;
     private final MethodCache<BranchMethod> methods;
@@ -119,8 +119,11 @@ public final class BranchInterceptor implements MethodInterceptor {
         // In an initiator, a failed method marks the whole transaction rollback-only, as it does in Spring.
         boolean retried = method.retried() && !context.isInitiated();
         Optional<FailedAttempt> previous = branchWork.takeRetriedAttempt(context, invocation);
-        UnitOfWork unit =
-                branchWork.begin(context, method.manager(), method.readOnly(), callerLocks.isolationOf(method));
+        UnitOfWork unit = branchWork.begin(
+                context,
+                method.manager(),
+                method.readOnly(),
+                method.callerLock().isolation(method.isolation()));
         unit.markAdvised();
         if (method.readOnly()) {
             unit.access().declareReadOnly();
@@ -128,7 +131,9 @@ public final class BranchInterceptor implements MethodInterceptor {
         boolean alive;
         Object result;
         try {
-            callerLocks.watch(method, unit);
+            if (!method.readOnly() && method.isolation() == Isolation.DEFAULT) {
+                method.callerLock().watch(unit);
+            }
             if (retried) {
                 previous.ifPresent(unit::prepareRetry);
                 unit.access().beginAttempt();

@@ -32,6 +32,7 @@ import org.springframework.util.ClassUtils;
  * @param readOnly whether the method only reads
  * @param isolation the isolation level that the method needs
  * @param retried whether the method has a retry annotation
+ * @param callerLock the protection of a method that is called under a lock
  * @param manager the transaction manager
  * @param transaction runs the method in a Spring transaction of a branch, which sets the isolation level
  * @param localTransaction runs the method outside a distributed transaction
@@ -42,6 +43,7 @@ record BranchMethod(
         boolean readOnly,
         Isolation isolation,
         boolean retried,
+        CallerLock callerLock,
         PlatformTransactionManager manager,
         TransactionalInvoker transaction,
         TransactionalInvoker localTransaction) {
@@ -81,6 +83,7 @@ record BranchMethod(
                 definition.isReadOnly(),
                 isolation,
                 isRetried(method) || isRetried(type),
+                new CallerLock(name),
                 manager,
                 spring.invoker(manager, definition, rollbackOn),
                 spring.invoker(manager, local, rollbackOn));

@@ -1,38 +1,41 @@
 package io.assent.participant.internal.spring;
 
-import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.transaction.annotation.Isolation;
+import org.springframework.util.function.SingletonSupplier;
 
 /**
  * Protects a {@code @Branch} method that relies on its caller's Java or distributed lock.
  *
  * <p>That lock ends with the request, before the commit, so its next holder would read the old row and overwrite the
  * change. Once such a method has read and then updated a table, its later branches open at an isolation level at which
- * the database prevents that. The state has one entry for each method.
+ * the database prevents that. Each method has its own instance.
  */
-final class CallerLocks {
+final class CallerLock {
 
-    private static final Logger LOG = LoggerFactory.getLogger(CallerLocks.class);
+    private static final Logger LOG = LoggerFactory.getLogger(CallerLock.class);
 
-    private final Map<String, Boolean> calledUnderLock = new ConcurrentHashMap<>();
-    private final Map<String, Isolation> raised = new ConcurrentHashMap<>();
+    private final Supplier<Boolean> calledUnderLock;
+    private volatile @Nullable Isolation raised;
+
+    CallerLock(String method) {
+        calledUnderLock = SingletonSupplier.of(() -> inspectCallers(method))::obtain;
+    }
 
     /** Returns the level at which the method opens a branch. */
-    Isolation isolationOf(BranchMethod method) {
-        return raised.isEmpty() ? method.isolation() : raised.getOrDefault(method.name(), method.isolation());
+    Isolation isolation(Isolation declared) {
+        return Objects.requireNonNullElse(raised, declared);
     }
 
     /** Watches the unit's statements if the method's first call was made under a lock. */
-    void watch(BranchMethod method, UnitOfWork unit) {
-        if (!unit.context().isInitiated()
-                && !method.readOnly()
-                && method.isolation() == Isolation.DEFAULT
-                && calledUnderLock.computeIfAbsent(method.name(), CallerLocks::inspectCallers)) {
-            unit.access().onReadModifyWrite(safeLevel -> raised.put(method.name(), safeLevel));
+    void watch(UnitOfWork unit) {
+        if (!unit.context().isInitiated() && calledUnderLock.get()) {
+            unit.access().onReadModifyWrite(safeLevel -> raised = safeLevel);
         }
     }
 
