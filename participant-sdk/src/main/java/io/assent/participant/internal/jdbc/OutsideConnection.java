@@ -78,15 +78,15 @@ final class OutsideConnection {
             return JdbcProxies.forward(statement, method, args);
         }
         String sql = args != null && args[0] instanceof String given ? given : prepared;
-        SqlEffect effect = SqlEffect.of(sql);
+        SqlText text = SqlText.of(sql);
+        SqlEffect effect = text.effect();
         if (effect == SqlEffect.CHANGES || isUpdatable(statement)) {
             dataSource.rejectChange(sql);
         }
         if (effect == SqlEffect.READS && openedBeforeBranch) {
             dataSource.rejectStaleRead(target, sql);
         }
-        session.set((unwrapped || (effect == SqlEffect.READS && ReadOnlySession.isNeededFor(sql)))
-                && !dataSource.mayChange());
+        session.set((unwrapped || (effect == SqlEffect.READS && text.callsFunctions())) && !dataSource.mayChange());
         try {
             return JdbcProxies.forward(statement, method, args);
         } catch (SQLException e) {
