@@ -1,10 +1,12 @@
 package io.assent.participant.internal.jdbc;
 
+import io.assent.participant.Deadline;
 import io.assent.participant.internal.branch.WaitSource;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.deadlock.ObservedWait;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -18,7 +20,6 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.dao.DataAccessResourceFailureException;
 
 /**
  * Observes the waits of one database's branches for rows, files and connections.
@@ -32,12 +33,18 @@ final class DatabaseWaits implements WaitSource {
     /** The age at which a branch is worth a query. */
     private static final long SLOW_MILLIS = 100;
 
+    private static final Duration PAUSE_AFTER_FAILURE = Duration.ofSeconds(5);
+
     private static final Logger LOG = LoggerFactory.getLogger(DatabaseWaits.class);
 
     private final XaDatabase database;
     private final DatabaseTraits traits;
     private final LockWaits locks;
-    private final boolean permitted;
+
+    /** Whether the last attempt to read the lock waits failed, which has then been logged. */
+    private volatile boolean failing;
+
+    private volatile Deadline nextAttempt = Deadline.in(Duration.ZERO);
 
     /** What a branch was doing before the database was queried. */
     private record Sample(BranchPermit permit, BranchPermit.@Nullable Activity activity) {
@@ -64,22 +71,7 @@ final class DatabaseWaits implements WaitSource {
         this.database = database;
         this.traits = traits;
         this.locks = BuiltInDialect.of(database.dialect()).lockWaits();
-        this.permitted = isPermitted();
-    }
-
-    private boolean isPermitted() {
-        try (Connection connection = database.pool().spares().getConnection()) {
-            locks.read(connection, database, traits);
-            return true;
-        } catch (SQLException e) {
-            LOG.warn(
-                    "The database's lock waits cannot be read, so a deadlock between services lasts until a timeout."
-                            + " {} Then restart the service: participant={} cause={}",
-                    locks.remedy(),
-                    database.participant(),
-                    e.getMessage());
-            return false;
-        }
+        readLocks(); // Reports a missing privilege at startup.
     }
 
     @Override
@@ -114,14 +106,27 @@ final class DatabaseWaits implements WaitSource {
     }
 
     private Map<String, List<BlockedSession>> readLocks() {
-        if (!permitted) {
+        if (!nextAttempt.isOver()) {
             return Map.of();
         }
         try (Connection connection = database.pool().spares().getConnection()) {
-            return locks.read(connection, database, traits).stream()
-                    .collect(Collectors.groupingBy(BlockedSession::waiter));
+            List<BlockedSession> pairs = locks.read(connection, database, traits);
+            failing = false;
+            return pairs.stream().collect(Collectors.groupingBy(BlockedSession::waiter));
         } catch (SQLException e) {
-            throw new DataAccessResourceFailureException("Failed to read the lock waits: " + e.getMessage(), e);
+            if (failing) {
+                nextAttempt = Deadline.in(PAUSE_AFTER_FAILURE);
+            } else {
+                LOG.warn(
+                        "Failed to read the database's lock waits, so a deadlock between services may last until a"
+                                + " timeout. If a privilege is missing, grant it and restart the service. {}"
+                                + " participant={} cause={}",
+                        locks.remedy(),
+                        database.participant(),
+                        e.getMessage());
+            }
+            failing = true;
+            return Map.of();
         }
     }
 
