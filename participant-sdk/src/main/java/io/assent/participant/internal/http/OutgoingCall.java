@@ -58,7 +58,7 @@ final class OutgoingCall implements AutoCloseable {
     private volatile String path = "";
     private volatile boolean proven;
     private volatile boolean awaitingResponse;
-    private volatile boolean redirected;
+    private volatile boolean sentToHolder;
 
     OutgoingCall(Propagator propagator, TransactionContext context, String method, URI uri, @Nullable String template) {
         this.propagator = propagator;
@@ -151,7 +151,7 @@ final class OutgoingCall implements AutoCloseable {
                     host + " has lost its branch, including the changes of earlier calls");
         }
         URI other = conflict.instanceUrl();
-        if (redirected || reportedWork) {
+        if (sentToHolder || reportedWork) {
             return false; // Another attempt would repeat the work in the reported branches.
         }
         if (conflict.type() == ProblemType.NOT_READY) {
@@ -167,7 +167,7 @@ final class OutgoingCall implements AutoCloseable {
             // A concurrent call has opened the branch, so the holder is not known yet.
             return searches.incrementAndGet() <= MAX_RESENDS_TO_FIND_HOLDER;
         }
-        redirected = true;
+        sentToHolder = true;
         uri = other;
         return true;
     }

@@ -7,12 +7,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.github.tomakehurst.wiremock.client.ResponseDefinitionBuilder;
 import io.assent.participant.TransactionAbortedException;
+import java.net.ConnectException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.http.HttpStatus;
 import org.springframework.web.client.HttpClientErrorException;
+import org.springframework.web.client.RestClient;
 
 /** Tests when an initiator sends a rejected call again, and when the rejection aborts its transaction. */
 @Tag("L8")
@@ -60,6 +62,34 @@ class RejectedCallTest extends InitiatorFixture {
 
         assertThat(bankA.calls()).hasSize(3);
         assertThat(bankB.calls()).hasSize(1);
+    }
+
+    @Test
+    void callGoesToTheFallbackOfAnInstanceThatTurnedItAwayAndThenExited() {
+        bankA.respond(problem("not-ready", ",\"instanceUrl\":\"" + bankB.url() + "\"")
+                .withStatus(503)
+                .withHeader("Assent-Resend", "?1"));
+        bankB.respondWithBranches(A + ";token=\"k3\";calls=1");
+        RestClient exitsAfterOneCall = http.mutate()
+                .requestInterceptor((request, body, execution) -> {
+                    if (request.getURI().toString().startsWith(bankA.url() + "/")
+                            && !bankA.calls().isEmpty()) {
+                        throw new ConnectException("Connection refused");
+                    }
+                    return execution.execute(request, body);
+                })
+                .build();
+
+        template()
+                .execute(transaction -> exitsAfterOneCall
+                        .post()
+                        .uri(bankA.url() + "/accounts/1/debit")
+                        .retrieve()
+                        .toBodilessEntity());
+
+        assertThat(bankA.calls()).hasSize(1);
+        assertThat(bankB.calls()).hasSize(1);
+        assertThat(coordinator.requests()).containsExactly("begin", "commit");
     }
 
     @Test
