@@ -4841,7 +4841,7 @@ components:
           description: the time of the detection
         victim:
           type: string
-          description: the id of the transaction that was told to roll back
+          description: the id of the transaction that was selected to abort
         cycle:
           type: array
           description: "up to 20 waits of the cycle, starting with the victim's"

@@ -33,7 +33,7 @@ public record WaitsView(List<Waiter> waits, int total, List<Deadlock> deadlocks)
      * A deadlock for which a victim was selected.
      *
      * @param at the time of the detection
-     * @param victim the id of the transaction that was told to roll back
+     * @param victim the id of the transaction that was selected to abort
      * @param cycle up to 20 waits of the cycle, starting with the victim's
      * @param length the number of waits in the whole cycle
      */

@@ -44,7 +44,7 @@ public record Deadlock(List<Wait> cycle) {
             Wait wait = cycle.get(i);
             text.add("waits at " + wait.participant() + " for a "
                     + wait.resource().name().toLowerCase(Locale.ROOT) + " of "
-                    + cycle.get((i + 1) % cycle.size()).transaction().toString().substring(0, SHOWN_ID_LENGTH) + "...");
+                    + cycle.get((i + 1) % cycle.size()).transaction().toString().substring(0, SHOWN_ID_LENGTH));
         }
         return text.toString();
     }
