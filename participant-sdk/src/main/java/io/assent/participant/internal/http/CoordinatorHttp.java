@@ -1,14 +1,18 @@
 package io.assent.participant.internal.http;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.assent.participant.CoordinatorClient;
 import io.assent.participant.CoordinatorRefusedException;
+import io.assent.participant.Deadline;
 import io.assent.protocol.api.BeginRequest;
 import io.assent.protocol.api.Headers;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.api.ProblemView;
 import io.assent.protocol.api.TransactionView;
 import io.assent.transport.Tls;
+import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -20,7 +24,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpMethod;
@@ -88,13 +91,10 @@ final class CoordinatorHttp {
      * @param response handles the response as it arrives
      */
     <T> CompletableFuture<HttpResponse<T>> post(URI url, byte[] json, HttpResponse.BodyHandler<T> response) {
-        return sendAsync(request(HttpMethod.POST, url, json), response);
-    }
-
-    private <T> CompletableFuture<HttpResponse<T>> sendAsync(HttpRequest request, HttpResponse.BodyHandler<T> body) {
-        CompletableFuture<HttpResponse<T>> exchange = client(request.uri()).sendAsync(request, body);
-        CompletableFuture<?> unused = exchange.whenComplete(
-                (response, failure) -> security.tls().logIfHandshakeFailed(request.uri(), failure));
+        CompletableFuture<HttpResponse<T>> exchange =
+                client(url).sendAsync(request(HttpMethod.POST, url, json), response);
+        CompletableFuture<?> unused =
+                exchange.whenComplete((result, failure) -> security.tls().logIfHandshakeFailed(url, failure));
         return exchange;
     }
 
@@ -149,7 +149,7 @@ final class CoordinatorHttp {
      */
     <T> Response<T> send(HttpMethod method, URI url, @Nullable Object body, Class<T> type) {
         HttpRequest request = request(method, url, body == null ? null : JSON.writeValueAsBytes(body));
-        return send(request, response -> read(method, response, type));
+        return read(exchange(request), type);
     }
 
     /** Sends a begin request with an idempotency key once. */
@@ -158,26 +158,30 @@ final class CoordinatorHttp {
                         request(HttpMethod.POST, url, JSON.writeValueAsBytes(body)), (name, value) -> true)
                 .header(Headers.IDEMPOTENCY_KEY, key)
                 .build();
-        return send(request, response -> {
-            Response<TransactionView> begun = read(HttpMethod.POST, response, TransactionView.class);
-            return begun.as(new CoordinatorClient.KeyedBegin(
-                    begun.body(), response.statusCode() == HttpStatus.CREATED.value()));
-        });
+        Received received = exchange(request);
+        Response<TransactionView> begun = read(received, TransactionView.class);
+        return begun.as(new CoordinatorClient.KeyedBegin(
+                begun.body(), received.head().statusCode() == HttpStatus.CREATED.value()));
     }
 
-    private <T> Response<T> send(HttpRequest request, Function<HttpResponse<byte[]>, Response<T>> reader) {
+    private record Received(HttpResponse<?> head, String body) {}
+
+    /** Blocks, because an asynchronous request completes on the common pool, which the application may keep busy. */
+    private Received exchange(HttpRequest request) {
         URI url = request.uri();
-        CompletableFuture<HttpResponse<byte[]>> exchange = sendAsync(request, HttpResponse.BodyHandlers.ofByteArray());
+        Deadline until = Deadline.in(requestTimeout.plus(BODY_GRACE_PERIOD));
         try {
-            // The client's own timeout covers only the headers. It distinguishes a connect failure from a late
-            // response.
-            return reader.apply(await(exchange, requestTimeout.plus(BODY_GRACE_PERIOD), url.toString()));
-        } catch (JacksonException e) {
-            throw new NoResponseException(url + ": unreadable response", Duration.ZERO, e);
-        } finally {
-            if (!exchange.isDone()) {
-                exchange.cancel(true);
+            HttpResponse<CompletableFuture<byte[]>> response = client(url).send(request, head -> new PendingBody());
+            try {
+                return new Received(response, new String(await(response.body(), until.left(), url.toString()), UTF_8));
+            } finally {
+                response.body().cancel(false);
             }
+        } catch (IOException | IllegalArgumentException e) {
+            security.tls().logIfHandshakeFailed(url, e);
+            throw new NoResponseException(url + ": " + e, Duration.ZERO, e);
+        } catch (InterruptedException e) {
+            throw interrupted(url.toString(), e);
         }
     }
 
@@ -194,24 +198,37 @@ final class CoordinatorHttp {
         } catch (ExecutionException e) {
             throw new NoResponseException(url + ": " + e.getCause(), Duration.ZERO, e.getCause());
         } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new NoResponseException(url + ": the thread was interrupted", Duration.ZERO, e);
+            throw interrupted(url, e);
         }
     }
 
-    private static <T> Response<T> read(HttpMethod method, HttpResponse<byte[]> response, Class<T> type) {
+    private static NoResponseException interrupted(String url, InterruptedException cause) {
+        Thread.currentThread().interrupt();
+        return new NoResponseException(url + ": the thread was interrupted", Duration.ZERO, cause);
+    }
+
+    private static <T> Response<T> read(Received received, Class<T> type) {
+        HttpResponse<?> response = received.head();
         if (!HttpStatusCode.valueOf(response.statusCode()).is2xxSuccessful()) {
-            throw toException(method, response.uri(), problem(response), header(response, HttpHeaders.RETRY_AFTER));
+            throw toException(
+                    HttpMethod.valueOf(response.request().method()),
+                    response.uri(),
+                    problem(received),
+                    header(response, HttpHeaders.RETRY_AFTER));
         }
-        T body = body(response, type);
+        T body = body(received, type);
         if (body == null) {
             throw new NoResponseException(response.uri() + ": empty response", Duration.ZERO, null);
         }
         return new Response<>(body, url(header(response, Headers.LEADER)));
     }
 
-    private static <T> @Nullable T body(HttpResponse<byte[]> response, Class<T> type) {
-        return response.body().length == 0 ? null : JSON.readValue(response.body(), type);
+    private static <T> @Nullable T body(Received received, Class<T> type) {
+        try {
+            return received.body().isEmpty() ? null : JSON.readValue(received.body(), type);
+        } catch (JacksonException e) {
+            throw new NoResponseException(received.head().uri() + ": unreadable response", Duration.ZERO, e);
+        }
     }
 
     private static @Nullable String header(HttpResponse<?> response, String name) {
@@ -236,10 +253,11 @@ final class CoordinatorHttp {
                 : new NoResponseException(message, duration(retryAfter), null);
     }
 
-    private static ProblemView problem(HttpResponse<byte[]> response) {
+    private static ProblemView problem(Received received) {
+        HttpResponse<?> response = received.head();
         if (StringUtils.startsWithIgnoreCase(
                 header(response, HttpHeaders.CONTENT_TYPE), MediaType.APPLICATION_PROBLEM_JSON_VALUE)) {
-            ProblemView problem = body(response, ProblemView.class);
+            ProblemView problem = body(received, ProblemView.class);
             if (problem != null && problem.type() != null) {
                 return problem;
             }
