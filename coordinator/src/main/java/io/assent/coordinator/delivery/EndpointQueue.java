@@ -166,7 +166,7 @@ final class EndpointQueue {
 
     private void startDrain() {
         synchronized (this) {
-            if (closed || draining) {
+            if (closed || draining || (backlog.isEmpty() && capacityListeners.isEmpty())) {
                 return;
             }
             draining = true;
