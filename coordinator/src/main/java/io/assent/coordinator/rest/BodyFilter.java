@@ -12,6 +12,7 @@ import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.core.Ordered;
 import org.springframework.core.annotation.Order;
 import org.springframework.stereotype.Component;
+import org.springframework.util.PatternMatchUtils;
 import org.springframework.web.filter.OncePerRequestFilter;
 import org.springframework.web.servlet.HandlerExceptionResolver;
 
@@ -20,17 +21,25 @@ import org.springframework.web.servlet.HandlerExceptionResolver;
 @Order(Ordered.HIGHEST_PRECEDENCE + 20)
 final class BodyFilter extends OncePerRequestFilter {
 
-    private final int limit;
+    /** Nodes size their requests to each other for this limit, so a lower one applies only to clients. */
+    private static final int MIN_INTERNAL_LIMIT = 1024 * 1024;
+
+    private static final String[] INTERNAL_PATHS = {"/v1/cluster/keys", "/v1/cluster/catalog", "/v1/acceptor/*"};
+
+    private final int configuredLimit;
     private final HandlerExceptionResolver problems;
 
     BodyFilter(LimitProperties limits, @Qualifier("handlerExceptionResolver") HandlerExceptionResolver problems) {
-        this.limit = Math.toIntExact(limits.body().toBytes());
+        this.configuredLimit = Math.toIntExact(limits.body().toBytes());
         this.problems = problems;
     }
 
     @Override
     protected void doFilterInternal(HttpServletRequest request, HttpServletResponse response, FilterChain chain)
             throws ServletException, IOException {
+        int limit = PatternMatchUtils.simpleMatch(INTERNAL_PATHS, request.getRequestURI())
+                ? Math.max(configuredLimit, MIN_INTERNAL_LIMIT)
+                : configuredLimit;
         long length = request.getContentLengthLong();
         // Read exactly the declared length if there is one. A larger limit allocates a 16 KB buffer per request.
         byte[] body =
