@@ -32,8 +32,8 @@ final class SlotTransfer {
 
     private static final Logger LOG = LoggerFactory.getLogger(SlotTransfer.class);
 
-    /** A key has at most 128 characters and the name of its client, so that a page fits into a log entry. */
-    private static final int PAGE_SIZE = 1_000;
+    private static final int PART_SIZE = 1_000;
+    private static final int PAGE_SIZE = 4_000;
 
     private final ClusterLayout layout;
     private final Logs logs;
@@ -85,7 +85,7 @@ final class SlotTransfer {
 
     private boolean export(Log source, SlotMove move) {
         while (source.leadership().ready()) {
-            SlotExport export = new SlotExport(move, source.state(), PAGE_SIZE);
+            SlotExport export = new SlotExport(move, source.state(), PART_SIZE, PAGE_SIZE);
             SlotPart part = export.released().orElse(null);
             if (part != null) {
                 sendAll(export, part);

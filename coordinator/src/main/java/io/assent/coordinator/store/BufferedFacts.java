@@ -8,11 +8,11 @@ import io.assent.protocol.state.RetainedFacts;
 import io.assent.protocol.state.SlotKey;
 import io.assent.protocol.state.SlotRange;
 import io.assent.protocol.state.TransactionStatus;
+import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
@@ -81,12 +81,16 @@ public final class BufferedFacts implements RetainedFacts {
 
     @Override
     public List<SlotKey> keys(SlotRange slots, @Nullable String after, int limit) {
-        SortedMap<String, SlotKey> newest = new TreeMap<>(SlotRange.KEY_ORDER);
+        Map<String, SlotKey> newest = new LinkedHashMap<>();
         find(facts -> {
             facts.keys(slots, after, limit).forEach(key -> newest.putIfAbsent(key.key(), key));
             return null; // Continues with the next layer.
         });
-        return newest.values().stream().limit(limit).toList();
+        // Each layer is sorted, so the sort only merges them.
+        return newest.values().stream()
+                .sorted(Comparator.comparing(SlotKey::key, SlotRange.KEY_ORDER))
+                .limit(limit)
+                .toList();
     }
 
     private <T> @Nullable T find(Function<RetainedFacts, @Nullable T> lookup) {

@@ -1,11 +1,13 @@
 package io.assent.protocol.cluster;
 
+import io.assent.protocol.TransactionId;
 import io.assent.protocol.state.Catalog.SlotMove;
 import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.LogRecord;
 import io.assent.protocol.state.SlotKey;
 import io.assent.protocol.state.SlotPart;
 import io.assent.protocol.state.SlotRange;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -15,12 +17,16 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The leader of the source repeats two steps. It sends the {@linkplain #page pages} of the part that it has
  * {@linkplain #released released} until the target has acquired that part, and then {@linkplain #nextRelease releases}
- * the next one. New keys in a part wait in between, so a part has only about one page of keys.
+ * the next one. New keys in a part wait in between, so a part is small.
  *
  * @param state the applied state of the source
+ * @param partSize the maximum number of keys in a part, unless a single slot has more
  * @param pageSize the maximum number of keys in a page
  */
-public record SlotExport(SlotMove move, GroupState state, int pageSize) {
+public record SlotExport(SlotMove move, GroupState state, int partSize, int pageSize) {
+
+    /** Lets a page fit into a log entry of 512 KB, however long its keys are. */
+    private static final int MAX_PAGE_BYTES = 400 * 1024;
 
     /** Returns the part of this move that the source released last, or empty if it has released none. */
     public Optional<SlotPart> released() {
@@ -39,8 +45,8 @@ public record SlotExport(SlotMove move, GroupState state, int pageSize) {
         if (from > move.slots().to() || (latest != null && latest.epoch() > move.epoch())) {
             return Optional.empty();
         }
-        List<SlotKey> keys = state.keys(new SlotRange(from, move.slots().to()), null, pageSize);
-        int to = keys.size() < pageSize
+        List<SlotKey> keys = state.keys(new SlotRange(from, move.slots().to()), null, partSize);
+        int to = keys.size() < partSize
                 ? move.slots().to()
                 : Math.max(from, SlotRange.slotOf(keys.getLast().key()) - 1);
         return Optional.of(new LogRecord.Released(new SlotPart(move.epoch(), new SlotRange(from, to))));
@@ -53,6 +59,13 @@ public record SlotExport(SlotMove move, GroupState state, int pageSize) {
      */
     public LogRecord.Imported page(SlotPart part, @Nullable String after) {
         List<SlotKey> keys = state.keys(part.slots(), after, pageSize);
+        int bytes = 0;
+        for (int count = 0; count < keys.size(); count++) {
+            bytes += Short.BYTES + keys.get(count).key().getBytes(StandardCharsets.UTF_8).length + TransactionId.LENGTH;
+            if (bytes > MAX_PAGE_BYTES) {
+                return new LogRecord.Imported(part, after, keys.subList(0, count), false);
+            }
+        }
         return new LogRecord.Imported(part, after, keys, keys.size() < pageSize);
     }
 }

@@ -11,6 +11,7 @@ import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.HomeHorizons;
 import io.assent.protocol.state.Horizon;
 import io.assent.protocol.state.LogRecord;
+import io.assent.protocol.state.LogRecordCodec;
 import io.assent.protocol.state.SlotPart;
 import io.assent.protocol.state.SlotRange;
 import java.util.ArrayList;
@@ -34,7 +35,7 @@ class SlotExportTest {
 
     private final GroupState source = founded(TestIds.GROUP, List.of(ALL));
     private final GroupState target = founded(9, List.of());
-    private final SlotExport export = new SlotExport(MOVE, source, 2);
+    private final SlotExport export = new SlotExport(MOVE, source, 2, 2);
 
     SlotExportTest() {
         IntStream.range(0, KEYS.size()).forEach(i -> begin(KEYS.get(i), i));
@@ -95,6 +96,19 @@ class SlotExportTest {
         source.apply(new LogRecord.Released(WHOLE), 1);
 
         assertThat(source.slots()).containsExactly(ALL);
+    }
+
+    @Test
+    void pagesOfLongKeysFitIntoALogEntryAndLoseNoKey() {
+        IntStream.range(KEYS.size(), 3_000).forEach(i -> begin("k".repeat(200) + i, i));
+        SlotExport large = new SlotExport(MOVE, source, 1_000, 4_000);
+
+        LogRecord.Imported first = large.page(WHOLE, null);
+        LogRecord.Imported second = large.page(WHOLE, first.keys().getLast().key());
+
+        assertThat(LogRecordCodec.encode(List.of(first))).hasSizeLessThan(512 * 1024);
+        assertThat(List.of(first.last(), second.last())).containsExactly(false, true);
+        assertThat(first.keys().size() + second.keys().size()).isEqualTo(3_000);
     }
 
     @Test

@@ -27,7 +27,7 @@ final class SlotCopy {
 
     /** Performs the next step at the source's leader, and returns whether the move is complete. */
     boolean advance(ChangingReplica source, Catalog.SlotMove move) {
-        SlotExport export = new SlotExport(move, source.state, PAGE_SIZE);
+        SlotExport export = new SlotExport(move, source.state, PAGE_SIZE, PAGE_SIZE);
         SlotPart part = export.released().orElse(null);
         if (part == null || part.equals(acquired)) {
             Optional<LogRecord.Released> next = export.nextRelease(part);
