@@ -11,6 +11,7 @@ import io.assent.benchmarks.load.ClosedLoop;
 import io.assent.benchmarks.load.HttpCalls;
 import io.assent.benchmarks.process.Control;
 import io.assent.benchmarks.process.CoordinatorCluster;
+import io.assent.benchmarks.process.KernelCounters;
 import io.assent.benchmarks.process.PeerProgram;
 import io.assent.benchmarks.process.Pinning;
 import io.assent.launcher.Polling;
@@ -168,15 +169,20 @@ final class TransferFixture implements AutoCloseable {
         }
     }
 
-    /** Returns the CPU microseconds of the processes that the transfer method involves. */
+    /** Returns the CPU microseconds of the processes that the transfer method involves, and the context switches. */
     private Map<String, Double> cpu(Approach approach) {
         Duration coordinators = approach == Approach.ASSENT ? cluster.cpu() : Duration.ZERO;
         Duration services = approach == Approach.JTA && jta != null ? jta.cpu() : banks.cpu();
         Duration servers = databases.stream().map(BankDatabase::cpu).reduce(Duration.ZERO, Duration::plus);
         return Map.of(
-                TransferSlice.COORDINATORS, micros(coordinators),
-                TransferSlice.SERVICES, micros(services),
-                TransferSlice.DATABASES, micros(servers));
+                TransferSlice.COORDINATORS,
+                micros(coordinators),
+                TransferSlice.SERVICES,
+                micros(services),
+                TransferSlice.DATABASES,
+                micros(servers),
+                TransferSlice.SWITCHES,
+                KernelCounters.contextSwitches());
     }
 
     private static double micros(Duration time) {

@@ -12,14 +12,17 @@ import java.util.Map;
  * @param coordinators the coordinators' CPU microseconds per transfer
  * @param services the CPU microseconds per transfer of the banks or the JTA process
  * @param databases the database servers' CPU microseconds per transfer
+ * @param switches the context switches per transfer on the whole machine, including the load generator's
  */
-record TransferSlice(double rate, double median, double coordinators, double services, double databases) {
+record TransferSlice(
+        double rate, double median, double coordinators, double services, double databases, double switches) {
 
-    /** The names of the probe counters, in CPU microseconds. */
+    /** The names of the probe counters. */
     static final String COORDINATORS = "coordinators";
 
     static final String SERVICES = "services";
     static final String DATABASES = "databases";
+    static final String SWITCHES = "switches";
 
     static TransferSlice of(Measured measured) {
         return new TransferSlice(
@@ -27,7 +30,8 @@ record TransferSlice(double rate, double median, double coordinators, double ser
                 measured.tally().latency().p50(),
                 measured.perTransaction(COORDINATORS),
                 measured.perTransaction(SERVICES),
-                measured.perTransaction(DATABASES));
+                measured.perTransaction(DATABASES),
+                measured.perTransaction(SWITCHES));
     }
 
     static TransferSlice of(
@@ -38,7 +42,8 @@ record TransferSlice(double rate, double median, double coordinators, double ser
                 done.median(),
                 0,
                 change(SERVICES, before, after) / count,
-                change(DATABASES, before, after) / count);
+                change(DATABASES, before, after) / count,
+                change(SWITCHES, before, after) / count);
     }
 
     private static double change(String name, Map<String, Double> before, Map<String, Double> after) {

@@ -72,6 +72,7 @@ public final class TransferStage {
                 "Transfers/s",
                 "p50 ms",
                 "core-us per transfer",
+                "Context switches",
                 "CPU share of coordinator / services / databases",
                 "Relative cost of Assent");
         measureEngines("Transfers on real databases", table, approaches, report, (engine, results) -> {
@@ -82,6 +83,7 @@ public final class TransferStage {
                             rounds.median(TransferSlice::rate),
                             rounds.median(TransferSlice::median),
                             rounds.withRange(TransferSlice::cost),
+                            rounds.median(TransferSlice::switches),
                             shares(rounds),
                             approach == Approach.ASSENT ? "" : results.cost(Approach.ASSENT, approach)));
             if (engine == Engine.POSTGRES) {
