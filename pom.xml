@@ -641,6 +641,9 @@
                                     <!-- The compiler's process is too short-lived to repay the optimising JIT compiler. -->
                                     <arg>-J-XX:TieredStopAtLevel=1</arg>
                                     <arg>-J-XX:+UseSerialGC</arg>
+                                    <arg>-J-XX:MetaspaceSize=256m</arg>
+                                    <arg>-J-XX:+IgnoreUnrecognizedVMOptions</arg>
+                                    <arg>-J-XX:+UseTransparentHugePages</arg>
                                     <!-- Guava inside Error Prone uses Unsafe; JDK 24 and later would warn on every build. -->
                                     <arg>-J-Dsun.misc.unsafe.memory.access=allow</arg>
                                     <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>

@@ -16,6 +16,7 @@ import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 
 /** Tests that a restarted coordinator serves finished transactions and their events from its history file. */
+@SystemTest
 class HistoryIT {
 
     private static final Duration TIMEOUT = Duration.ofMinutes(1);

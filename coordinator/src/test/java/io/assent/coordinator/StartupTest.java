@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.assent.coordinator.node.StartupRefusedException;
+import io.assent.protocol.SystemTest;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -17,6 +18,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 
 /** Tests which properties a node accepts at startup, and the messages with which it rejects the others. */
 @ExtendWith(OutputCaptureExtension.class)
+@SystemTest
 class StartupTest {
 
     private static final String SECRET = "--assent.security.secret=0123456789abcdef0123456789abcdef";

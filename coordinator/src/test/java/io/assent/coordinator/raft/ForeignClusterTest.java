@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.assent.coordinator.raft.LogCluster.Node;
+import io.assent.protocol.SystemTest;
 import io.assent.protocol.state.LogRecord;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -26,6 +27,7 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
 /** Tests a node that listens at an address to which another cluster still sends its log. */
+@SystemTest
 class ForeignClusterTest {
 
     @TempDir

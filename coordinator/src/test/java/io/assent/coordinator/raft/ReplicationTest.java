@@ -13,6 +13,7 @@ import io.assent.coordinator.leader.Log.Replica;
 import io.assent.coordinator.leader.Log.Role;
 import io.assent.coordinator.raft.LogCluster.Node;
 import io.assent.protocol.Member;
+import io.assent.protocol.SystemTest;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.Vote;
 import io.assent.protocol.state.ApplyResult;
@@ -43,6 +44,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests replication and changes of leader in a shared cluster of three nodes and three groups. */
 @TestInstance(Lifecycle.PER_CLASS)
+@SystemTest
 class ReplicationTest {
 
     private LogCluster cluster;

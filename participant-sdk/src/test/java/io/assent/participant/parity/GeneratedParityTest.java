@@ -53,6 +53,7 @@ class GeneratedParityTest {
     }
 
     @Test
+    @SystemTest
     void programsMatchTransactionalOnH2() {
         compare(Arrangement::newH2Database, 1_200);
     }

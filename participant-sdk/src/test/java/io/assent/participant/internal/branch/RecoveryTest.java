@@ -20,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that a prepared branch looks up its outcome, and is completed during a shutdown or after the next startup. */
 @Tag("P8")
+@SystemTest
 class RecoveryTest {
 
     private static final String EARLY_LOOKUP = "assent.participant.lookup.after=200ms";

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.assent.participant.StartupRefusedException;
 import io.assent.protocol.Member;
+import io.assent.protocol.SystemTest;
 import io.assent.protocol.TransactionId;
 import jakarta.persistence.EntityManagerFactory;
 import java.nio.file.Path;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests that Hibernate's caches do not expose uncommitted work. Hibernate fills them at its own commit, which in a
  * branch precedes the outcome.
  */
+@SystemTest
 class SecondLevelCacheTest {
 
     private static final String EVICT = "assent.participant.second-level-cache=evict";

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.assent.participant.DatabaseGuard;
+import io.assent.protocol.SystemTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -43,6 +44,7 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>The system properties {@code assent.test.crash-images} and {@code assent.test.tables} take more copies and make the
  * window wider; {@code assent.test.unguarded=true} shows what H2 does without the guard.
  */
+@SystemTest
 class CrashImageTest {
 
     private static final int IMAGES = Integer.getInteger("assent.test.crash-images", 12);
