@@ -432,10 +432,10 @@ public final class RaftNode implements Logs, Backups, ReplicaSets, AutoCloseable
 
     /**
      * Fails the node because Ratis has closed a group. Has no effect when that is expected: while the node is closing,
-     * and while a change of the cluster adds or removes the replica.
+     * after a failed start, and while a change of the cluster adds or removes the replica.
      */
     void failOnClosedGroup(Topology.Group group) {
-        if (!topology.placement(group).nodes().contains(topology.self())) {
+        if (server == null || !topology.placement(group).nodes().contains(topology.self())) {
             return;
         }
         fail(

@@ -129,6 +129,17 @@ class StartRefusalTest {
     }
 
     @Test
+    void failureToOpenALaterGroupIsNotReportedAsARemovalFromTheFirst() throws IOException {
+        cluster.stop(1);
+        Files.write(groupDirectory(1).resolve("current").resolve("raft-meta"), new byte[0]);
+        LogCluster.Node node = cluster.create(1, data);
+
+        assertRefused(node).withMessageContaining("vote of group 1 is lost");
+
+        assertThat(node.fatalErrors()).isEmpty();
+    }
+
+    @Test
     void startupFailsIfTheDataDirectoryIsInUseAndTheOwnerKeepsRunning() {
         assertRefused(cluster.create(1, data)).withMessageContaining("in use by another process");
 
