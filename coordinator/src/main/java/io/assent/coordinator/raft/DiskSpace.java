@@ -11,8 +11,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Monitors the free space in the data directory and reserves some of it with a ballast file.
  *
- * <p>On a completely full disk, Ratis would replace the file that holds its vote with an empty one, and the node could
- * never restart. Deleting the ballast first leaves room for that file while the node shuts down.
+ * <p>A node on a full disk must still persist a new term to transfer its leadership. Deleting the ballast first leaves
+ * room for that while the node shuts down.
  */
 final class DiskSpace {
 

@@ -202,6 +202,7 @@ final class RaftServerStarter {
         if (failure.isPresent()) {
             throw new IOException("Failed to open group " + log.group().number(), failure.get());
         }
+        VoteStorage.install(server.getDivision(log.id()), log::onLogFailed);
         log.open(server.getDivision(log.id()), crashHandler);
     }
 

@@ -5,6 +5,7 @@ import static io.assent.coordinator.raft.LogCluster.MAX_WAIT;
 import static io.assent.coordinator.raft.LogCluster.append;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.awaitility.Awaitility.await;
 
 import io.assent.coordinator.SmallDisks;
@@ -17,7 +18,9 @@ import io.assent.protocol.state.LogRecord;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.Map;
+import org.apache.ratis.server.storage.RaftStorageMetadata;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -91,6 +94,37 @@ class DiskFullTest {
         assertThatExceptionOfType(StartupRefusedException.class)
                 .isThrownBy(() -> refused.raft().start())
                 .withMessageContaining("is full");
+        removeFillers(cluster.dataDir(full));
+        cluster.start(full);
+        cluster.awaitSameState(0, cluster.commit(0).index());
+    }
+
+    @Test
+    void voteSurvivesIfAnotherProgramTakesTheSpaceOfTheBallast() throws IOException {
+        int full = cluster.pinLeader(0);
+        Node node = cluster.node(full);
+        fill(cluster.dataDir(full), 0);
+        await().atMost(MAX_WAIT).until(() -> !node.fatalErrors().isEmpty());
+        fill(cluster.dataDir(full), 0);
+        assertThatIOException().as("small files take the last blocks").isThrownBy(() -> {
+            for (int i = 0; i < 10_000; i++) {
+                Files.write(
+                        cluster.dataDir(full).resolve("filler-small-" + i),
+                        new byte[100],
+                        StandardOpenOption.CREATE,
+                        StandardOpenOption.SYNC);
+            }
+        });
+        String before = vote(full);
+
+        assertThatIOException()
+                .isThrownBy(() -> node.log(0)
+                        .division()
+                        .getRaftLog()
+                        .persistMetadata(RaftStorageMetadata.valueOf(term(full) + 1, null)));
+
+        assertThat(vote(full)).isEqualTo(before);
+        cluster.kill(full);
         removeFillers(cluster.dataDir(full));
         cluster.start(full);
         cluster.awaitSameState(0, cluster.commit(0).index());
