@@ -19,6 +19,7 @@ final class PendingBody implements BodySubscriber<CompletableFuture<byte[]>> {
 
     /** Returns the future content at once. Cancelling it closes the connection. */
     @Override
+    @SuppressWarnings("FutureReturnValueIgnored") // The caller waits for the inner future.
     public CompletionStage<CompletableFuture<byte[]>> getBody() {
         return CompletableFuture.completedFuture(bytes);
     }
