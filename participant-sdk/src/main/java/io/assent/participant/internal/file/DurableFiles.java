@@ -5,9 +5,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.security.DigestOutputStream;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -19,27 +17,19 @@ final class DurableFiles {
 
     private DurableFiles() {}
 
-    /**
-     * Writes a new file, and returns its checksum. The caller must sync the directory.
-     *
-     * @param template a file whose permissions the new one gets before it has any content, if that file exists
-     */
-    static String write(Path file, InputStream content, DataSize limit, Path template) throws IOException {
+    /** Fills an empty file, and returns its checksum. The caller must sync the directory. */
+    static String write(FileChannel channel, InputStream content, DataSize limit) throws IOException {
         MessageDigest digest = sha256();
-        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
-            if (isPosix(file) && Files.exists(template)) {
-                Files.setPosixFilePermissions(file, Files.getPosixFilePermissions(template));
-            }
-            OutputStream out = new DigestOutputStream(Channels.newOutputStream(channel), digest);
-            byte[] buffer = new byte[16 * 1024];
-            long size = 0;
-            for (int read = content.read(buffer); read >= 0; read = content.read(buffer)) {
-                size += read;
-                requireWithin(limit, size);
-                out.write(buffer, 0, read);
-            }
-            channel.force(true);
+
+        OutputStream out = new DigestOutputStream(Channels.newOutputStream(channel), digest);
+        byte[] buffer = new byte[16 * 1024];
+        long size = 0;
+        for (int read = content.read(buffer); read >= 0; read = content.read(buffer)) {
+            size += read;
+            requireWithin(limit, size);
+            out.write(buffer, 0, read);
         }
+        channel.force(true);
         return HexFormat.of().formatHex(digest.digest());
     }
 

@@ -5,10 +5,13 @@ import io.assent.participant.action.PermanentActionException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
@@ -64,17 +67,44 @@ public final class FileChanges implements ActionHandler<FileChanges.Change, File
         Path target = root.resolve(change.path());
         try {
             Path directory = Files.createDirectory(area.directoryOf(id));
-            // The real name lets the file system reject one that is too long or not permitted.
-            String checksum = content == null
-                    ? null
-                    : DurableFiles.write(
-                            directory.resolve(target.getFileName()), content.open(target), maxSize, target);
+            Path file = directory.resolve(target.getFileName());
+            boolean exists = exists(target);
+            if (exists) {
+                FilePermissions.requireReplaceable(target, directory);
+            }
+            if (content != null || !exists) {
+                // Only a file that is created in its directory gets that directory's group and default ACL. For the
+                // deletion of an absent file, it marks the change as applied.
+                Files.move(Files.createFile(temporaryFile(id, target)), file, StandardCopyOption.ATOMIC_MOVE);
+            }
+            String checksum = null;
+            if (content != null) {
+                try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
+                    if (exists) {
+                        FilePermissions.copy(target, file);
+                    }
+                    checksum = DurableFiles.write(channel, content.open(target), maxSize);
+                }
+            }
             DurableFiles.sync(directory);
             DurableFiles.sync(parentOf(directory));
             return new Staged(checksum);
         } catch (IOException e) {
             throw failure("stage", change, e);
         }
+    }
+
+    /** Unlike {@link Files#exists}, this fails if the file system rejects the path. */
+    private static boolean exists(Path target) throws IOException {
+        try {
+            return Files.readAttributes(target, BasicFileAttributes.class).isRegularFile();
+        } catch (NoSuchFileException e) {
+            return false;
+        }
+    }
+
+    private static Path temporaryFile(UUID id, Path target) {
+        return target.resolveSibling(".assent-" + id);
     }
 
     /** Reads a file that is about to be updated. */
@@ -92,18 +122,13 @@ public final class FileChanges implements ActionHandler<FileChanges.Change, File
         try {
             Path file = area.directoryOf(id).resolve(target.getFileName());
             boolean deletes = staged.checksum() == null;
-            try {
-                Files.move(deletes ? target : file, deletes ? file : target, StandardCopyOption.ATOMIC_MOVE);
-            } catch (NoSuchFileException e) {
-                boolean unapplied = deletes
-                        ? Files.exists(parentOf(file))
-                                && Files.notExists(file)
-                                && (Files.notExists(parentOf(target)) || Files.exists(target))
-                        : Files.exists(file);
-                if (unapplied) {
-                    throw e; // A directory is missing, or was until a moment ago. The change is retried.
-                }
-                requireApplied(change, target, staged);
+            boolean directory = Files.isDirectory(target);
+            if (directory && !deletes) {
+                throw new PermanentActionException("A directory has taken the name of the file \"" + change.path()
+                        + "\". Move the directory away, and retry the action.");
+            }
+            if (!deletes || !(directory || Files.exists(file))) {
+                rename(change, staged, file, target);
             }
             if (Files.exists(parentOf(target))) {
                 DurableFiles.sync(parentOf(target));
@@ -111,6 +136,23 @@ public final class FileChanges implements ActionHandler<FileChanges.Change, File
             area.remove(id);
         } catch (IOException e) {
             throw failure("replace", change, e);
+        }
+    }
+
+    private static void rename(Change change, Staged staged, Path file, Path target) throws IOException {
+        boolean deletes = staged.checksum() == null;
+        try {
+            Files.move(deletes ? target : file, deletes ? file : target, StandardCopyOption.ATOMIC_MOVE);
+        } catch (NoSuchFileException e) {
+            boolean unapplied = deletes
+                    ? Files.exists(parentOf(file))
+                            && Files.notExists(file)
+                            && (Files.notExists(parentOf(target)) || Files.exists(target))
+                    : Files.exists(file);
+            if (unapplied) {
+                throw e; // A directory is missing, or was until a moment ago. The change is retried.
+            }
+            requireApplied(change, target, staged);
         }
     }
 
@@ -131,6 +173,10 @@ public final class FileChanges implements ActionHandler<FileChanges.Change, File
     @Override
     public void cancel(UUID id, Change change) {
         try {
+            Path temporary = temporaryFile(id, root.staging().resolveSibling(change.path()));
+            if (Files.exists(temporary)) {
+                Files.delete(temporary);
+            }
             area.remove(id);
         } catch (IOException e) {
             throw failure("discard the change of", change, e);

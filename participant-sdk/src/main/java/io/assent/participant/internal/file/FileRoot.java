@@ -3,16 +3,22 @@ package io.assent.participant.internal.file;
 import io.assent.participant.StartupRefusedException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Objects;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The directory that holds the transactional files. It rejects paths that would leave it. */
 public final class FileRoot {
 
     private static final String STAGING = ".assent";
     private static final int MAX_PATH_LENGTH = 1024;
+    private static final Path MOUNTS = Path.of("/proc/self/mounts");
+    private static final Logger LOG = LoggerFactory.getLogger(FileRoot.class);
 
     private final Path root;
 
@@ -21,11 +27,28 @@ public final class FileRoot {
         try {
             root = (Files.isDirectory(directory) ? directory : Files.createDirectories(directory)).toRealPath();
             Files.createDirectories(root.resolve(STAGING));
+            if (Files.isReadable(MOUNTS)
+                    && cachesLookups(root, Files.readAllLines(MOUNTS, StandardCharsets.ISO_8859_1))) {
+                LOG.warn(
+                        "assent.files.root is on NFS, whose cache can hide a file that another instance has just"
+                                + " changed. Mount the volume with lookupcache=none: directory={}",
+                        root);
+            }
         } catch (IOException e) {
             throw new StartupRefusedException(
                     "Unable to use the directory in assent.files.root: " + e + ".",
                     "Set the property to a directory in which this process may create files.");
         }
+    }
+
+    /** Returns whether the last mount that covers the directory is NFS with a cache of directory entries. */
+    static boolean cachesLookups(Path directory, List<String> mounts) {
+        return mounts.reversed().stream()
+                .map(line -> line.split(" ", -1))
+                .filter(mount -> mount.length > 3
+                        && (mount[1].equals("/") || (directory + "/").startsWith(mount[1].replace("\\040", " ") + "/")))
+                .limit(1)
+                .anyMatch(mount -> mount[2].startsWith("nfs") && !mount[3].contains("lookupcache=none"));
     }
 
     /** Returns the directory below which changes are staged. */
@@ -72,8 +95,9 @@ public final class FileRoot {
         if (Files.exists(target) && !Files.isRegularFile(target)) {
             throw invalid(path, "names a directory or a special file", "Pass the path of a regular file");
         }
-        if (!Files.isWritable(parent)) {
-            throw invalid(path, "is in a directory that this process may not change", "Correct its permissions");
+        if (!Files.isWritable(parent) || !Files.isReadable(parent)) {
+            throw invalid(
+                    path, "is in a directory that this process may not read and change", "Correct its permissions");
         }
         if (!isOnStagingFileSystem(Files.exists(target) ? target : parent)) {
             throw invalid(
