@@ -44,6 +44,6 @@ class OrderEvents {
     /** Retries failed deliveries, and those that a crash has interrupted. */
     @Scheduled(fixedDelayString = "2s")
     void resubmit() {
-        failed.resubmit(ResubmissionOptions.defaults().withMaxInFlight(100));
+        failed.resubmit(ResubmissionOptions.defaults().withBatchSize(Integer.MAX_VALUE));
     }
 }

@@ -4,6 +4,8 @@ import io.assent.participant.internal.spring.AbortedPublications;
 import io.assent.participant.internal.spring.BranchWork;
 import io.assent.participant.internal.spring.ExternalizedEvents;
 import io.assent.participant.internal.spring.UnitsOfWork;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.binder.MeterBinder;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -16,11 +18,17 @@ import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
+import org.springframework.boot.health.autoconfigure.contributor.ConditionalOnEnabledHealthIndicator;
+import org.springframework.boot.health.contributor.Health;
+import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Role;
 import org.springframework.modulith.events.EventExternalizationConfiguration;
 import org.springframework.modulith.events.EventPublication.Status;
 import org.springframework.modulith.events.core.EventPublicationRegistry;
+import org.springframework.modulith.events.core.EventPublicationRepository;
 import org.springframework.modulith.events.core.Staleness;
 import org.springframework.util.function.SingletonSupplier;
 
@@ -68,5 +76,46 @@ public final class ModulithAutoConfiguration {
                         + " FailedEventPublications.resubmit from a @Scheduled method.");
             }
         });
+    }
+
+    /** A publication that keeps failing alternates between these two states. */
+    private static int countUndelivered(EventPublicationRepository events) {
+        return events.countByStatus(Status.FAILED) + events.countByStatus(Status.RESUBMITTED);
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(MeterBinder.class)
+    @ConditionalOnSingleCandidate(EventPublicationRepository.class)
+    static final class Metrics {
+
+        @Bean
+        MeterBinder assentEventMetrics(ObjectProvider<EventPublicationRepository> events) {
+            return registry -> Gauge.builder(
+                            "assent.participant.events.undelivered", () -> countUndelivered(events.getObject()))
+                    .description("Event publications that have failed and are not delivered yet")
+                    .register(registry);
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass({HealthIndicator.class, ConditionalOnEnabledHealthIndicator.class})
+    @ConditionalOnSingleCandidate(EventPublicationRepository.class)
+    @ConditionalOnEnabledHealthIndicator("assent")
+    static final class HealthComponent {
+
+        /** Never DOWN, because all instances share the registry. */
+        @Bean
+        HealthIndicator assentEventsHealthIndicator(EventPublicationRepository events) {
+            return () -> {
+                try {
+                    int undelivered = countUndelivered(events);
+                    return (undelivered == 0 ? Health.up() : Health.unknown())
+                            .withDetail("undelivered", undelivered)
+                            .build();
+                } catch (RuntimeException e) {
+                    return Health.unknown().withException(e).build();
+                }
+            };
+        }
     }
 }

@@ -10,13 +10,18 @@ import io.assent.participant.TransactionContext;
 import io.assent.participant.WorkOutsideBranchException;
 import io.assent.protocol.SystemTest;
 import io.assent.protocol.TransactionId;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.binder.MeterBinder;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AutoClose;
@@ -29,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.springframework.beans.factory.annotation.Qualifier;
+import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Bean;
@@ -118,6 +124,7 @@ class EventPublicationTest {
 
         @ApplicationModuleListener
         public void on(Sold event) {
+            Assert.state(!event.id().startsWith("undeliverable"), "The topic does not exist");
             Assert.state(!attempted.add(event.id()) || !event.id().startsWith("failing"), "The broker is unavailable");
             received.add(event.id());
         }
@@ -293,6 +300,28 @@ class EventPublicationTest {
         service.bean(FailedEventPublications.class).resubmit(ResubmissionOptions.defaults());
 
         awaitReceived("failing");
+    }
+
+    @Test
+    @SystemTest
+    void undeliverableEventsAreReportedAndDoNotHoldBackLaterOnes() {
+        HealthIndicator health = service.context().getBean("assentEventsHealthIndicator", HealthIndicator.class);
+        MeterRegistry meters = new SimpleMeterRegistry();
+        service.context().getBean("assentEventMetrics", MeterBinder.class).bindTo(meters);
+        assertThat(health.health().getStatus()).hasToString("UP");
+        service.commit(() -> IntStream.range(0, 100).forEach(i -> publish("undeliverable-" + i)));
+        service.commit(() -> publish("failing once"));
+        RunningService.eventually().until(this::publications, Collections.nCopies(101, "FAILED")::equals);
+
+        service.bean(FailedEventPublications.class)
+                .resubmit(ResubmissionOptions.defaults().withBatchSize(Integer.MAX_VALUE));
+
+        RunningService.eventually().until(this::publications, Collections.nCopies(100, "FAILED")::equals);
+        assertThat(health.health().getStatus()).hasToString("UNKNOWN");
+        assertThat(meters.get("assent.participant.events.undelivered").gauge().value())
+                .isEqualTo(100);
+        service.shop().update("DELETE FROM event_publication");
+        awaitReceived("failing once");
     }
 
     @Test
