@@ -64,6 +64,7 @@ final class BranchSession implements BranchAccess {
     private @Nullable BranchConnection first;
     private @Nullable Runnable onRelease;
     private @Nullable Savepoint attempt;
+    private final SavepointSeal seal = new SavepointSeal();
     private @Nullable ReadModifyWrite readModifyWrite;
 
     private BranchSession(Supplier<Connection> target, DatabaseTraits traits, @Nullable ReadContext reading) {
@@ -172,7 +173,9 @@ final class BranchSession implements BranchAccess {
             if (method.getName().equals("setSchema") || method.getName().equals("setCatalog")) {
                 settings().saveSchema();
             }
-            return JdbcProxies.forward(target.get(), method, args);
+            Object result = JdbcProxies.forward(target.get(), method, args);
+            seal.check(method, args, result).ifPresent(this::recordViolation);
+            return result;
         });
     }
 
@@ -388,6 +391,11 @@ final class BranchSession implements BranchAccess {
         } else {
             onRelease = action;
         }
+    }
+
+    @Override
+    public void sealSavepoints(String reason) {
+        seal.apply(reason);
     }
 
     @Override

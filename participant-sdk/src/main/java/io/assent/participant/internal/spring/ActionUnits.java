@@ -93,9 +93,20 @@ public final class ActionUnits {
      */
     public @Nullable Object inWritingUnit(String action, Function<WritingUnit, @Nullable Object> work) {
         requireWritingContext(action);
-        return units.isBetweenUnits()
-                ? inNewUnit(action, units.participants().main().orElseThrow(), work)
-                : work.apply(writingUnit(action, units.active()));
+        if (units.isBetweenUnits()) {
+            return inNewUnit(action, units.participants().main().orElseThrow(), work);
+        }
+        WritingUnit writing = writingUnit(action, units.active());
+        Object result = work.apply(writing);
+        for (UnitOfWork other : units.all()) {
+            if (other != writing.unit) {
+                other.access()
+                        .sealSavepoints("a rollback to a savepoint cannot undo the action \"" + action
+                                + "\", which was recorded in the database of \"" + writing.participant()
+                                + "\". Run the action outside that database's methods");
+            }
+        }
+        return result;
     }
 
     /**

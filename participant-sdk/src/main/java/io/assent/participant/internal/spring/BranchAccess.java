@@ -44,6 +44,9 @@ public interface BranchAccess {
     /** Runs the action once the transaction manager has released its connection. */
     void whenReleased(Runnable action);
 
+    /** Makes a rollback to any existing savepoint a {@linkplain #violation violation}, with the given reason. */
+    void sealSavepoints(String reason);
+
     /** Marks the point to which {@link #undoAttempt} returns. */
     void beginAttempt();
 
