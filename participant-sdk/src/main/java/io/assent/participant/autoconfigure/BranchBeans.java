@@ -3,6 +3,7 @@ package io.assent.participant.autoconfigure;
 import io.assent.participant.BranchResource;
 import io.assent.participant.CoordinatorClient;
 import io.assent.participant.Ledger;
+import io.assent.participant.internal.action.UnhandledActions;
 import io.assent.participant.internal.advice.SpringTransactions;
 import io.assent.participant.internal.branch.BranchDrain;
 import io.assent.participant.internal.branch.BranchRecovery;
@@ -23,6 +24,7 @@ import io.assent.participant.internal.spring.BranchWork;
 import io.assent.participant.internal.spring.ResourceBinding;
 import io.assent.participant.internal.spring.UnitsOfWork;
 import java.net.URI;
+import java.sql.SQLException;
 import java.util.Optional;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.util.function.SingletonSupplier;
@@ -74,8 +76,18 @@ final class BranchBeans extends ParticipantBeans.Registrar {
                 own.shared(CoordinatorClient.class));
     }
 
-    private static ParticipantMessages messages(ParticipantBeans own) {
-        CommitGate gate = own.has(CommitGate.class) ? own.get(CommitGate.class) : CommitGate.OPEN;
+    private static CommitGate gate(ParticipantBeans own) throws SQLException {
+        if (own.has(CommitGate.class)) {
+            return own.get(CommitGate.class);
+        }
+        ParticipantDatabase.Opened tables = own.get(ParticipantDatabase.Opened.class);
+        return own.get(ParticipantDatabase.class).hasJournal()
+                ? new UnhandledActions(tables.journal())
+                : CommitGate.OPEN;
+    }
+
+    private static ParticipantMessages messages(ParticipantBeans own) throws SQLException {
+        CommitGate gate = gate(own);
         own.get(Branches.class).delayCallbacksBy(gate);
         return new MessageHandler(
                 own.get(Branches.class),

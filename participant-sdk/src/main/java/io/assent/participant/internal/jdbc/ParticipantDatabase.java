@@ -45,7 +45,7 @@ public final class ParticipantDatabase implements AutoCloseable {
      * @param resource its branches
      * @param ledger its incarnations and horizons
      * @param access creates the access of a unit of work to its branch
-     * @param journal its actions, usable only after {@link ParticipantDatabase#prepareJournal}
+     * @param journal its actions, usable only if their tables exist
      * @param waits the waits of its branches
      */
     public record Opened(
@@ -130,6 +130,11 @@ public final class ParticipantDatabase implements AutoCloseable {
     /** Returns whether the participant's tables exist. */
     public boolean hasTables() throws SQLException {
         return Schema.existsIn(pool.spares());
+    }
+
+    /** Returns whether the tables of the action journal exist. */
+    public boolean hasJournal() throws SQLException {
+        return Schema.actionsExistIn(pool.spares());
     }
 
     /**

@@ -80,6 +80,23 @@ public enum Schema {
         }
     }
 
+    /** Returns whether the action journal exists. */
+    static boolean actionsExistIn(DataSource dataSource) throws SQLException {
+        try (Connection connection = dataSource.getConnection()) {
+            try {
+                probe(connection, "assent_action");
+                return true;
+            } catch (SQLException e) {
+                if (!String.valueOf(e.getSQLState()).startsWith("42")) {
+                    throw e; // Only class 42 reports a table that is missing or not accessible.
+                }
+                return false;
+            } finally {
+                rollBack(connection);
+            }
+        }
+    }
+
     /** Returns whether all tables exist, because a participant or a migration tool has created them. */
     static boolean existsIn(DataSource dataSource) throws SQLException {
         try (Connection connection = dataSource.getConnection()) {
