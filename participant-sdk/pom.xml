@@ -164,6 +164,16 @@
             <optional>true</optional>
         </dependency>
         <dependency>
+            <groupId>io.lettuce</groupId>
+            <artifactId>lettuce-core</artifactId>
+            <optional>true</optional>
+        </dependency>
+        <dependency>
+            <groupId>org.springframework.boot</groupId>
+            <artifactId>spring-boot-cache</artifactId>
+            <optional>true</optional>
+        </dependency>
+        <dependency>
             <groupId>org.springframework.modulith</groupId>
             <artifactId>spring-modulith-events-core</artifactId>
             <optional>true</optional>
@@ -372,16 +382,6 @@
                 <dependency>
                     <groupId>io.vavr</groupId>
                     <artifactId>vavr</artifactId>
-                    <scope>test</scope>
-                </dependency>
-                <dependency>
-                    <groupId>org.springframework</groupId>
-                    <artifactId>spring-context-support</artifactId>
-                    <scope>test</scope>
-                </dependency>
-                <dependency>
-                    <groupId>io.lettuce</groupId>
-                    <artifactId>lettuce-core</artifactId>
                     <scope>test</scope>
                 </dependency>
                 <dependency>

@@ -181,10 +181,14 @@ class ActionAutoConfigurationTest {
             Actions actions = context.getBean(Actions.class);
             assertThatIllegalArgumentException()
                     .isThrownBy(() -> actions.run(context.getBean(Baskets.class), basket))
-                    .withMessageContaining("in the properties [items, note]");
+                    .withMessageContaining("value.items[] is a");
             assertThatIllegalArgumentException()
                     .isThrownBy(() -> actions.run(context.getBean(ItemLists.class), basket.getItems()))
                     .withMessageContaining("loses data");
+            basket.getItems().clear();
+            assertThatIllegalArgumentException()
+                    .isThrownBy(() -> actions.run(context.getBean(Baskets.class), basket))
+                    .withMessageContaining("value.text would be read back with other content");
         });
     }
 

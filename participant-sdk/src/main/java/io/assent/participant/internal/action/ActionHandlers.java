@@ -16,8 +16,8 @@ import tools.jackson.databind.JavaType;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The application's handler beans, by name. They are looked up after all singletons exist, because a handler may depend
- * on a bean that runs actions.
+ * The application's handler beans, by name or alias. They are looked up after all singletons exist, because a handler
+ * may depend on a bean that runs actions.
  */
 public final class ActionHandlers implements SmartInitializingSingleton {
 
@@ -25,7 +25,7 @@ public final class ActionHandlers implements SmartInitializingSingleton {
 
     private final ListableBeanFactory beans;
     private final List<ActionInterceptor> interceptors;
-    private final JsonMapper json = StoredType.newMapper();
+    private final JsonMapper json = JsonCodec.newMapper();
     private final SingletonSupplier<Map<String, NamedHandler>> byName = SingletonSupplier.of(this::findAll);
 
     /** Creates the registry of the handlers in this bean factory. */
@@ -64,7 +64,11 @@ public final class ActionHandlers implements SmartInitializingSingleton {
     private Map<String, NamedHandler> findAll() {
         Map<String, NamedHandler> found = new HashMap<>();
         for (String name : beans.getBeanNamesForType(ActionHandler.class)) {
-            found.put(name, describe(name));
+            NamedHandler handler = describe(name);
+            found.put(name, handler);
+            for (String alias : beans.getAliases(name)) {
+                found.put(alias, handler);
+            }
         }
         return Map.copyOf(found);
     }
@@ -90,8 +94,9 @@ public final class ActionHandlers implements SmartInitializingSingleton {
         return new NamedHandler(
                 name,
                 bean,
-                new StoredType(json, types[0], "The argument of the action \"" + name + "\""),
-                new StoredType(json, types[1], "The result of the action \"" + name + "\""),
+                new JsonCodec(json, types[0], "The argument of the action \"" + name + "\""),
+                new JsonCodec(json, types[1], "The result of the action \"" + name + "\""),
+                new CallerContext(beans),
                 interceptors);
     }
 

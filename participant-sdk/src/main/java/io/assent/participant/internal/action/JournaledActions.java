@@ -45,7 +45,7 @@ public final class JournaledActions implements ActionRunner {
     @SuppressWarnings({"unchecked", "NullAway"}) // The value is the one that this handler returned.
     public <A, R extends @Nullable Object> R run(ActionHandler<A, R> handler, A argument) {
         NamedHandler named = handlers.of(handler);
-        String json = named.writeArgument(argument);
+        String json = named.context().prependTo(named.writeArgument(argument));
         return (R) units.inWritingUnit(named.name(), unit -> reserveOutside(unit, named, json));
     }
 
@@ -71,11 +71,14 @@ public final class JournaledActions implements ActionRunner {
     /**
      * Runs an action in each branch of this service that may have changed data. Confirm is therefore called after the
      * last of these branches has committed. If the action cannot be recorded, the transaction aborts.
+     *
+     * @param check throws if the action could never complete
      */
-    public <A> void runInChangedBranches(ActionHandler<A, ?> handler, A argument) {
+    public <A> void runInChangedBranches(ActionHandler<A, ?> handler, A argument, Consumer<A> check) {
         NamedHandler named = handlers.of(handler);
         try {
-            String json = named.writeArgument(argument);
+            check.accept(argument);
+            String json = named.context().prependTo(named.writeArgument(argument));
             units.inEachChangedBranch(named.name(), unit -> reserveOutside(unit, named, json));
         } catch (RuntimeException e) {
             TransactionContext context = TransactionContext.current();

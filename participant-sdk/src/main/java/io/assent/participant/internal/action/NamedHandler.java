@@ -16,8 +16,9 @@ import org.jspecify.annotations.Nullable;
 record NamedHandler(
         String name,
         ActionHandler<Object, @Nullable Object> bean,
-        StoredType argumentType,
-        StoredType resultType,
+        JsonCodec argumentType,
+        JsonCodec resultType,
+        CallerContext context,
         List<ActionInterceptor> interceptors) {
 
     /**
@@ -46,15 +47,20 @@ record NamedHandler(
     }
 
     void confirm(UUID id, String argument, String result) {
-        call(0, Step.CONFIRM, id, () -> bean.confirm(id, readArgument(argument), resultType.read(result)));
+        call(
+                0,
+                Step.CONFIRM,
+                id,
+                () -> context.runWith(
+                        argument, () -> bean.confirm(id, readArgument(argument), resultType.read(result))));
     }
 
     void cancel(UUID id, String argument) {
-        call(0, Step.CANCEL, id, () -> bean.cancel(id, readArgument(argument)));
+        call(0, Step.CANCEL, id, () -> context.runWith(argument, () -> bean.cancel(id, readArgument(argument))));
     }
 
     private Object readArgument(String argument) {
-        return Objects.requireNonNull(argumentType.read(argument));
+        return Objects.requireNonNull(argumentType.read(CallerContext.argumentOf(argument)));
     }
 
     private void call(int next, Step step, UUID id, Runnable method) {

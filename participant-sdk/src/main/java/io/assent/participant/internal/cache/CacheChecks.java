@@ -3,6 +3,7 @@ package io.assent.participant.internal.cache;
 import io.assent.participant.StartupRefusedException;
 import io.assent.participant.internal.advice.AnnotationPointcuts;
 import java.lang.reflect.Method;
+import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -16,33 +17,31 @@ import org.springframework.cache.concurrent.ConcurrentMapCache;
 import org.springframework.cache.interceptor.CacheOperation;
 import org.springframework.cache.interceptor.CacheOperationSource;
 import org.springframework.cache.interceptor.CacheableOperation;
-import org.springframework.data.redis.cache.FixedDurationTtlFunction;
-import org.springframework.data.redis.cache.RedisCache;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
+import org.springframework.util.StringUtils;
 
 /** Fails the startup if a configured cache would grow without a limit, never be filled, or miss an invalidation. */
 public final class CacheChecks implements SmartInitializingSingleton {
 
     private static final ClassLoader LOADER = CacheChecks.class.getClassLoader();
-    private static final boolean REDIS =
-            ClassUtils.isPresent("org.springframework.data.redis.cache.RedisCache", LOADER);
+
     private static final boolean CAFFEINE = ClassUtils.isPresent("com.github.benmanes.caffeine.cache.Cache", LOADER);
 
     private final Set<String> names;
     private final ListableBeanFactory beans;
-    private final boolean requireLimits;
+    private final boolean active;
     private final CacheOperationSource operations = new AnnotationCacheOperationSource(false);
 
     /**
      * Creates the checks for the caches with these names.
      *
-     * @param requireLimits whether entries must expire or be limited in number
+     * @param active whether the SDK is active, so that the settings of the caches matter
      */
-    public CacheChecks(Set<String> names, ListableBeanFactory beans, boolean requireLimits) {
+    public CacheChecks(Set<String> names, ListableBeanFactory beans, boolean active) {
         this.names = Set.copyOf(names);
         this.beans = beans;
-        this.requireLimits = requireLimits;
+        this.active = active;
     }
 
     @Override
@@ -67,8 +66,15 @@ public final class CacheChecks implements SmartInitializingSingleton {
                     "no cache manager has it",
                     "Add @EnableCaching and spring-boot-starter-cache, and check the names in assent.cache.names.");
         }
-        for (Cache cache : caches.stream().flatMap(VersionedCache::parts).toList()) {
-            if (requireLimits && isUnlimited(cache)) {
+        if (active) {
+            caches.stream()
+                    .map(VersionedCache::versions)
+                    .forEach(versions -> versions.provider().checkForVersions(versions.cache()));
+        }
+        for (Cache cache : caches.stream()
+                .flatMap(both -> Stream.of(both.values(), both.versions().cache()))
+                .toList()) {
+            if (active && isUnlimited(cache)) {
                 throw unusable(
                         cache.getName(),
                         "its entries never expire, so invalidated ones would accumulate",
@@ -80,18 +86,8 @@ public final class CacheChecks implements SmartInitializingSingleton {
 
     private static boolean isUnlimited(Cache cache) {
         return cache instanceof ConcurrentMapCache
-                || REDIS && Redis.isUnlimited(cache)
+                || CacheProvider.of(cache).isUnlimited()
                 || CAFFEINE && Caffeine.isUnlimited(cache);
-    }
-
-    /** A separate class, which is loaded only if the library is present. */
-    private static final class Redis {
-
-        static boolean isUnlimited(Cache cache) {
-            return cache instanceof RedisCache redis
-                    && redis.getCacheConfiguration().getTtlFunction() instanceof FixedDurationTtlFunction fixed
-                    && !fixed.duration().isPositive();
-        }
     }
 
     /** A separate class, which is loaded only if the library is present. */
@@ -115,18 +111,32 @@ public final class CacheChecks implements SmartInitializingSingleton {
             return;
         }
         for (Method method : methods) {
-            for (CacheOperation operation : Objects.requireNonNullElse(
-                    operations.getCacheOperations(method, type), List.<CacheOperation>of())) {
+            Collection<CacheOperation> declared =
+                    Objects.requireNonNullElse(operations.getCacheOperations(method, type), List.of());
+            for (CacheOperation operation : declared) {
                 operation.getCacheNames().stream()
                         .filter(names::contains)
-                        .forEach(name -> checkOperation(name, operation, method, type));
+                        .forEach(name -> checkOperation(name, operation, declared.size() == 1, method, type));
             }
         }
     }
 
-    private static void checkOperation(String name, CacheOperation operation, Method method, Class<?> type) {
+    private static void checkOperation(
+            String name, CacheOperation operation, boolean alone, Method method, Class<?> type) {
         String where = type.getSimpleName() + "." + method.getName();
         if (operation instanceof CacheableOperation read) {
+            if (StringUtils.hasText(read.getUnless())) {
+                throw unusable(
+                        name,
+                        where + " uses unless, which Spring cannot combine with sync = true",
+                        "Remove unless. To skip null results, disable them in the cache manager.");
+            }
+            if (!alone || read.getCacheNames().size() > 1) {
+                throw unusable(
+                        name,
+                        where + " has several caches or operations, which Spring cannot combine with sync = true",
+                        "Use a separate method for each of them.");
+            }
             if (!read.isSync()) {
                 throw unusable(name, where + " would never fill it", "Add sync = true to its @Cacheable annotation.");
             }
@@ -138,7 +148,7 @@ public final class CacheChecks implements SmartInitializingSingleton {
         }
     }
 
-    private static StartupRefusedException unusable(String cache, String problem, String remedy) {
+    static StartupRefusedException unusable(String cache, String problem, String remedy) {
         return new StartupRefusedException("Unable to use the cache \"" + cache + "\": " + problem + ".", remedy);
     }
 }

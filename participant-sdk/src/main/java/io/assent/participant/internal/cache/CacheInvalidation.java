@@ -1,11 +1,16 @@
 package io.assent.participant.internal.cache;
 
 import io.assent.participant.action.ActionHandler;
+import io.assent.participant.internal.action.CallerContext;
 import java.util.UUID;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.cache.Cache;
 import org.springframework.cache.CacheManager;
+import org.springframework.dao.DataAccessException;
 
 /** The action that invalidates a cache entry after its transaction. It reserves nothing. */
 public final class CacheInvalidation implements ActionHandler<CacheInvalidation.Entry, @Nullable Void> {
@@ -21,16 +26,49 @@ public final class CacheInvalidation implements ActionHandler<CacheInvalidation.
      */
     record Entry(String manager, String cache, @Nullable String key) {}
 
-    private final BeanFactory beans;
+    private final ListableBeanFactory beans;
 
     /** Creates the handler for the cache managers among these beans. */
-    public CacheInvalidation(BeanFactory beans) {
+    public CacheInvalidation(ListableBeanFactory beans) {
         this.beans = beans;
+    }
+
+    /** Checks that the invalidation will reach the caller's entries, although it runs on another thread. */
+    void requireReachable(Versions own, Entry entry) {
+        try {
+            if (!own.isSharedWith(test -> holdsOnOtherThread(entry, test))) {
+                throw dependsOnThread(entry, null);
+            }
+        } catch (CompletionException e) {
+            throw e.getCause() instanceof DataAccessException unavailable
+                    ? unavailable
+                    : dependsOnThread(entry, e.getCause());
+        }
     }
 
     @Override
     public @Nullable Void reserve(UUID id, Entry entry) {
         return null;
+    }
+
+    private boolean holdsOnOtherThread(Entry entry, Predicate<Versions> test) {
+        AtomicBoolean holds = new AtomicBoolean();
+        new CallerContext(beans)
+                .rehearse(
+                        () -> holds.set(cacheOf(entry) instanceof VersionedCache other && test.test(other.versions())));
+        return holds.get();
+    }
+
+    private static IllegalStateException dependsOnThread(Entry entry, @Nullable Throwable cause) {
+        return new IllegalStateException(
+                "The cache \"" + entry.cache()
+                        + "\" depends on a value of the calling thread, such as the tenant, which its invalidation"
+                        + " after the commit would lack. Declare an ActionContext bean for that value.",
+                cause);
+    }
+
+    private @Nullable Cache cacheOf(Entry entry) {
+        return beans.getBean(entry.manager(), CacheManager.class).getCache(entry.cache());
     }
 
     @Override
@@ -45,9 +83,9 @@ public final class CacheInvalidation implements ActionHandler<CacheInvalidation.
     }
 
     private void invalidate(Entry entry) {
-        Cache cache = beans.getBean(entry.manager(), CacheManager.class).getCache(entry.cache());
+        Cache cache = cacheOf(entry);
         if (cache instanceof VersionedCache versioned) {
-            versioned.invalidateNow(entry.key());
+            versioned.versions().remove(entry.key());
         } else if (cache != null) {
             cache.invalidate(); // This instance no longer lists the cache, but others may.
         }

@@ -73,9 +73,12 @@ public final class CachePostProcessor implements BeanPostProcessor {
             }
 
             @Override
-            public void record(@Nullable String key) {
+            public void record(Versions own, @Nullable String key) {
                 ((JournaledActions) actions.get())
-                        .runInChangedBranches(handler.get(), new CacheInvalidation.Entry(managerName, name, key));
+                        .runInChangedBranches(
+                                handler.get(),
+                                new CacheInvalidation.Entry(managerName, name, key),
+                                entry -> handler.get().requireReachable(own, entry));
             }
         });
     }

@@ -1,15 +1,18 @@
 package io.assent.participant.internal.cache;
 
 import io.assent.participant.TransactionContext;
+import java.util.List;
 import java.util.Objects;
-import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.cache.Cache;
-import org.springframework.cache.interceptor.SimpleKey;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ClassUtils;
@@ -39,23 +42,28 @@ final class VersionedCache implements Cache {
         /** Returns whether this thread may have uncommitted changes that the cache must not hide or receive. */
         boolean isInDistributedTransaction();
 
-        /** Calls {@link VersionedCache#invalidateNow} after the distributed transaction has ended. */
-        void record(@Nullable String key);
+        /** Removes a version, or all if the key is null, after the distributed transaction has ended. */
+        void record(Versions versions, @Nullable String key);
     }
 
     private final Cache values;
-    private final Cache versions;
+    private final Versions versions;
+    private final CacheProvider provider;
     private final Invalidations invalidations;
 
     VersionedCache(Cache values, Cache versions, Invalidations invalidations) {
         this.values = values;
-        this.versions = versions;
+        this.versions = new Versions(versions);
+        this.provider = CacheProvider.of(values);
         this.invalidations = invalidations;
     }
 
-    /** Returns the two underlying caches. */
-    Stream<Cache> parts() {
-        return Stream.of(values, versions);
+    Cache values() {
+        return values;
+    }
+
+    Versions versions() {
+        return versions;
     }
 
     @Override
@@ -84,7 +92,7 @@ final class VersionedCache implements Cache {
     @SuppressWarnings("unchecked") // The caller knows the type, as with any cache.
     public <T> @Nullable T get(Object key, Callable<T> loader) {
         if (mayFill()) {
-            return values.get(versioned(key), loader);
+            return load(versioned(key), loader);
         }
         ValueWrapper cached = get(key);
         try {
@@ -101,13 +109,56 @@ final class VersionedCache implements Cache {
 
     @Override
     public <T> CompletableFuture<T> retrieve(Object key, Supplier<CompletableFuture<T>> loader) {
-        return mayFill() ? values.retrieve(versioned(key), loader) : loader.get();
+        if (!mayFill()) {
+            return loader.get();
+        }
+        AtomicReference<@Nullable CompletableFuture<T>> started = new AtomicReference<>();
+        return values.retrieve(versioned(key), () -> {
+                    CompletableFuture<T> loading = loader.get();
+                    started.set(loading);
+                    return loading;
+                })
+                .exceptionallyCompose(failure -> {
+                    CompletableFuture<T> loaded = started.get();
+                    boolean loadedNull =
+                            loaded != null && loaded.state() == Future.State.SUCCESS && loaded.resultNow() == null;
+                    return loadedNull ? Objects.requireNonNull(loaded) : CompletableFuture.failedFuture(failure);
+                });
+    }
+
+    /**
+     * A synchronized method cannot use {@code unless}, so a null that the cache rejects is returned without caching.
+     */
+    private <T> @Nullable T load(Object versioned, Callable<T> loader) {
+        AtomicBoolean loadedNull = new AtomicBoolean();
+        try {
+            return values.get(versioned, () -> {
+                T value = loader.call();
+                loadedNull.set(value == null);
+                return value;
+            });
+        } catch (IllegalArgumentException | ValueRetrievalException e) {
+            if (loadedNull.get()) {
+                return null;
+            }
+            throw e;
+        }
     }
 
     /** Returns the key under which the value is stored, or null if there is none or this thread must not read it. */
     private @Nullable Object readableKey(Object key) {
-        String version = invalidations.isInDistributedTransaction() ? null : versions.get(text(key), String.class);
-        return version == null ? null : new SimpleKey(version, key);
+        if (invalidations.isInDistributedTransaction()) {
+            return null;
+        }
+        StringBuilder all = new StringBuilder();
+        for (String text : texts(key)) {
+            String version = versions.find(text);
+            if (version == null) {
+                return null;
+            }
+            all.append(version);
+        }
+        return provider.valueKey(all.toString(), key);
     }
 
     /** A transaction may read its own changes, or a snapshot that is older than the version. */
@@ -116,13 +167,7 @@ final class VersionedCache implements Cache {
     }
 
     private Object versioned(Object key) {
-        String text = text(key);
-        ValueWrapper version = versions.get(text);
-        if (version == null) {
-            String created = UUID.randomUUID().toString();
-            version = Objects.requireNonNullElse(versions.putIfAbsent(text, created), () -> created);
-        }
-        return new SimpleKey(version.get(), key);
+        return provider.valueKey(texts(key).stream().map(versions::obtain).collect(Collectors.joining()), key);
     }
 
     @Override
@@ -138,17 +183,18 @@ final class VersionedCache implements Cache {
 
     @Override
     public void evict(Object key) {
-        invalidateAtCommit(text(key));
+        texts(key).forEach(this::invalidateAtCommit);
     }
 
     @Override
     public void clear() {
+        // The values become unreachable. Clearing them too would wait for loads in progress.
         invalidateAtCommit(null);
     }
 
     private void invalidateAtCommit(@Nullable String key) {
         if (invalidations.isInDistributedTransaction()) {
-            invalidations.record(key);
+            invalidations.record(versions, key);
             return;
         }
         // Another thread can load the old value again until a local transaction has committed.
@@ -157,31 +203,29 @@ final class VersionedCache implements Cache {
             TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
                 @Override
                 public void afterCompletion(int status) {
-                    invalidateNow(key);
+                    versions.remove(key);
                 }
             });
         }
-        invalidateNow(key);
+        versions.remove(key);
     }
 
-    /** Invalidates one key, or all keys if it is null. Unlike {@code evict} and {@code clear}, these calls block. */
-    void invalidateNow(@Nullable String key) {
-        if (key == null) {
-            // The values become unreachable. Clearing them too would wait for loads in progress.
-            versions.invalidate();
-        } else {
-            versions.evictIfPresent(key);
-        }
-    }
-
-    /** Returns a text that is the same for equal keys on all instances. Different keys may share one. */
-    private String text(Object key) {
-        if (!HAS_TEXT.get(key.getClass())) {
+    /**
+     * Returns the texts whose versions a key depends on. Different keys may share one. The converter's text is the one
+     * by which the cache tells keys apart, and instances with an earlier SDK know only that of {@code toString}.
+     */
+    private List<String> texts(Object key) {
+        Stream<String> own =
+                HAS_TEXT.get(key.getClass()) ? Stream.of(ObjectUtils.nullSafeToString(key)) : Stream.empty();
+        List<String> texts = Stream.concat(own, provider.convert(key).stream())
+                .map(text -> text.substring(0, Math.min(text.length(), MAX_KEY_LENGTH)))
+                .distinct()
+                .toList();
+        if (texts.isEmpty()) {
             throw new IllegalArgumentException("A key of the cache \"" + getName() + "\" is a "
                     + key.getClass().getName()
                     + ", which has no toString method. Use a string, a number or a record as the key.");
         }
-        String text = ObjectUtils.nullSafeToString(key);
-        return text.length() > MAX_KEY_LENGTH ? text.substring(0, MAX_KEY_LENGTH) : text;
+        return texts;
     }
 }

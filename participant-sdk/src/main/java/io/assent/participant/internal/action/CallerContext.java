@@ -1,0 +1,100 @@
+package io.assent.participant.internal.action;
+
+import io.assent.participant.action.ActionContext;
+import java.util.Iterator;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.springframework.beans.factory.ListableBeanFactory;
+import tools.jackson.core.json.JsonWriteFeature;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.ObjectNode;
+
+/**
+ * Stores the values of the {@link ActionContext} beans with an action, and restores them.
+ *
+ * <p>If there are any, they precede the argument as a line that consists of "@" and a JSON object. An earlier SDK
+ * cannot parse that, and so leaves the action to an instance that can.
+ */
+public final class CallerContext {
+
+    private static final String MARK = "@";
+    private static final int MAX_LENGTH = 16_384;
+    private static final JsonMapper JSON =
+            JsonMapper.builder().enable(JsonWriteFeature.ESCAPE_NON_ASCII).build();
+
+    private final ListableBeanFactory beans;
+
+    /** Creates an instance for the contexts among these beans. */
+    public CallerContext(ListableBeanFactory beans) {
+        this.beans = beans;
+    }
+
+    /** Returns the argument, preceded by this thread's values. */
+    String prependTo(String argument) {
+        ObjectNode values = JSON.createObjectNode();
+        beans.getBeansOfType(ActionContext.class)
+                .forEach((name, context) ->
+                        Optional.ofNullable(context.capture()).ifPresent(value -> values.put(name, value)));
+        if (values.isEmpty()) {
+            return argument;
+        }
+        String line = JSON.writeValueAsString(values);
+        if (line.length() > MAX_LENGTH) {
+            throw new IllegalArgumentException("The values of the ActionContext beans " + values.propertyNames()
+                    + " exceed " + MAX_LENGTH + " characters as JSON. Capture only an ID.");
+        }
+        return MARK + line + "\n" + argument;
+    }
+
+    /** Returns the argument of a stored text. */
+    static String argumentOf(String stored) {
+        return stored.startsWith(MARK) ? stored.substring(stored.indexOf('\n') + 1) : stored;
+    }
+
+    /** Runs the call with the values of a stored text. */
+    void runWith(String stored, Runnable call) {
+        if (!stored.startsWith(MARK)) {
+            call.run();
+            return;
+        }
+        AtomicBoolean completed = new AtomicBoolean();
+        JsonNode values = JSON.readTree(stored.substring(MARK.length(), stored.indexOf('\n')));
+        bind(values.properties().iterator(), () -> {
+            call.run();
+            completed.set(true);
+        });
+        if (!completed.get()) {
+            throw new IllegalStateException("One of the ActionContext beans " + values.propertyNames()
+                    + " did not run its call or caught its exception. Correct its method runWith.");
+        }
+    }
+
+    private void bind(Iterator<Map.Entry<String, JsonNode>> values, Runnable call) {
+        if (!values.hasNext()) {
+            call.run();
+            return;
+        }
+        Map.Entry<String, JsonNode> next = values.next();
+        if (!beans.containsBean(next.getKey())) {
+            throw new IllegalStateException("The action was stored with a value of the ActionContext bean \""
+                    + next.getKey() + "\", which this release lacks. Restore the bean, or keep that name as an alias.");
+        }
+        beans.getBean(next.getKey(), ActionContext.class)
+                .runWith(next.getValue().asString(), () -> bind(values, call));
+    }
+
+    /**
+     * Runs a call as an action of this thread would be confirmed: on another thread that has only the captured values.
+     *
+     * @throws java.util.concurrent.CompletionException if the call fails
+     */
+    public void rehearse(Runnable call) {
+        String stored = prependTo("");
+        CompletableFuture.runAsync(
+                        () -> runWith(stored, call), Thread.ofVirtual().inheritInheritableThreadLocals(false)::start)
+                .join();
+    }
+}

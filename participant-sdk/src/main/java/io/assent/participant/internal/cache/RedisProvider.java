@@ -1,0 +1,161 @@
+package io.assent.participant.internal.cache;
+
+import io.lettuce.core.ReadFrom;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.beans.DirectFieldAccessor;
+import org.springframework.cache.Cache;
+import org.springframework.cache.transaction.TransactionAwareCacheDecorator;
+import org.springframework.core.convert.ConversionException;
+import org.springframework.dao.DataAccessException;
+import org.springframework.data.redis.cache.BatchStrategies;
+import org.springframework.data.redis.cache.FixedDurationTtlFunction;
+import org.springframework.data.redis.cache.RedisCache;
+import org.springframework.data.redis.cache.RedisCacheConfiguration;
+import org.springframework.data.redis.cache.RedisCacheWriter;
+import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
+import org.springframework.data.redis.serializer.RedisSerializationContext.SerializationPair;
+import org.springframework.data.redis.util.ByteUtils;
+
+/**
+ * A cache of Spring Data Redis. This class is loaded only if that library is present.
+ *
+ * @param redis the cache itself, or null if a decorator of the application hides it
+ */
+record RedisProvider(RedisCacheWriter writer, @Nullable RedisCache redis) implements CacheProvider {
+
+    private static final int SCAN_BATCH_SIZE = 1_000;
+
+    static CacheProvider of(Cache cache) {
+        Cache target = cache instanceof TransactionAwareCacheDecorator decorator ? decorator.getTargetCache() : cache;
+        return target.getNativeCache() instanceof RedisCacheWriter writer
+                ? new RedisProvider(writer, target instanceof RedisCache redis ? redis : null)
+                : UNKNOWN;
+    }
+
+    @Override
+    public Optional<String> convert(Object key) {
+        try {
+            return settings()
+                    .map(RedisCacheConfiguration::getConversionService)
+                    .filter(service -> service.canConvert(key.getClass(), String.class))
+                    .map(service -> service.convert(key, String.class));
+        } catch (ConversionException e) {
+            return Optional.empty(); // An element of a collection has no converter.
+        }
+    }
+
+    /** Redis applies the key converters to the elements of a list, but not to those of a {@code SimpleKey}. */
+    @Override
+    public Object valueKey(String version, Object key) {
+        return List.of(version, key);
+    }
+
+    @Override
+    public Optional<Object> location() {
+        RedisCache cache = redis;
+        return cache == null || !isSprings(cache) || !hasPlainKeys(cache)
+                ? Optional.empty()
+                : connections().filter(RedisProvider::isSprings).map(factory -> List.of(factory, patternOf(cache)));
+    }
+
+    /** Returns the pattern of all keys of the cache. */
+    private static ByteBuffer patternOf(RedisCache cache) {
+        RedisCacheConfiguration settings = cache.getCacheConfiguration();
+        String prefix = settings.usePrefix() ? settings.getKeyPrefixFor(cache.getName()) : "";
+        return settings.getKeySerializationPair().write(prefix + "*");
+    }
+
+    private static boolean hasPlainKeys(RedisCache cache) {
+        return cache.getCacheConfiguration()
+                .getKeySerializationPair()
+                .write("*")
+                .equals(StandardCharsets.UTF_8.encode("*"));
+    }
+
+    /** Spring's writer does not expose its connection factory. */
+    private Optional<Object> connections() {
+        return Optional.of(writer)
+                .filter(RedisProvider::isSprings)
+                .map(DirectFieldAccessor::new)
+                .filter(fields -> fields.isReadableProperty("connectionFactory"))
+                .map(fields -> fields.getPropertyValue("connectionFactory"));
+    }
+
+    private static boolean isSprings(Object part) {
+        return part.getClass().getName().startsWith("org.springframework.data.redis.") && !AopUtils.isAopProxy(part);
+    }
+
+    /** Falls back to SCAN, because many servers deny the KEYS command that Spring uses by default. */
+    @Override
+    public void clear(Cache cache) {
+        try {
+            cache.invalidate();
+        } catch (DataAccessException e) {
+            RedisCache plain = redis;
+            if (plain == null || location().isEmpty()) {
+                throw e;
+            }
+            byte[] pattern = ByteUtils.getBytes(patternOf(plain));
+            writer.execute(connection ->
+                    BatchStrategies.scan(SCAN_BATCH_SIZE).cleanCache(connection, plain.getName(), pattern));
+        }
+    }
+
+    @Override
+    public boolean isUnlimited() {
+        return settings()
+                .filter(settings -> settings.getTtlFunction() instanceof FixedDurationTtlFunction fixed
+                        && !fixed.duration().isPositive())
+                .isPresent();
+    }
+
+    @Override
+    public void checkForVersions(Cache cache) {
+        if (settings()
+                .filter(settings -> !storesStrings(settings.getValueSerializationPair()))
+                .isPresent()) {
+            throw CacheChecks.unusable(
+                    cache.getName(),
+                    "its serializer cannot store strings",
+                    "Give it a configuration of its own with withCacheConfiguration, which serializes values with"
+                            + " RedisSerializer.string() and has a time to live.");
+        }
+        if (connections().orElse(null) instanceof LettuceConnectionFactory lettuce
+                && Lettuce.readsFromReplicas(lettuce)) {
+            throw CacheChecks.unusable(
+                    cache.getName(),
+                    "it reads from replicas, which can lag behind an invalidation",
+                    "Give its cache manager a connection factory with ReadFrom.UPSTREAM.");
+        }
+    }
+
+    private static boolean storesStrings(SerializationPair<Object> serializer) {
+        String version = UUID.randomUUID().toString();
+        try {
+            return version.equals(serializer.read(serializer.write(version)));
+        } catch (RuntimeException e) {
+            return false;
+        }
+    }
+
+    private Optional<RedisCacheConfiguration> settings() {
+        return Optional.ofNullable(redis).map(RedisCache::getCacheConfiguration);
+    }
+
+    /** A separate class, which is loaded only if the library is present. */
+    private static final class Lettuce {
+
+        static boolean readsFromReplicas(LettuceConnectionFactory factory) {
+            ReadFrom source = factory.getClientConfiguration().getReadFrom().orElse(ReadFrom.UPSTREAM);
+            return Stream.of(ReadFrom.UPSTREAM, ReadFrom.UPSTREAM_PREFERRED)
+                    .noneMatch(primary -> primary.getClass().isInstance(source));
+        }
+    }
+}

@@ -1,0 +1,31 @@
+package io.assent.participant.internal.cache;
+
+import io.micrometer.core.instrument.Tag;
+import io.micrometer.core.instrument.Tags;
+import io.micrometer.core.instrument.binder.MeterBinder;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.cache.metrics.CacheMeterBinderProvider;
+import org.springframework.boot.cache.metrics.CacheMetricsRegistrar;
+import org.springframework.cache.Cache;
+
+/** Gives a listed cache the metrics that Spring Boot would publish for the cache behind it. */
+public final class VersionedCacheMetrics implements CacheMeterBinderProvider<Cache> {
+
+    private final ObjectProvider<CacheMeterBinderProvider<?>> providers;
+
+    /** Creates a provider that delegates to the given ones, which may include itself. */
+    public VersionedCacheMetrics(ObjectProvider<CacheMeterBinderProvider<?>> providers) {
+        this.providers = providers;
+    }
+
+    @Override
+    public @Nullable MeterBinder getMeterBinder(Cache cache, Iterable<Tag> tags) {
+        if (!(cache instanceof VersionedCache versioned)) {
+            return null;
+        }
+        return registry -> new CacheMetricsRegistrar(
+                        registry, providers.stream().toList())
+                .bindCacheToRegistry(versioned.values(), Tags.of(tags).stream().toArray(Tag[]::new));
+    }
+}

@@ -1,0 +1,186 @@
+package io.assent.participant.resources;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.assent.participant.action.ActionHandler;
+import io.assent.participant.action.Actions;
+import io.assent.participant.internal.branch.ParticipantMessages;
+import io.assent.protocol.Member;
+import io.assent.protocol.SystemTest;
+import io.assent.protocol.TransactionId;
+import io.assent.protocol.message.Message;
+import io.assent.protocol.message.MessageBatch;
+import io.assent.protocol.message.MessageForm;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+import java.util.function.LongFunction;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.context.annotation.Bean;
+import org.springframework.core.io.ClassPathResource;
+import org.springframework.jdbc.datasource.init.ResourceDatabasePopulator;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.TransactionStatus;
+import org.springframework.transaction.support.TransactionTemplate;
+
+/** Tests actions that are completed on another thread or by another release of their service. */
+@SystemTest
+@ExtendWith(OutputCaptureExtension.class)
+class ActionReleaseTest {
+
+    private final String database = "spring.datasource.url=" + RunningService.newH2Database();
+
+    record Charge(long cents) {}
+
+    static class Payment implements ActionHandler<Charge, Void> {
+
+        final List<String> calls = new CopyOnWriteArrayList<>();
+
+        @Override
+        public Void reserve(UUID id, Charge charge) {
+            return null;
+        }
+
+        @Override
+        public void confirm(UUID id, Charge charge, Void result) {
+            calls.add("confirm " + charge.cents() + " for " + Tenant.current());
+        }
+
+        @Override
+        public void cancel(UUID id, Charge charge) {
+            calls.add("cancel " + charge.cents() + " for " + Tenant.current());
+        }
+    }
+
+    static class First {
+
+        @Bean
+        Payment payment() {
+            return new Payment();
+        }
+    }
+
+    static class Renamed {
+
+        @Bean({"charges", "payment"})
+        Payment charges() {
+            return new Payment();
+        }
+    }
+
+    private static void charge(RunningService service, long cents) {
+        service.bean(Actions.class).run(service.bean(Payment.class), new Charge(cents));
+    }
+
+    /** Leaves a committed and an aborted action, and returns the committed transaction. */
+    private TransactionId leavePending(Class<?>... beans) {
+        try (RunningService first = new RunningService(List.of(beans), database, "assent.actions.paused=true")) {
+            LongFunction<RunningService.Call> order = cents ->
+                    first.call(() -> Tenant.as("acme", () -> first.work().shopBranch(() -> charge(first, cents))));
+            order.apply(300).abort();
+            RunningService.Call committed = order.apply(700);
+            committed.commit();
+            return committed.transaction();
+        }
+    }
+
+    private List<String> callsOfRelease(Class<?>... beans) {
+        try (RunningService next = new RunningService(List.of(beans), database)) {
+            next.awaitActions();
+            return next.bean(Payment.class).calls;
+        }
+    }
+
+    @Test
+    void confirmAndCancelHaveTheCallersTenantAfterARestart() {
+        leavePending(First.class, Tenant.class);
+
+        assertThat(callsOfRelease(First.class, Tenant.class))
+                .containsOnly("confirm 700 for acme", "cancel 300 for acme");
+    }
+
+    @Test
+    void actionIsHeldWhileItsContextBeanIsMissing() {
+        leavePending(First.class, Tenant.class);
+
+        try (RunningService next = new RunningService(List.of(First.class), database)) {
+            RunningService.eventually()
+                    .until(() -> next.actions().stream().allMatch(action -> action.lastError() != null));
+
+            assertThat(next.bean(Payment.class).calls).isEmpty();
+            assertThat(next.actions().getFirst().lastError()).contains("ActionContext bean \"tenant\"");
+        }
+    }
+
+    @Test
+    void completesAnActionThatWasStoredWithItsContext() {
+        try (RunningService first = new RunningService(List.of(First.class), database, "assent.actions.paused=true")) {
+            new ResourceDatabasePopulator(new ClassPathResource("stored/action-context.sql"))
+                    .execute(first.shop().getDataSource());
+        }
+
+        assertThat(callsOfRelease(First.class, Tenant.class)).containsOnly("confirm 700 for acme");
+    }
+
+    @Test
+    void renamedHandlerCompletesTheActionsOfItsAlias() {
+        leavePending(First.class);
+
+        assertThat(callsOfRelease(Renamed.class)).containsOnly("confirm 700 for null", "cancel 300 for null");
+    }
+
+    @Test
+    @Tag("R6")
+    void releaseWithoutHandlersDoesNotAcknowledgeAnUnconfirmedAction(CapturedOutput output) {
+        TransactionId transaction = leavePending(First.class);
+        MessageBatch commit = new MessageBatch(
+                List.of(MessageForm.of(
+                        new Message.Commit(
+                                transaction,
+                                "shop",
+                                transaction.birthTerm(),
+                                List.of(Member.of("shop", "http://127.0.0.1:1/"))),
+                        0)),
+                null);
+
+        try (RunningService next = new RunningService(List.of(), database)) {
+            ParticipantMessages messages = next.bean(ParticipantMessages.class);
+
+            assertThat(messages.answer(commit).replies()).isEmpty();
+            assertThat(output).contains("handlers=[payment]");
+            next.shop().update("DELETE FROM assent_action");
+            RunningService.eventually()
+                    .until(() -> !messages.answer(commit).replies().isEmpty());
+        }
+    }
+
+    @Test
+    void rollbackToASavepointThatCannotUndoAnActionAbortsTheTransaction() {
+        try (RunningService service = new RunningService(List.of(First.class))) {
+            TransactionTemplate nested = new TransactionTemplate(service.bean(PlatformTransactionManager.class));
+            nested.setPropagationBehavior(TransactionDefinition.PROPAGATION_NESTED);
+            Consumer<Runnable> inBoth = work -> service.commit(
+                    () -> service.work().shop(() -> service.work().stock(work)));
+
+            inBoth.accept(() -> {
+                charge(service, 700);
+                nested.executeWithoutResult(TransactionStatus::setRollbackOnly);
+            });
+            assertThatThrownBy(() -> inBoth.accept(() -> nested.executeWithoutResult(status -> {
+                        charge(service, 300);
+                        status.setRollbackOnly();
+                    })))
+                    .hasMessageContaining("cannot undo the action \"payment\"");
+
+            service.awaitActions();
+            assertThat(service.bean(Payment.class).calls).containsOnly("confirm 700 for null", "cancel 300 for null");
+        }
+    }
+}

@@ -1,0 +1,349 @@
+package io.assent.participant.resources;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.assent.launcher.RedisServer;
+import io.assent.protocol.SystemTest;
+import io.lettuce.core.ReadFrom;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.boot.cache.metrics.CacheMeterBinderProvider;
+import org.springframework.boot.cache.metrics.CacheMetricsRegistrar;
+import org.springframework.boot.cache.metrics.RedisCacheMeterBinderProvider;
+import org.springframework.cache.Cache;
+import org.springframework.cache.CacheManager;
+import org.springframework.cache.annotation.Cacheable;
+import org.springframework.cache.annotation.EnableCaching;
+import org.springframework.cache.caffeine.CaffeineCacheManager;
+import org.springframework.cache.support.NoOpCacheManager;
+import org.springframework.context.annotation.Bean;
+import org.springframework.data.redis.cache.RedisCacheConfiguration;
+import org.springframework.data.redis.cache.RedisCacheManager;
+import org.springframework.data.redis.cache.RedisCacheWriter;
+import org.springframework.data.redis.connection.RedisConnection;
+import org.springframework.data.redis.connection.lettuce.LettuceClientConfiguration;
+import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
+import org.springframework.data.redis.serializer.JacksonJsonRedisSerializer;
+import org.springframework.data.redis.serializer.RedisSerializationContext.SerializationPair;
+
+/** Tests consistent caches with the settings and decorators that applications give to Redis. */
+@SystemTest
+@Tag("R9")
+class RedisSettingsTest {
+
+    private static final String LISTED = "assent.cache.names=items";
+    private static final RedisCacheConfiguration DEFAULTS = defaults();
+
+    @AutoClose("kill")
+    private static RedisServer redis;
+
+    @AutoClose("destroy")
+    private static LettuceConnectionFactory connections;
+
+    /** The cache manager of the next service. */
+    private static CacheManager manager;
+
+    private final String key = UUID.randomUUID().toString();
+
+    static class Caches {
+
+        @Bean
+        CacheManager caches() {
+            return manager;
+        }
+    }
+
+    /** A key that is masked in logs, and whose converter ignores spaces. */
+    record Card(String number) {
+        @Override
+        public String toString() {
+            return "*".repeat(number.length());
+        }
+
+        String digits() {
+            return number.replace(" ", "");
+        }
+    }
+
+    static class Conditional {
+
+        @Cacheable(cacheNames = "items", sync = true, unless = "#result == null")
+        public String find(String id) {
+            return id;
+        }
+    }
+
+    static class TwoNames {
+
+        @Cacheable(
+                cacheNames = {"items", "other"},
+                sync = true)
+        public String find(String id) {
+            return id;
+        }
+    }
+
+    @EnableCaching
+    static class Switchable {
+
+        @Cacheable(
+                cacheNames = "items",
+                key = "#id",
+                sync = true,
+                condition = "@environment.getProperty('items.cached') != 'false'")
+        public int find(String id, int stored) {
+            return stored;
+        }
+    }
+
+    @BeforeAll
+    static void startRedis(@TempDir Path directory) {
+        assumeTrue(RedisServer.isInstalled(), "skipped: needs the Debian package redis-server");
+        redis = new RedisServer(directory);
+        redis.start();
+        connections = new LettuceConnectionFactory("127.0.0.1", redis.port());
+        connections.start();
+    }
+
+    private static RedisCacheConfiguration defaults() {
+        return RedisCacheConfiguration.defaultCacheConfig().entryTtl(Duration.ofHours(1));
+    }
+
+    private static RedisCacheManager.RedisCacheManagerBuilder with(RedisCacheConfiguration settings) {
+        return RedisCacheManager.builder(RedisCacheWriter.create(connections, writer -> writer.immediateWrites()))
+                .cacheDefaults(settings);
+    }
+
+    private static RunningService start(CacheManager caches, Class<?>... more) {
+        manager = caches;
+        return new RunningService(
+                Stream.concat(Stream.of(Caches.class), Stream.of(more)).toList(), LISTED);
+    }
+
+    private static Cache items(RunningService service) {
+        return service.bean(CacheManager.class).getCache("items");
+    }
+
+    static Stream<CacheManager> managersByTenant() {
+        RedisCacheManager shared = with(DEFAULTS).build();
+        return Stream.of(
+                with(DEFAULTS.computePrefixWith(name -> Tenant.current() + ":" + name + ":"))
+                        .build(),
+                with(DEFAULTS.serializeKeysWith(SerializationPair.just(
+                                bytes -> UTF_8.decode(bytes).toString(),
+                                text -> UTF_8.encode(Tenant.current() + text))))
+                        .build(),
+                new ByTenant(shared),
+                new ByTenant(bounded()));
+    }
+
+    private static CacheManager bounded() {
+        CaffeineCacheManager caches = new CaffeineCacheManager();
+        caches.setCacheSpecification("maximumSize=100");
+        return caches;
+    }
+
+    private record ByTenant(CacheManager shared) implements CacheManager {
+
+        @Override
+        public Cache getCache(String name) {
+            return shared.getCache(Tenant.current() + "-" + name);
+        }
+
+        @Override
+        public Collection<String> getCacheNames() {
+            return List.of();
+        }
+    }
+
+    @ParameterizedTest
+    @MethodSource("managersByTenant")
+    void evictionForATenantIsRejectedUnlessItsContextIsCarried(CacheManager caches) {
+        try (RunningService service = start(caches)) {
+            assertThatThrownBy(() -> Tenant.as(
+                            "acme", () -> service.commit(() -> items(service).evict(key))))
+                    .hasMessageContaining("ActionContext");
+        }
+        try (RunningService service = start(caches, Tenant.class)) {
+            Tenant.as("acme", () -> {
+                items(service).get(key, () -> "old");
+                service.commit(() -> items(service).evict(key));
+                assertThat(items(service).get(key, () -> "new")).isEqualTo("new");
+            });
+        }
+    }
+
+    @Test
+    void randomKeysWithAConverterNeverReturnAnotherOrAnEvictedValue() {
+        RedisCacheConfiguration settings = defaults();
+        settings.configureKeyConverters(registry -> registry.addConverter(Card.class, String.class, Card::digits));
+        Map<String, Integer> changes = new HashMap<>();
+        Random random = new Random(1);
+        try (RunningService service = start(with(settings).build())) {
+            for (int i = 0; i < 200; i++) {
+                Card card = new Card(" ".repeat(random.nextInt(2)) + "1,:*[é".charAt(random.nextInt(6)));
+                if (random.nextInt(8) == 0) {
+                    changes.merge(card.digits(), 1, Integer::sum);
+                    service.commit(() -> items(service).evict(card));
+                }
+                String stored = card.digits() + changes.get(card.digits());
+                assertThat(items(service).get(card, () -> stored)).isEqualTo(stored);
+                assertThat(items(service).get(card, String.class)).isEqualTo(stored);
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void invalidationThatADecoratedWriterLosesIsRetried(boolean allEntries) {
+        AtomicBoolean loses = new AtomicBoolean(true);
+        ProxyFactory writer =
+                new ProxyFactory(RedisCacheWriter.create(connections, settings -> settings.immediateWrites()));
+        writer.addAdvice((MethodInterceptor)
+                call -> call.getMethod().getName().matches("evictIfPresent|invalidate") && loses.getAndSet(false)
+                        ? (Object) false
+                        : call.proceed());
+        try (RunningService service = start(new RedisCacheManager((RedisCacheWriter) writer.getProxy(), DEFAULTS))) {
+            items(service).get(key, () -> "old");
+
+            service.commit(
+                    allEntries ? items(service)::clear : () -> items(service).evict(key));
+
+            assertThat(items(service).get(key, () -> "new")).isEqualTo("new");
+        }
+    }
+
+    @Test
+    void cacheIsClearedAlthoughTheServerDeniesKeys() {
+        try (RunningService service = start(with(DEFAULTS).build());
+                RedisConnection admin = connections.getConnection()) {
+            items(service).get(key, () -> "old");
+            admin.execute("ACL", "SETUSER".getBytes(UTF_8), "default".getBytes(UTF_8), "-keys".getBytes(UTF_8));
+            try {
+                service.commit(items(service)::clear);
+            } finally {
+                admin.execute("ACL", "SETUSER".getBytes(UTF_8), "default".getBytes(UTF_8), "+keys".getBytes(UTF_8));
+            }
+
+            assertThat(items(service).get(key, () -> "new")).isEqualTo("new");
+        }
+    }
+
+    @Test
+    void nullResultIsReturnedIfTheCacheCannotStoreIt() {
+        try (RunningService service =
+                start(with(DEFAULTS.disableCachingNullValues()).build())) {
+            assertThat(items(service).<String>get(key, () -> null)).isNull();
+            assertThat(items(service)
+                            .retrieve(key, () -> CompletableFuture.completedFuture(null))
+                            .join())
+                    .isNull();
+            assertThat(items(service).get(key, () -> "found")).isEqualTo("found");
+        }
+    }
+
+    @Test
+    void evictionCommitsIfCachingIsSwitchedOff() {
+        try (RunningService service = start(new NoOpCacheManager())) {
+            assertThatNoException()
+                    .isThrownBy(() -> service.commit(() -> items(service).evict(key)));
+        }
+    }
+
+    @Test
+    void listedCacheKeepsItsMetrics() {
+        try (RunningService service =
+                start(with(DEFAULTS).enableStatistics().build(), RedisCacheMeterBinderProvider.class)) {
+            MeterRegistry meters = new SimpleMeterRegistry();
+            List<CacheMeterBinderProvider<?>> providers = new ArrayList<>();
+            service.context().getBeanProvider(CacheMeterBinderProvider.class).forEach(providers::add);
+            new CacheMetricsRegistrar(meters, providers).bindCacheToRegistry(items(service));
+
+            items(service).get(key, () -> "loaded");
+            items(service).get(key, () -> "loaded");
+
+            assertThat(meters.get("cache.gets")
+                            .tags("cache", "items", "result", "hit")
+                            .functionCounter()
+                            .count())
+                    .isEqualTo(1);
+        }
+    }
+
+    static Stream<Arguments> unusableSettings() {
+        LettuceConnectionFactory replicas = new LettuceConnectionFactory(
+                connections.getStandaloneConfiguration(),
+                LettuceClientConfiguration.builder()
+                        .readFrom(ReadFrom.REPLICA_PREFERRED)
+                        .build());
+        SerializationPair<Card> typed = SerializationPair.fromSerializer(new JacksonJsonRedisSerializer<>(Card.class));
+        return Stream.of(
+                Arguments.of(with(DEFAULTS.serializeValuesWith(typed)).build(), Object.class, "cannot store strings"),
+                Arguments.of(
+                        with(DEFAULTS.entryTtl(Duration.ZERO))
+                                .transactionAware()
+                                .build(),
+                        Object.class,
+                        "never expire"),
+                Arguments.of(
+                        RedisCacheManager.builder(replicas)
+                                .cacheDefaults(DEFAULTS)
+                                .build(),
+                        Object.class,
+                        "replicas"),
+                Arguments.of(with(DEFAULTS).build(), Conditional.class, "unless"),
+                Arguments.of(with(DEFAULTS).build(), TwoNames.class, "several caches"));
+    }
+
+    @ParameterizedTest
+    @MethodSource("unusableSettings")
+    void settingThatCannotWorkFailsTheStartup(CacheManager caches, Class<?> bean, String problem) {
+        assertThatThrownBy(() -> start(caches, bean).close()).hasMessageContaining(problem);
+    }
+
+    @Test
+    void noInstanceReadsAStaleValueDuringTheRolloutsThatFirstListACache() {
+        String[][] releases = {{}, {"items.cached=false"}, {"items.cached=false", LISTED}, {LISTED}};
+        manager = with(DEFAULTS).build();
+        List<Class<?>> beans = List.of(Caches.class, Switchable.class);
+        int stored = 0;
+        for (int step = 1; step < releases.length; step++) {
+            try (RunningService old = new RunningService(beans, releases[step - 1]);
+                    RunningService next = new RunningService(beans, releases[step])) {
+                for (RunningService writer : List.of(old, next, old)) {
+                    stored++;
+                    writer.commit(() -> items(writer).evict(key));
+                    assertThat(old.bean(Switchable.class).find(key, stored)).isEqualTo(stored);
+                    assertThat(next.bean(Switchable.class).find(key, stored)).isEqualTo(stored);
+                }
+            }
+        }
+    }
+}
