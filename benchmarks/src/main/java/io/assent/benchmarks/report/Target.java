@@ -3,6 +3,7 @@ package io.assent.benchmarks.report;
 /** The performance targets of the project. The performance page has a table with one row for each. */
 public enum Target {
     TRANSFER_COST("transfers", "CPU time of a PostgreSQL transfer, relative to two local transactions"),
+    LATENCY_OF_1("peers", "Median latency of one caller through the SDK, relative to plain REST"),
     THROUGHPUT_OF_64("peers", "SDK throughput relative to Narayana, 64 callers"),
     THROUGHPUT_OF_256("peers", "SDK throughput relative to Narayana, 256 callers"),
     GOODPUT("overload", "Goodput with plain REST at twice the best rate"),
@@ -29,6 +30,7 @@ public enum Target {
     Limit limit() {
         return switch (this) {
             case TRANSFER_COST -> Limit.atMost(2.2, " x");
+            case LATENCY_OF_1 -> Limit.atMost(1, " x");
             case THROUGHPUT_OF_64 -> Limit.atLeast(5, " x");
             case THROUGHPUT_OF_256 -> Limit.atLeast(8, " x");
             case GOODPUT -> Limit.atLeast(80, "%");

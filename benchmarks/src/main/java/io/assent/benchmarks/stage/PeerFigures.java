@@ -97,7 +97,13 @@ final class PeerFigures {
                 report.failedRequests(cell.approach().title() + ", " + cell.callers() + " callers, not committed: "
                         + Tally.describeFailures(tallies) + ".");
             }
-            if (cell.equals(new Cell(Approach.SDK, 64))) {
+            if (cell.equals(new Cell(Approach.SDK, 1))) {
+                report.target(
+                        Target.LATENCY_OF_1,
+                        rounds.over(
+                                of(Approach.REST, 1),
+                                measured -> measured.tally().latency().p50()));
+            } else if (cell.equals(new Cell(Approach.SDK, 64))) {
                 report.target(Target.THROUGHPUT_OF_64, overNarayana(Approach.SDK, 64));
             } else if (cell.equals(new Cell(Approach.SDK, 256))) {
                 report.target(Target.THROUGHPUT_OF_256, overNarayana(Approach.SDK, 256));

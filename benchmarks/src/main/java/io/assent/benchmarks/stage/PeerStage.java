@@ -86,14 +86,18 @@ public final class PeerStage {
         return windows;
     }
 
+    /** Round 0 is discarded. Otherwise the first client would pay for the aftermath of the previous caller count. */
     private PeerFigures measure(PeerFixture fixture, Report report) {
         PeerFigures figures = new PeerFigures();
-        for (int round = 1; round <= settings.rounds(); round++) {
-            for (int callers : settings.callers()) {
+        for (int callers : settings.callers()) {
+            for (int round = 0; round <= settings.rounds(); round++) {
                 report.progress("round " + round + ", callers: " + callers);
                 for (Approach approach : ORDER.stream().filter(fixture::has).toList()) {
                     Cell cell = new Cell(approach, callers);
-                    figures.add(cell, fixture.window(cell, settings.ramp(), settings.window()));
+                    Measured measured = fixture.window(cell, settings.ramp(), settings.window());
+                    if (round > 0) {
+                        figures.add(cell, measured);
+                    }
                 }
             }
         }
