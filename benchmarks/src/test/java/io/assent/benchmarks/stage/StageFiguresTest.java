@@ -24,9 +24,15 @@ class StageFiguresTest {
                 JtaTransfers.RunResult.parse("500 12.500 1 java.sql.SQLException: no connection"),
                 2,
                 Map.of(TransferSlice.SERVICES, 1_000.0, TransferSlice.DATABASES, 0.0),
-                Map.of(TransferSlice.SERVICES, 101_000.0, TransferSlice.DATABASES, 50_000.0));
+                Map.of(
+                        TransferSlice.SERVICES,
+                        101_000.0,
+                        TransferSlice.DATABASES,
+                        50_000.0,
+                        TransferSlice.SWITCHES,
+                        4_000.0));
 
-        assertThat(slice).isEqualTo(new TransferSlice(250, 12.5, 0, 200, 100));
+        assertThat(slice).isEqualTo(new TransferSlice(250, 12.5, 0, 200, 100, 8));
         assertThat(JtaTransfers.RunResult.parse("500 12.500 0 ").failed()).isZero();
     }
 
