@@ -1,5 +1,6 @@
 package io.assent.participant.internal.branch;
 
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import io.assent.participant.Applications;
 import io.assent.participant.action.ActionHandler;
 import io.assent.participant.action.Actions;
@@ -57,6 +58,7 @@ class ActionApplication {
         return all.toArray(String[]::new);
     }
 
+    @JsonIgnoreProperties("removedField")
     record Charge(String order, String note) {
 
         static Charge of(Object order) {
