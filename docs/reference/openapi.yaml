@@ -1901,6 +1901,197 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+  /v1/actions:
+    get:
+      tags:
+      - participants
+      summary: List the actions that participants have been unable to confirm or cancel
+      description: The leader of group 0 keeps the latest report of each participant
+        in memory for 10 minutes.
+      operationId: getActions
+      responses:
+        "200":
+          description: The reports
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/ActionsView"
+        "400":
+          description: "urn:assent:problem:invalid-request: Invalid request; urn:assent:problem:malformed-id:\
+            \ Malformed transaction ID; urn:assent:problem:endpoint-not-allowed: Endpoint\
+            \ not allowed"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "401":
+          description: "urn:assent:problem:unauthenticated: Authentication required"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "403":
+          description: "urn:assent:problem:forbidden: Permission denied"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "404":
+          description: "urn:assent:problem:not-found: Transaction not found"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "409":
+          description: "urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+            \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
+            \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
+            \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
+            \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
+            \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
+            \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "410":
+          description: "urn:assent:problem:expired: Transaction outcome expired"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "413":
+          description: "urn:assent:problem:too-large: Request too large"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "422":
+          description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
+            \ used"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "429":
+          description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "503":
+          description: "urn:assent:problem:no-quorum: No leader reachable; urn:assent:problem:not-ready:\
+            \ Node not ready"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+    post:
+      tags:
+      - participants
+      summary: Report the actions that a participant has been unable to confirm or
+        cancel
+      description: Replaces the previous report of the same participant. A report
+        affects no transaction.
+      operationId: reportActions
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/ActionReport"
+            example:
+              participant: shop
+              total: 1
+              failed: 0
+              actions:
+              - transaction: 0000bigqm7gdregh000000o00002k0000ntnrpim
+                id: 7c9e6679-7425-40de-944b-e07fc1f90ae7
+                handler: payment
+                step: CANCEL
+                attempts: 3
+                failed: false
+                ageMillis: 15000
+                lastError: Connection refused
+        required: true
+      responses:
+        "200":
+          description: The report was accepted
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/ActionReceiptView"
+        "400":
+          description: "urn:assent:problem:invalid-request: Invalid request; urn:assent:problem:malformed-id:\
+            \ Malformed transaction ID; urn:assent:problem:endpoint-not-allowed: Endpoint\
+            \ not allowed"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "401":
+          description: "urn:assent:problem:unauthenticated: Authentication required"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "403":
+          description: "urn:assent:problem:forbidden: Permission denied"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "404":
+          description: "urn:assent:problem:not-found: Transaction not found"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "409":
+          description: "urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+            \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
+            \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
+            \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
+            \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
+            \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
+            \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "410":
+          description: "urn:assent:problem:expired: Transaction outcome expired"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "413":
+          description: "urn:assent:problem:too-large: Request too large"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "422":
+          description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
+            \ used"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "429":
+          description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "503":
+          description: "urn:assent:problem:no-quorum: No leader reachable; urn:assent:problem:not-ready:\
+            \ Node not ready"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
   /v1/acceptor/votes:
     post:
       tags:
@@ -3502,6 +3693,70 @@ components:
           $ref: "#/components/schemas/CommitRequest"
         abort:
           $ref: "#/components/schemas/AbortRequest"
+    ActionReport:
+      type: object
+      properties:
+        participant:
+          type: string
+          description: the participant id
+        total:
+          type: integer
+          format: int64
+          description: "the number of troubled actions, including those that are not\
+            \ listed"
+        failed:
+          type: integer
+          format: int64
+          description: the number of troubled actions that have failed permanently
+        actions:
+          type:
+          - array
+          - "null"
+          description: "the oldest troubled actions, at most 100"
+          items:
+            $ref: "#/components/schemas/ActionReportEntry"
+      required:
+      - participant
+    ActionReportEntry:
+      type: object
+      properties:
+        transaction:
+          type: string
+          description: the transaction id
+        id:
+          type: string
+          description: the action id
+        handler:
+          type: string
+          description: the name of the handler
+        step:
+          $ref: "#/components/schemas/ActionStep"
+          description: "CONFIRM if the work around the action has committed, otherwise\
+            \ CANCEL"
+        attempts:
+          type: integer
+          format: int64
+          description: the number of times that the step has been started
+        failed:
+          type: boolean
+          description: whether the action has failed permanently
+        ageMillis:
+          type: integer
+          format: int64
+          description: the age of the action at the time of the report
+        lastError:
+          type: string
+          description: the reason why the action has not completed
+      required:
+      - handler
+      - id
+      - step
+      - transaction
+    ActionStep:
+      type: string
+      enum:
+      - CONFIRM
+      - CANCEL
     ParticipantAddress:
       type: object
       properties:
@@ -4056,6 +4311,95 @@ components:
       - intervals
       - missing
       - nodes
+    ActionReceiptView:
+      type: object
+      properties:
+        retentionMillis:
+          type: integer
+          format: int64
+          description: the time for which the coordinator keeps a report that is not
+            replaced
+      required:
+      - retentionMillis
+    ActionsAction:
+      type: object
+      properties:
+        transaction:
+          type: string
+          description: the transaction id
+        id:
+          type: string
+          description: the action id
+        handler:
+          type: string
+          description: the name of the handler
+        step:
+          $ref: "#/components/schemas/ActionStep"
+          description: "CONFIRM if the work around the action has committed, otherwise\
+            \ CANCEL"
+        attempts:
+          type: integer
+          format: int64
+          description: the number of times that the step has been started
+        failed:
+          type: boolean
+          description: whether the action has failed permanently
+        ageMillis:
+          type: integer
+          format: int64
+          description: the age of the action at the time of the report
+        lastError:
+          type: string
+          description: the reason why the action has not completed
+      required:
+      - ageMillis
+      - attempts
+      - failed
+      - handler
+      - id
+      - step
+      - transaction
+    ActionsReport:
+      type: object
+      properties:
+        participant:
+          type: string
+          description: the participant id
+        ageMillis:
+          type: integer
+          format: int64
+          description: the time since the coordinator received the report
+        total:
+          type: integer
+          format: int64
+          description: "the number of troubled actions, including those that are not\
+            \ listed"
+        failed:
+          type: integer
+          format: int64
+          description: the number of troubled actions that have failed permanently
+        actions:
+          type: array
+          description: "the oldest troubled actions, oldest first"
+          items:
+            $ref: "#/components/schemas/ActionsAction"
+      required:
+      - actions
+      - ageMillis
+      - failed
+      - participant
+      - total
+    ActionsView:
+      type: object
+      properties:
+        reports:
+          type: array
+          description: "the latest report of each participant that has troubled actions,\
+            \ ordered by participant id"
+          items:
+            $ref: "#/components/schemas/ActionsReport"
+      required:
+      - reports
     AbortCode:
       type: string
       enum:

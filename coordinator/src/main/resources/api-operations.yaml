@@ -219,6 +219,16 @@ POST /v1/waits:
       description: The victims that wait at the reporting instance
       content: {application/json: {schema: {$ref: "#/components/schemas/VictimsView"}}}
 
+POST /v1/actions:
+  operationId: reportActions
+  tags: [participants]
+  summary: Report the actions that a participant has been unable to confirm or cancel
+  description: Replaces the previous report of the same participant. A report affects no transaction.
+  responses:
+    "200":
+      description: The report was accepted
+      content: {application/json: {schema: {$ref: "#/components/schemas/ActionReceiptView"}}}
+
 POST /v1/acceptor/votes:
   operationId: bringVotes
   tags: [acceptors]
@@ -245,6 +255,16 @@ GET /v1/waits:
     "200":
       description: The waits and deadlocks
       content: {application/json: {schema: {$ref: "#/components/schemas/WaitsView"}}}
+
+GET /v1/actions:
+  operationId: getActions
+  tags: [participants]
+  summary: List the actions that participants have been unable to confirm or cancel
+  description: The leader of group 0 keeps the latest report of each participant in memory for 10 minutes.
+  responses:
+    "200":
+      description: The reports
+      content: {application/json: {schema: {$ref: "#/components/schemas/ActionsView"}}}
 
 GET /v1/activity:
   operationId: getActivity

@@ -98,6 +98,8 @@ class ApiDescriptionTest {
                         "lookUpOutcomes",
                         "reportWaits",
                         "getWaits",
+                        "reportActions",
+                        "getActions",
                         "getParticipants",
                         "getActivity",
                         "getCluster",

@@ -136,6 +136,7 @@ class OperationsTest {
                         "/v1/batch",
                         "/v1/outcomes/lookup",
                         "/v1/waits",
+                        "/v1/actions",
                         "/v1/participants",
                         "/v1/activity",
                         "/v1/cluster",

@@ -122,4 +122,10 @@ class ParticipantRightsTest {
         post("/v1/waits", WaitReports.report("bank-b")).expect(200);
         assertForbidden(post("/v1/waits", WaitReports.report("shop")).expect(ProblemType.FORBIDDEN), "\"shop\"");
     }
+
+    @Test
+    void reportingTheActionsOfAnotherParticipantIsForbidden() {
+        post("/v1/actions", "{'participant':'bank-b'}").expect(200);
+        assertForbidden(post("/v1/actions", "{'participant':'shop'}").expect(ProblemType.FORBIDDEN), "\"shop\"");
+    }
 }

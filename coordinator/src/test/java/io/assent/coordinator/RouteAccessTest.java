@@ -77,7 +77,9 @@ class RouteAccessTest {
             Map.entry("POST /v1/batch", EVERY_CLIENT), // Each item is authorized separately.
             Map.entry("POST /v1/outcomes/lookup", "PARTICIPANT"),
             Map.entry("POST /v1/waits", "PARTICIPANT"),
+            Map.entry("POST /v1/actions", "PARTICIPANT"),
             Map.entry("GET /v1/waits", "OPERATOR VIEWER"),
+            Map.entry("GET /v1/actions", "OPERATOR VIEWER"),
             Map.entry("GET /v1/participants", "OPERATOR VIEWER"),
             Map.entry("GET /v1/activity", "OPERATOR VIEWER"),
             Map.entry("GET /v1/cluster", EVERY_CLIENT),

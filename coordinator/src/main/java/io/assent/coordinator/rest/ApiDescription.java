@@ -1,6 +1,8 @@
 package io.assent.coordinator.rest;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.assent.protocol.api.ActionReceiptView;
+import io.assent.protocol.api.ActionsView;
 import io.assent.protocol.api.BatchAnswer;
 import io.assent.protocol.api.ConfirmationView;
 import io.assent.protocol.api.EventsView;
@@ -58,6 +60,8 @@ class ApiDescription {
 
     /** The response types that appear in no controller signature. */
     private static final List<Class<?>> EXTRA_RESPONSE_TYPES = List.of(
+            ActionReceiptView.class,
+            ActionsView.class,
             BatchAnswer.class,
             ConfirmationView.class,
             EventsView.class,

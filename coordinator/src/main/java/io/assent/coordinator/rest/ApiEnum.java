@@ -7,6 +7,7 @@ import io.assent.protocol.HeuristicKind;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.Vote;
+import io.assent.protocol.api.ActionReport;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.deadlock.ObservedWait;
 import io.swagger.v3.oas.models.media.JsonSchema;
@@ -56,6 +57,7 @@ record ApiEnum(String schema, List<String> values, List<String> fields) {
             define(names(Timeline.Type.values()), "EventType", "EventView.type"),
             define(names(HeuristicKind.values()), "HeuristicKind", "HeuristicView.kind"),
             define(names(ObservedWait.Resource.values()), "WaitResource", "*.waitsFor"),
+            define(names(ActionReport.Step.values()), "ActionStep", "ActionReportEntry.step", "ActionsAction.step"),
             define(List.of("COMMITTED", "ABORTED", "PENDING", "EXPIRED"), "BranchOutcome", "LookupAnswerItem.outcome"),
             define(List.of("COMPLETION", "DECISION"), "Awaited", "CommitRequest.await"),
             define(List.of("linearizable", "bounded", "local"), "Consistency", "?consistency"),

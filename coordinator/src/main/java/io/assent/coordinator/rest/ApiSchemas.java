@@ -1,6 +1,7 @@
 package io.assent.coordinator.rest;
 
 import com.fasterxml.jackson.databind.type.TypeFactory;
+import io.assent.protocol.api.ActionReport;
 import io.assent.protocol.api.BatchRequest;
 import io.assent.protocol.api.BranchRequest;
 import io.assent.protocol.api.CommitBranch;
@@ -50,6 +51,8 @@ final class ApiSchemas implements ModelConverter {
             Map.entry(LookupRequest.Item.class, List.of("transaction", "branch")),
             Map.entry(WaitReport.class, List.of("participant", "instance")),
             Map.entry(WaitReport.Entry.class, List.of("transaction")),
+            Map.entry(ActionReport.class, List.of("participant")),
+            Map.entry(ActionReport.Entry.class, List.of("transaction", "id", "handler", "step")),
             Map.entry(ResolutionRequest.class, List.of("branch", "outcome", "reason")),
             Map.entry(BatchRequest.class, List.of("requests")),
             Map.entry(LeaseRequest.class, List.of("count")),

@@ -2,12 +2,16 @@ package io.assent.coordinator.rest;
 
 import io.assent.coordinator.routing.RefusedRequestException;
 import io.assent.coordinator.security.AllowedEndpoints;
+import io.assent.protocol.MalformedTransactionIdException;
+import io.assent.protocol.Member;
+import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.api.ProblemView.FieldError;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -95,6 +99,33 @@ public final class FieldErrors {
             add(field, Arrays.stream(allowed).map(Enum::name).collect(Collectors.joining(", ", "must be one of ", "")));
         }
         return constant.orElse(null);
+    }
+
+    /** Returns the value of the field {@code participant}, and records an error if it is missing or malformed. */
+    String participant(@Nullable String text) {
+        String participant = Objects.requireNonNullElse(text, "");
+        require(
+                Member.isParticipantId(participant),
+                "participant",
+                participant.isEmpty() ? "is missing" : "must be 1 to 64 letters, digits, dots, dashes or underscores");
+        return participant;
+    }
+
+    /**
+     * Parses a transaction ID, and records an error if it is missing or malformed. Accepts any well-formed ID, because
+     * a branch has locks and actions even if this cluster did not issue its ID.
+     */
+    Optional<TransactionId> transactionId(@Nullable String text, String field) {
+        if (text == null) {
+            add(field, "is missing");
+            return Optional.empty();
+        }
+        try {
+            return Optional.of(TransactionId.parse(text));
+        } catch (MalformedTransactionIdException e) {
+            add(field, "is not a transaction ID");
+            return Optional.empty();
+        }
     }
 
     /** Adds all errors of another instance. */

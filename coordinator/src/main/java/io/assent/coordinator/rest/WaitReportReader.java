@@ -1,8 +1,6 @@
 package io.assent.coordinator.rest;
 
 import io.assent.coordinator.routing.RefusedRequestException;
-import io.assent.protocol.MalformedTransactionIdException;
-import io.assent.protocol.Member;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.api.WaitReport;
@@ -54,11 +52,7 @@ final class WaitReportReader {
     }
 
     private Report readReport(WaitReport body) {
-        String participant = Objects.requireNonNullElse(body.participant(), "");
-        errors.require(
-                Member.isParticipantId(participant),
-                "participant",
-                participant.isEmpty() ? "is missing" : "must be 1 to 64 letters, digits, dots, dashes or underscores");
+        String participant = errors.participant(body.participant());
         String instance = readName(body.instance(), "instance");
         List<WaitReport.@Nullable Entry> entries = body.branches();
         List<ObservedWait> branches = new ArrayList<>();
@@ -74,7 +68,7 @@ final class WaitReportReader {
             errors.add(path, "is missing");
             return Optional.empty();
         }
-        Optional<TransactionId> transaction = readId(entry.transaction(), path + ".transaction");
+        Optional<TransactionId> transaction = errors.transactionId(entry.transaction(), path + ".transaction");
         errors.requireLength(entry.session(), MAX_NAME_LENGTH, path + ".session");
         long age = Objects.requireNonNullElse(entry.ageMillis(), 0L);
         errors.require(
@@ -86,7 +80,8 @@ final class WaitReportReader {
         List<TransactionId> transactions = new ArrayList<>();
         List<@Nullable String> ids = entry.blockingTransactions();
         for (int i = 0; ids != null && i < ids.size(); i++) {
-            readId(ids.get(i), path + ".blockingTransactions[" + i + "]").ifPresent(transactions::add);
+            errors.transactionId(ids.get(i), path + ".blockingTransactions[" + i + "]")
+                    .ifPresent(transactions::add);
         }
         List<String> sessions = new ArrayList<>();
         List<@Nullable String> names = entry.blockingSessions();
@@ -101,19 +96,5 @@ final class WaitReportReader {
         errors.require(!name.isEmpty(), field, "is missing");
         errors.requireLength(name, MAX_NAME_LENGTH, field);
         return name;
-    }
-
-    /** Accepts any well-formed ID, because a branch holds its locks even if this cluster did not issue its ID. */
-    private Optional<TransactionId> readId(@Nullable String text, String field) {
-        if (text == null) {
-            errors.add(field, "is missing");
-            return Optional.empty();
-        }
-        try {
-            return Optional.of(TransactionId.parse(text));
-        } catch (MalformedTransactionIdException e) {
-            errors.add(field, "is not a transaction ID");
-            return Optional.empty();
-        }
     }
 }

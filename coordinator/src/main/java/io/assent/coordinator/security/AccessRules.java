@@ -43,6 +43,7 @@ public final class AccessRules {
             rule(POST, "/v1/batch", Role.values()), // Each batch item is checked against its own rule.
             rule(POST, "/v1/outcomes/lookup", PARTICIPANT),
             rule(POST, "/v1/waits", PARTICIPANT),
+            rule(POST, "/v1/actions", PARTICIPANT),
             rule(POST, "/v1/acceptor/votes", PARTICIPANT),
             rule(POST, "/v1/transactions/{id}/branches", INITIATOR, PARTICIPANT),
             rule(GET, "/v1/transactions/{id}", INITIATOR, OPERATOR, VIEWER),
@@ -52,6 +53,7 @@ public final class AccessRules {
             rule(POST, "/v1/transactions/{id}/resolution", OPERATOR),
             rule(GET, "/v1/participants", OPERATOR, VIEWER),
             rule(GET, "/v1/waits", OPERATOR, VIEWER),
+            rule(GET, "/v1/actions", OPERATOR, VIEWER),
             rule(GET, "/v1/activity", OPERATOR, VIEWER),
             rule(GET, "/v1/cluster", Role.values()),
             rule("PATCH", "/v1/cluster", OPERATOR),
