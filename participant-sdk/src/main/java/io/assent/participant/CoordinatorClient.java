@@ -3,6 +3,7 @@ package io.assent.participant;
 import io.assent.protocol.Member;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.TransactionId;
+import io.assent.protocol.api.ActionReport;
 import io.assent.protocol.api.BeginRequest;
 import io.assent.protocol.api.BranchView;
 import io.assent.protocol.api.ClusterView;
@@ -121,6 +122,17 @@ public interface CoordinatorClient {
     default VictimsView reportWaits(WaitReport report, Deadline until) {
         throw new CoordinatorUnavailableException(
                 getClass().getName() + " does not report waits. Implement or delegate reportWaits.", null);
+    }
+
+    /**
+     * Reports the actions that a participant has been unable to confirm or cancel, so that the console shows them.
+     *
+     * @throws CoordinatorUnavailableException if no coordinator responded in time, or this client does not override
+     *     this method
+     */
+    default void reportActions(ActionReport report, Deadline until) {
+        throw new CoordinatorUnavailableException(
+                getClass().getName() + " does not report actions. Implement or delegate reportActions.", null);
     }
 
     /**

@@ -87,6 +87,7 @@ class ArchitectureTest {
             BRANCH,
             SPRING,
             IDS,
+            API,
             MESSAGE);
 
     @ArchTest

@@ -1,5 +1,6 @@
 package io.assent.participant.autoconfigure;
 
+import io.assent.participant.CoordinatorClient;
 import io.assent.participant.StartupRefusedException;
 import io.assent.participant.action.ActionHandler;
 import io.assent.participant.action.Actions;
@@ -7,6 +8,7 @@ import io.assent.participant.internal.action.ActionHandlers;
 import io.assent.participant.internal.action.ActionInterceptor;
 import io.assent.participant.internal.action.ActionJournal;
 import io.assent.participant.internal.action.ActionMetrics;
+import io.assent.participant.internal.action.ActionReporter;
 import io.assent.participant.internal.action.ActionRunner;
 import io.assent.participant.internal.action.ActionSettings;
 import io.assent.participant.internal.action.ActionStatus;
@@ -87,6 +89,9 @@ public final class ActionAutoConfiguration {
         void define(ParticipantBeans own) {
             own.define(ActionJournal.class, () -> journal(own));
             own.define(ActionWorker.class, () -> worker(own));
+            own.define(
+                    ActionReporter.class,
+                    () -> new ActionReporter(own.get(ActionWorker.class), own.shared(CoordinatorClient.class)));
             own.define(
                     CommitGate.class,
                     () -> new ConfirmationGate(own.get(ActionJournal.class), own.get(ActionWorker.class)));

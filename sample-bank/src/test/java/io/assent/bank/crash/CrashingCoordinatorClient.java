@@ -5,6 +5,7 @@ import io.assent.participant.Deadline;
 import io.assent.protocol.Member;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.TransactionId;
+import io.assent.protocol.api.ActionReport;
 import io.assent.protocol.api.BeginRequest;
 import io.assent.protocol.api.BranchView;
 import io.assent.protocol.api.ClusterView;
@@ -76,6 +77,11 @@ final class CrashingCoordinatorClient implements CoordinatorClient {
     @Override
     public VictimsView reportWaits(WaitReport report, Deadline until) {
         return client.reportWaits(report, until);
+    }
+
+    @Override
+    public void reportActions(ActionReport report, Deadline until) {
+        client.reportActions(report, until);
     }
 
     @Override

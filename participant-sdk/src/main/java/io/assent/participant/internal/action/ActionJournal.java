@@ -45,6 +45,18 @@ public interface ActionJournal {
     record Backlog(String handler, long pending, long failed, Instant oldest) {}
 
     /**
+     * The actions that have failed at least once or have no handler.
+     *
+     * @param total their number, including those that are not listed
+     * @param failed the number of those that have failed permanently
+     */
+    record Troubled(List<PendingAction> oldest, long total, long failed) {
+
+        /** The result for a journal without such actions. */
+        public static final Troubled NONE = new Troubled(List.of(), 0, 0);
+    }
+
+    /**
      * Durably writes the intent in a separate transaction. Fails if the branch no longer accepts work.
      *
      * @param lockKey a key that no other intent may have at the same time (rule R7), or null
@@ -83,6 +95,9 @@ public interface ActionJournal {
 
     /** Returns the oldest actions, in any state. */
     List<PendingAction> oldest(int limit);
+
+    /** Counts the actions that have failed at least once or belong to one of these handlers, and lists the oldest. */
+    Troubled troubled(List<String> unknownHandlers, int limit);
 
     /** Returns the backlog of each handler that has actions. */
     List<Backlog> backlogs();

@@ -24,6 +24,8 @@ record JsonCodec(JsonMapper json, JavaType type, String description) {
 
     static final int MAX_LENGTH = 65_536;
 
+    private static final String BEFORE_PROBLEM = " of this release: ";
+
     /**
      * Creates a mapper that is independent of the application's, whose settings may change while actions are pending.
      */
@@ -104,9 +106,15 @@ record JsonCodec(JsonMapper json, JavaType type, String description) {
 
     private IllegalStateException unreadable(String problem, @Nullable Throwable cause) {
         return new IllegalStateException(
-                description + " does not fit " + type.toCanonical() + " of this release: " + problem
+                description + " does not fit " + type.toCanonical() + BEFORE_PROBLEM + problem
                         + ". Restore the type, or declare a renamed property with @JsonAlias and a removed one with"
                         + " @JsonIgnoreProperties(\"name\").",
                 cause);
+    }
+
+    /** Removes the details from an error of {@link #read}, because they can quote a value. Keeps any other error. */
+    static String redact(String error) {
+        int index = error.indexOf(BEFORE_PROBLEM);
+        return index < 0 ? error : error.substring(0, index);
     }
 }

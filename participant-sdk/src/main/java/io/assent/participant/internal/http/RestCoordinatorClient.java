@@ -13,6 +13,8 @@ import io.assent.protocol.Member;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.AbortRequest;
+import io.assent.protocol.api.ActionReceiptView;
+import io.assent.protocol.api.ActionReport;
 import io.assent.protocol.api.BatchRequest;
 import io.assent.protocol.api.BeginRequest;
 import io.assent.protocol.api.BranchRequest;
@@ -287,14 +289,23 @@ public final class RestCoordinatorClient implements CoordinatorClient {
         }
     }
 
-    /** Tries each node once, because the next report replaces this one. A failure does not affect {@link #contact}. */
     @Override
     public VictimsView reportWaits(WaitReport report, Deadline until) {
+        return sendReport("/v1/waits", report, VictimsView.class, until);
+    }
+
+    @Override
+    public void reportActions(ActionReport report, Deadline until) {
+        sendReport("/v1/actions", report, ActionReceiptView.class, until);
+    }
+
+    /** Tries each node once, because the next report replaces this one. A failure does not affect {@link #contact}. */
+    private <T> T sendReport(String path, Object report, Class<T> responseType, Deadline until) {
         NoResponseException last = null;
         for (URI node : coordinators.inOrder(0)) {
             try {
                 return enlistHttp
-                        .send(HttpMethod.POST, URI.create(node + "/v1/waits"), report, VictimsView.class)
+                        .send(HttpMethod.POST, URI.create(node + path), report, responseType)
                         .body();
             } catch (NoResponseException e) {
                 last = e;

@@ -157,6 +157,25 @@ final class DatabaseJournal implements ActionJournal {
         return select(limit, " ORDER BY a.created_at");
     }
 
+    @Override
+    public Troubled troubled(List<String> unknownHandlers, int limit) {
+        String[] names = unknownHandlers.toArray(String[]::new);
+        String condition =
+                " WHERE a.last_error IS NOT NULL OR a.failed <> 0" + " OR a.handler_name = ?".repeat(names.length);
+        List<PendingAction> oldest = select(limit, condition + " ORDER BY a.created_at", names);
+        long listedAsFailed = oldest.stream().filter(PendingAction::failed).count();
+        if (oldest.size() < limit) {
+            return new Troubled(oldest, oldest.size(), listedAsFailed);
+        }
+        String query = "SELECT COUNT(*), COUNT(NULLIF(a.failed, 0)) FROM " + intents + " a" + condition;
+        Troubled counted = read(connection -> Sql.rows(
+                        connection, 0, row -> new Troubled(oldest, row.getLong(1), row.getLong(2)), query, names))
+                .getFirst();
+        // Listed actions may have completed between the two queries.
+        return new Troubled(
+                oldest, Math.max(counted.total(), oldest.size()), Math.max(counted.failed(), listedAsFailed));
+    }
+
     private List<PendingAction> select(int limit, String condition, String... values) {
         String query = "SELECT a.transaction_id, a.action_id, a.handler_name, r.action_id, a.created_at, a.attempts,"
                 + " a.next_attempt_at, a.failed, a.last_error" + fromBoth + condition;

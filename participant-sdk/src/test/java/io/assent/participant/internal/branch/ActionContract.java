@@ -299,4 +299,28 @@ abstract class ActionContract extends ActionFixture {
         assertThat(calls(transaction + "-direct")).containsExactly("reserve", "confirm");
         assertThat(calls(transaction)).containsExactly("reserve", "confirm");
     }
+
+    @Test
+    void journalCountsAllTroubledActionsAndListsTheOldest() {
+        ActionJournal journal = bank.bean(ActionJournal.class);
+        ActionJournal.Troubled before = journal.troubled(List.of(), 100);
+        List<String> handlers = List.of("old-failed", "old-retried", "old-unknown", "old-untried");
+        handlers.forEach(handler -> leaveIntent(coordinator.transaction(), handler, "order"));
+        try {
+            jdbc().update("UPDATE assent_action SET failed = 1 WHERE handler_name = 'old-failed'");
+            jdbc().update(
+                            "UPDATE assent_action SET last_error = 'down', created_at = 0 WHERE handler_name = ?",
+                            "old-retried");
+
+            for (int limit : new int[] {1, 100}) {
+                ActionJournal.Troubled troubled = journal.troubled(List.of("old-unknown"), limit);
+                assertThat(troubled.total()).isEqualTo(before.total() + 3);
+                assertThat(troubled.failed()).isEqualTo(before.failed() + 1);
+                assertThat(troubled.oldest()).hasSizeLessThanOrEqualTo(limit);
+                assertThat(troubled.oldest().getFirst().handler()).isEqualTo("old-retried");
+            }
+        } finally {
+            jdbc().update("DELETE FROM assent_action WHERE handler_name LIKE 'old-%'");
+        }
+    }
 }

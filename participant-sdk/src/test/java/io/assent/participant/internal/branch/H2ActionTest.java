@@ -6,9 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import com.github.tomakehurst.wiremock.client.WireMock;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.action.Actions;
 import io.assent.participant.action.PermanentActionException;
+import io.assent.participant.internal.action.ActionReporter;
 import io.assent.participant.internal.branch.ActionApplication.Charge;
 import io.assent.participant.internal.branch.ActionApplication.Payment;
 import io.assent.protocol.Member;
@@ -205,5 +207,28 @@ class H2ActionTest extends ActionContract {
         return bank.context()
                 .getBean("assentActionsHealthIndicator", HealthIndicator.class)
                 .health();
+    }
+
+    @Test
+    void reportsAFailingCancellationToTheCoordinator() {
+        coordinator.server().stubFor(WireMock.post("/v1/actions").willReturn(WireMock.okJson("{}")));
+        TransactionId transaction = coordinator.transaction();
+        ActionSteps.fail("before-cancel", transaction);
+        payIn(transaction);
+        abortFully(transaction);
+        await().until(() -> pending(transaction).getFirst().lastError() != null);
+
+        ActionReporter reporter = bank.bean(ActionReporter.class);
+        assertThat(reporter.isRunning()).isTrue();
+        reporter.stop();
+        reporter.start(); // Reports without waiting for the interval.
+
+        await().untilAsserted(() -> assertThat(
+                        coordinator.server().findAll(WireMock.postRequestedFor(WireMock.urlEqualTo("/v1/actions"))))
+                .anySatisfy(request -> assertThat(request.getBodyAsString())
+                        .contains(Bank.ID, "CANCEL", "The provider is unavailable")
+                        .containsOnlyOnce(transaction.toString())));
+        ActionSteps.repair("before-cancel", transaction);
+        awaitCompletion(transaction);
     }
 }
