@@ -1,5 +1,6 @@
 /** Routes to a page, refreshes it periodically, and warns when its data is stale. */
 
+import * as actionsPage from "./actions.js";
 import { requestOptional } from "./api.js";
 import * as clusterPage from "./cluster.js";
 import { h, patch } from "./dom.js";
@@ -17,6 +18,7 @@ const PAGES = new Map([
   ["transactions", searchPage],
   ["participants", participantsPage],
   ["waits", waitsPage],
+  ["actions", actionsPage],
   ["cluster", clusterPage],
 ]);
 

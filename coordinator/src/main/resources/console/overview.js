@@ -9,13 +9,15 @@ import { renderTransactionTable } from "./transaction-table.js";
 
 const SEARCH_LIMIT = 500;
 const ROWS_PER_CAUSE = 3;
+const ACTIONS_TIMEOUT_MILLIS = 2_000;
 const HEALTHY = "The cluster is healthy";
 
 export async function load() {
-  const [result, participants, activity] = await Promise.all([
+  const [result, participants, activity, actions] = await Promise.all([
     search("ANY"),
     requestOptional("participants"),
     requestOptional("activity"),
+    loadActions(),
   ]);
   const loadedIds = new Set(result.transactions.map(({ id }) => id));
   // Results are newest first. Many that wait for a failed participant must not hide the few that need an operator.
@@ -23,7 +25,14 @@ export async function load() {
     const { transactions } = await search(code);
     result.transactions.push(...transactions.filter(({ id }) => !loadedIds.has(id)));
   }
-  return { ...result, participants, activity };
+  return { ...result, participants, activity, actions };
+}
+
+/** The request waits for a leader of group 0, whose absence must not hold back the rest of the page. */
+function loadActions() {
+  const timedOut = { failure: "The request timed out." };
+  const timeout = new Promise(resolve => setTimeout(() => resolve(timedOut), ACTIONS_TIMEOUT_MILLIS));
+  return Promise.race([requestOptional("actions"), timeout]);
 }
 
 function search(attention) {
@@ -72,6 +81,7 @@ export function render(data, cluster, route, staleSince) {
       renderParticipants(data.participants),
     ),
     renderMissingData(data),
+    renderActionsNotice(data.actions),
     causes.map(cause => renderCause(cause, data.next)),
     renderActivity(data.activity),
   ];
@@ -92,6 +102,7 @@ export function getTitle(data, cluster) {
     ...cluster.nodes.filter(({ state }) => state !== "UP").map(({ id }) => id),
     ...cluster.groups.filter(({ leader }) => !leader).map(({ id }) => `group ${id}`),
     ...findUnhealthyEndpoints(data.participants).map(formatEndpoint),
+    ...(data.actions.reports?.length > 0 ? ["the actions"] : []),
   ];
   return unhealthy.length > 0 ? `No transactions are stuck, but check ${unhealthy.join(", ")}` : HEALTHY;
 }
@@ -122,6 +133,23 @@ function renderSummary(data, causes, cluster, staleSince) {
     h("h1", { tabindex: -1 }, title),
     since && h("p", {}, `The longest wait is ${formatDuration(now() - Date.parse(since))}.`),
     isHealthy && h("p", {}, "No transactions need attention."),
+  );
+}
+
+function renderActionsNotice({ reports = [], failure }) {
+  const attributes = { class: "notice warn", "data-key": "actions" };
+  if (failure) {
+    return h("p", attributes, "The actions could not be loaded. ", failure);
+  }
+  const count = reports.reduce((sum, { total }) => sum + total, 0);
+  return (
+    count > 0 &&
+    h(
+      "p",
+      attributes,
+      h("a", { href: "#/actions" }, formatCount(count, "action")),
+      ` could not be confirmed or cancelled at ${reports.map(({ participant }) => participant).join(", ")}.`,
+    )
   );
 }
 

@@ -189,6 +189,37 @@ class ConsoleIT {
         browser.awaitText("The transaction was the victim of a deadlock");
     }
 
+    @Test
+    void overviewOfAFollowerLeadsToAFailedCancellationAndItsTransaction() throws IOException {
+        startAll();
+        Api follower = nodes.api(findFollower());
+        String id = follower.post("/v1/transactions", "{'name':'sold out'}", BEARER)
+                .expect(201)
+                .text("/id");
+        follower.post("/v1/transactions/" + id + "/abort", "", BEARER).expect(200);
+        String report = "{'participant':'shop','total':2,'actions':[{'transaction':'" + id + "','id':'hold-7',"
+                + "'handler':'<i>payment</i>','step':'CANCEL','attempts':3,'failed':true,'lastError':'<b>gone</b>'}]}";
+        follower.post("/v1/actions", report, BEARER).expect(200);
+        browser.open(follower.url() + "/console/");
+        enter(SECRET);
+        browser.awaitText("2 actions could not be confirmed or cancelled at shop.");
+        assertThat(browser.text()).doesNotContain("The cluster is healthy");
+
+        browser.tabTo("2 actions");
+        browser.press("Enter");
+        browser.awaitText("<i>payment</i>: cancel");
+        assertThat(browser.text())
+                .contains("1 failed permanently. Reported", "Showing the oldest 1.", "hold-7", "<b>gone</b>");
+        saveScreenshots("actions");
+        browser.tabTo("…" + id.substring(32));
+        browser.press("Enter");
+        browser.awaitText("sold out");
+
+        follower.post("/v1/actions", "{'participant':'shop'}", BEARER).expect(200);
+        browser.open(follower.url() + "/console/#/actions");
+        browser.awaitText("No participant reports an action");
+    }
+
     /** Finishes two transactions with two branches each: "order" commits, and "sold out" aborts on a NO vote. */
     private void finishOrders(ScriptedParticipant participant) {
         participant.replyWith("depot", "PREPARE", "{'type':'VOTE','vote':'NO','reason':'<i>empty</i>'}");
