@@ -79,7 +79,7 @@ enum Stage {
             // The optimizing compilers of four new JVMs would saturate a small machine.
             case SCALING ->
                 Map.of("jvm", "-Xms256m,-Xmx512m,-XX:TieredStopAtLevel=1", "warm-up", "60s", "window", "8s");
-            case RESHARDING -> Map.of("jvm", "-Xms256m,-Xmx512m,-XX:TieredStopAtLevel=1", "keys", "42000000");
+            case RESHARDING -> Map.of("jvm", "-Xms256m,-Xmx512m", "keys", "42000000");
             case PROTOCOLS -> Map.of("warm-up", "60s", "ramp", "2s", "window", "6s");
             case STARTUP -> Map.of();
         };
