@@ -95,7 +95,7 @@ export function getTitle(data, cluster) {
       ? `More than ${count} transactions need attention`
       : `${formatCount(count, "transaction")} ${count === 1 ? "needs" : "need"} attention`;
   }
-  if (data.missing.length > 0 || cluster.failure || data.participants.failure) {
+  if (data.missing.length > 0 || cluster.failure || data.participants.failure || data.actions.failure) {
     return "No problems found, but the data may be incomplete";
   }
   const unhealthy = [
