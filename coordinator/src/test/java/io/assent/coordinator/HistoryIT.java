@@ -80,7 +80,6 @@ class HistoryIT {
 
     /** Copies the history to a new cluster, for which the transaction counts as expired. */
     @Test
-    @SystemTest
     void consoleShowsEventsFromTheHistoryForAnExpiredTransaction() throws IOException {
         Optional<Path> program = Chromium.program();
         assumeTrue(program.isPresent(), "skipped: needs the Debian package chromium");

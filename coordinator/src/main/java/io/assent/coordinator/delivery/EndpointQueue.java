@@ -354,7 +354,7 @@ final class EndpointQueue {
         waiters.forEach(listener -> notifySafely(() -> listener.laneFree(endpoint)));
     }
 
-    /** Schedules a drain for the next time at which a delay expires. A completed request always triggers one itself. */
+    /** Schedules a drain for the next time at which a delay expires. A completed request triggers its own. */
     private void scheduleWakeUp(long now) {
         Long next = backlog.nextResendAt();
         long at = next == null ? Long.MAX_VALUE : next;

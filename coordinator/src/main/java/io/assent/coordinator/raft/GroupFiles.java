@@ -60,7 +60,7 @@ record GroupFiles(Topology.Group group, Path directory) {
         try {
             term = PropertiesFile.read(file, "term", "votedFor").getProperty("term", "");
         } catch (StartupRefusedException e) {
-            throw StartupRefusedException.dataLost(lost + e.getMessage() + " A full disk can cause this.");
+            throw StartupRefusedException.dataLost(lost + e.getMessage());
         }
         if (!term.matches("[0-9]{1,18}") || Long.parseLong(term) < minTerm) {
             throw StartupRefusedException.dataLost(lost + "The file " + file + " is damaged: its term is \"" + term

@@ -11,7 +11,7 @@ import org.springframework.util.unit.DataSize;
 /**
  * Limits and defaults for REST API requests.
  *
- * @param body Maximum size of a request body. Votes and requests between nodes may always have 1 MB.
+ * @param body Maximum size of a request body. Acceptor, catalog and key transfer requests get at least 1 MB.
  * @param branches Maximum number of branches in a transaction.
  * @param lookups Maximum number of branches in one outcome lookup.
  * @param labels Maximum number of labels on a transaction.

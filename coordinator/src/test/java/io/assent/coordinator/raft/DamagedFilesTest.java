@@ -54,7 +54,7 @@ class DamagedFilesTest {
     private static final Set<FileDamage> NONE = Set.of();
     private static final Set<FileDamage> UNREADABLE =
             Set.of(FileDamage.DELETED, FileDamage.EMPTIED, FileDamage.HALVED, FileDamage.LAST_BYTE_CUT);
-    private static final Set<FileDamage> IN_A_COMMENT =
+    private static final Set<FileDamage> FLIPPED_EARLY =
             Set.of(FileDamage.FIRST_BYTE_FLIPPED, FileDamage.MIDDLE_BYTE_FLIPPED);
     private static final Map<String, String> SETTINGS = Map.of(
             "segment.size", "4KB",
@@ -98,7 +98,7 @@ class DamagedFilesTest {
                 new Row(NONE, NONE, segments.get(1)),
                 new Row(NONE, NONE, segments.get(segments.size() - 2)),
                 new Row(NONE, NONE, segments.getLast()),
-                new Row(NONE, IN_A_COMMENT, group.resolve("current/raft-meta")),
+                new Row(NONE, FLIPPED_EARLY, group.resolve("current/raft-meta")),
                 new Row(UNREADABLE, ANY, group.resolve("current/raft-meta.conf")),
                 new Row(Set.of(FileDamage.DELETED, FileDamage.FIRST_BYTE_FLIPPED), NONE, image.resolve("node")),
                 new Row(

@@ -28,7 +28,7 @@ interface CacheProvider {
     }
 
     /**
-     * Identifies where this thread's entries are stored. Is empty if the application's code takes part, which may store
+     * Identifies where this thread's entries are stored. Is empty if application code is involved, which may store
      * them elsewhere or evict them asynchronously.
      */
     default Optional<Object> location() {

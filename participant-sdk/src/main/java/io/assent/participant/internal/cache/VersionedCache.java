@@ -127,7 +127,7 @@ final class VersionedCache implements Cache {
     }
 
     /**
-     * A synchronized method cannot use {@code unless}, so a null that the cache rejects is returned without caching.
+     * Returns a null that the cache rejects, because a method with {@code sync = true} cannot use {@code unless}.
      */
     private <T> @Nullable T load(Object versioned, Callable<T> loader) {
         AtomicBoolean loadedNull = new AtomicBoolean();

@@ -94,7 +94,6 @@ class RecoveryTest {
     }
 
     @Test
-    @SystemTest
     void afterSigtermNewBranchesAreRejectedAndPreparedBranchesCanStillCommit() throws Exception {
         try (BankProcess bank = BankProcess.start(coordinator, folder, "assent.participant.drain=60s")) {
             Member member = BankProcess.member(bank.insert(transaction, "a"));
