@@ -1,6 +1,7 @@
 package io.assent.participant.internal.advice;
 
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import org.aopalliance.intercept.MethodInvocation;
@@ -24,8 +25,8 @@ public final class MethodCache<T> {
         T entry = entries.get(key);
         if (entry == null) {
             // Not computeIfAbsent: the reader may create beans that call other advised methods.
-            entry = reader.apply(invocation);
-            entries.put(key, entry);
+            T created = reader.apply(invocation);
+            entry = Objects.requireNonNullElse(entries.putIfAbsent(key, created), created);
         }
         return entry;
     }
