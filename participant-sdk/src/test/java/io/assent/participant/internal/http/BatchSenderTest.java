@@ -21,6 +21,7 @@ import java.net.InetSocketAddress;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -149,10 +150,15 @@ class BatchSenderTest {
                 .toList();
         await().pollInterval(Duration.ofMillis(1))
                 .atMost(Duration.ofMinutes(1))
-                .until(() -> callers.stream()
-                        .allMatch(caller -> caller.getState() == Thread.State.TIMED_WAITING || !caller.isAlive()));
+                .until(() -> callers.stream().allMatch(caller -> awaitsResponse(caller) || !caller.isAlive()));
         mayRespond.complete(true);
         return results;
+    }
+
+    private static boolean awaitsResponse(Thread caller) {
+        return Arrays.stream(caller.getStackTrace())
+                .anyMatch(frame -> frame.getClassName().equals(CompletableFuture.class.getName())
+                        && frame.getMethodName().equals("get"));
     }
 
     private static List<String> names() {
