@@ -35,8 +35,13 @@ final class CatalogForms {
     /** The body of {@code POST /v1/cluster/keys}: an IMPORT record for a group. */
     record ImportForm(int group, String page) {}
 
-    /** The response to an {@link ImportForm} whose page is stored: whether the group now owns the page's slots. */
-    record ImportResult(boolean acquired) {}
+    /**
+     * The response to an {@link ImportForm} whose page is stored.
+     *
+     * @param acquired whether the group now owns the page's slots
+     * @param backlogged whether the next page must wait, or null from a node of an earlier release
+     */
+    record ImportResult(boolean acquired, @Nullable Boolean backlogged) {}
 
     /** The body of {@code POST /v1/cluster/nodes}. */
     record JoinForm(@Nullable String id, @Nullable String url) {}

@@ -106,7 +106,7 @@ final class LedGroups {
         if (move != null && move.source() == group) {
             return transfer.advance(log, move)
                     ? report(log, 0, move.epoch(), null)
-                    : report(log, 0, 0, transfer.status(move));
+                    : report(log, 0, 0, transfer.status(log, move));
         }
         return report(log, 0, 0, null);
     }

@@ -13,11 +13,13 @@ import io.assent.protocol.state.ClusterCodec;
 import io.assent.protocol.state.LogRecord;
 import io.assent.protocol.state.RetainedFacts;
 import io.assent.protocol.state.SlotPart;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,6 +36,8 @@ final class SlotTransfer {
 
     private static final int PART_SIZE = 1_000;
     private static final int PAGE_SIZE = 4_000;
+    private static final Duration BACKLOG_WAIT = Duration.ofMillis(500);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(5);
 
     private final ClusterLayout layout;
     private final Logs logs;
@@ -62,9 +66,15 @@ final class SlotTransfer {
     }
 
     /** Returns a clause that describes a move in progress. */
-    String status(SlotMove move) {
+    String status(Log source, SlotMove move) {
+        int first = move.slots().from();
+        int copied = exportOf(source, move)
+                .released()
+                .map(part -> part.slots().from() - first)
+                .orElse(0);
         String cause = failure;
-        return "is copying idempotency keys to group " + move.target()
+        return "is copying idempotency keys to group " + move.target() + " (" + copied + " of "
+                + (move.slots().to() - first + 1) + " slots)"
                 + (cause == null ? "" : ", and retries after a failure: " + cause);
     }
 
@@ -85,7 +95,7 @@ final class SlotTransfer {
 
     private boolean export(Log source, SlotMove move) {
         while (source.leadership().ready()) {
-            SlotExport export = new SlotExport(move, source.state(), PART_SIZE, PAGE_SIZE);
+            SlotExport export = exportOf(source, move);
             SlotPart part = export.released().orElse(null);
             if (part != null) {
                 sendAll(export, part);
@@ -101,12 +111,25 @@ final class SlotTransfer {
         return false;
     }
 
+    private static SlotExport exportOf(Log source, SlotMove move) {
+        return new SlotExport(move, source.state(), PART_SIZE, PAGE_SIZE);
+    }
+
     private void sendAll(SlotExport export, SlotPart part) {
         LogRecord.Imported page = export.page(part, null);
-        while (!send(export.move().target(), page).acquired()) {
+        while (!sendPaced(export.move().target(), page).acquired()) {
             page = export.page(part, page.keys().getLast().key());
         }
         failure = null;
+    }
+
+    /** Repeats a page, which has no further effect, until the target has room for the next one. */
+    private ImportResult sendPaced(int target, LogRecord.Imported page) {
+        ImportResult result = send(target, page);
+        while (Boolean.TRUE.equals(result.backlogged())) {
+            result = send(target, page);
+        }
+        return result;
     }
 
     private ImportResult send(int target, LogRecord.Imported page) {
@@ -132,6 +155,14 @@ final class SlotTransfer {
         return logs.of(group)
                 .filter(log -> log.state().cluster().hasImported(page)
                         || ClusterLog.append(log, page, state -> state.hasImported(page)))
-                .map(log -> new ImportResult(log.state().cluster().hasAcquired(page.part())));
+                .map(log -> new ImportResult(log.state().cluster().hasAcquired(page.part()), staysBacklogged(log)));
+    }
+
+    private static boolean staysBacklogged(Log log) {
+        long deadline = System.nanoTime() + BACKLOG_WAIT.toNanos();
+        while (log.isStoreBacklogged() && System.nanoTime() - deadline < 0) {
+            LockSupport.parkNanos(POLL_INTERVAL.toNanos());
+        }
+        return log.isStoreBacklogged();
     }
 }

@@ -61,6 +61,11 @@ public interface Log {
         return Optional.empty();
     }
 
+    /** Returns whether bulk writes must wait, because they could fill the store's buffer and so stop the group. */
+    default boolean isStoreBacklogged() {
+        return false;
+    }
+
     /**
      * Returns the milliseconds, by the local clock, since this replica received the last entry that it has applied from
      * the current leader. Returns a very large value if there is no such entry or its age is unknown.

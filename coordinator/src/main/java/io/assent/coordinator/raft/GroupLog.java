@@ -316,6 +316,11 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
         return machine.snapshotFailure();
     }
 
+    @Override
+    public boolean isStoreBacklogged() {
+        return machine.isStoreBacklogged();
+    }
+
     CatchUpTracker progress() {
         return progress;
     }

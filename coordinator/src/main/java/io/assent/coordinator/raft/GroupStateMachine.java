@@ -426,6 +426,10 @@ final class GroupStateMachine extends BaseStateMachine implements SnapshotWriter
         writer().requestCheckpoint();
     }
 
+    boolean isStoreBacklogged() {
+        return Optional.ofNullable(writer).filter(SnapshotWriter::isBacklogged).isPresent();
+    }
+
     Optional<String> snapshotFailure() {
         return Optional.ofNullable(writer).flatMap(SnapshotWriter::failure);
     }

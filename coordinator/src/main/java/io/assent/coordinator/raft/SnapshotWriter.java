@@ -50,8 +50,8 @@ final class SnapshotWriter implements AutoCloseable {
     /** The {@link System#nanoTime} before which no automatic snapshot is attempted. */
     private volatile long retryAt = System.nanoTime();
 
-    /** The last run that the applying thread has requested. Confined to that thread. */
-    private Future<?> requested = CompletableFuture.completedFuture(true);
+    /** The last run that the applying thread has requested. */
+    private volatile Future<?> requested = CompletableFuture.completedFuture(true);
 
     /** Whether expired facts are being deleted. Confined to the background thread. */
     private boolean reclaiming;
@@ -135,6 +135,11 @@ final class SnapshotWriter implements AutoCloseable {
         while (buffer.totalBytes() >= settings.bufferBytes() && !requested.isDone() && !thread.isShutdown()) {
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
         }
+    }
+
+    /** Returns whether half of the buffer is used and waits for a run that has not ended. */
+    boolean isBacklogged() {
+        return !requested.isDone() && store.buffer().totalBytes() >= settings.bufferBytes() / 2;
     }
 
     private boolean isSnapshotDue() {

@@ -92,7 +92,10 @@ final class Database implements AutoCloseable {
                 .setTargetFileSizeBase(32 * MB)
                 .setMaxBytesForLevelBase(64 * MB)
                 .setTtl(MAX_FILE_AGE.toSeconds())
-                .setMaxBackgroundJobs(2)
+                // A checkpoint waits while too many new files await compaction, and all stores share the threads.
+                // Compactions are therefore short, and one runs beside another.
+                .setMaxCompactionBytes(128 * MB)
+                .setMaxBackgroundJobs(3)
                 .setMaxFileOpeningThreads(2)
                 // Write files back steadily. One large sync would delay the syncs of the replicated log.
                 .setBytesPerSync(MB)

@@ -146,6 +146,21 @@ class CheckpointTest {
         }
     }
 
+    @Test
+    void stalledCheckpointIsReportedWhileTheBufferStillHasRoom() {
+        try (LogCluster cluster = start(directory, 1, ClusterVersion.RETENTION)) {
+            GroupLog log = cluster.node(1).log(0);
+            synchronized (log.machine().getStateMachineStorage()) {
+                while (!log.isStoreBacklogged()) {
+                    commit(cluster, 1);
+                }
+                commit(cluster, 1);
+            }
+            eventually().until(() -> !log.isStoreBacklogged());
+            assertIntact(cluster.node(1));
+        }
+    }
+
     private static double gauge(Node node, String name) {
         return node.meters().get(name).gauge().value();
     }
