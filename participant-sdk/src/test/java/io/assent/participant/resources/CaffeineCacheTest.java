@@ -7,8 +7,10 @@ import io.assent.participant.TransactionAbortedException;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.initiator.DistributedTransactional;
 import java.util.List;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.springframework.cache.Cache;
 import org.springframework.cache.annotation.CacheEvict;
 import org.springframework.cache.annotation.Cacheable;
 import org.springframework.cache.caffeine.CaffeineCache;
@@ -60,6 +62,18 @@ class CaffeineCacheTest extends CacheContract {
     @Test
     void cacheManagerAndCachesNotConfiguredAsConsistentKeepTheirCaffeineTypes() {
         assertThat(service.bean(CaffeineCacheManager.class).getCache("other")).isInstanceOf(CaffeineCache.class);
+    }
+
+    @Test
+    void evictsByAnEqualKeyWithAnotherText() {
+        Cache cache = service.bean(CaffeineCacheManager.class).getCache("items");
+        TreeSet<String> key = new TreeSet<>(List.of(id, "other"));
+        assertThat(cache.get(key, () -> "old")).isEqualTo("old");
+
+        service.commit(() -> cache.evict(key.reversed()));
+        service.awaitActions();
+
+        assertThat(cache.get(key, () -> "new")).isEqualTo("new");
     }
 
     @Test

@@ -16,7 +16,6 @@ import org.springframework.cache.Cache;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ClassUtils;
-import org.springframework.util.ObjectUtils;
 
 /**
  * A cache whose entries cannot outlive their invalidation (rule R9).
@@ -215,8 +214,7 @@ final class VersionedCache implements Cache {
      * by which the cache tells keys apart, and instances with an earlier SDK know only that of {@code toString}.
      */
     private List<String> texts(Object key) {
-        Stream<String> own =
-                HAS_TEXT.get(key.getClass()) ? Stream.of(ObjectUtils.nullSafeToString(key)) : Stream.empty();
+        Stream<String> own = HAS_TEXT.get(key.getClass()) ? Stream.of(provider.textOf(key)) : Stream.empty();
         List<String> texts = Stream.concat(own, provider.convert(key).stream())
                 .map(text -> text.substring(0, Math.min(text.length(), MAX_KEY_LENGTH)))
                 .distinct()
