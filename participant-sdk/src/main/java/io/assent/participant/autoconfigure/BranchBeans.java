@@ -24,7 +24,6 @@ import io.assent.participant.internal.spring.BranchWork;
 import io.assent.participant.internal.spring.ResourceBinding;
 import io.assent.participant.internal.spring.UnitsOfWork;
 import java.net.URI;
-import java.sql.SQLException;
 import java.util.Optional;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.util.function.SingletonSupplier;
@@ -76,17 +75,15 @@ final class BranchBeans extends ParticipantBeans.Registrar {
                 own.shared(CoordinatorClient.class));
     }
 
-    private static CommitGate gate(ParticipantBeans own) throws SQLException {
+    private static CommitGate gate(ParticipantBeans own) {
         if (own.has(CommitGate.class)) {
             return own.get(CommitGate.class);
         }
         ParticipantDatabase.Opened tables = own.get(ParticipantDatabase.Opened.class);
-        return own.get(ParticipantDatabase.class).hasJournal()
-                ? new UnhandledActions(tables.journal())
-                : CommitGate.OPEN;
+        return new UnhandledActions(tables.journal(), own.get(ParticipantDatabase.class)::hasJournal);
     }
 
-    private static ParticipantMessages messages(ParticipantBeans own) throws SQLException {
+    private static ParticipantMessages messages(ParticipantBeans own) {
         CommitGate gate = gate(own);
         own.get(Branches.class).delayCallbacksBy(gate);
         return new MessageHandler(

@@ -139,16 +139,7 @@ class ActionReleaseTest {
     @Test
     @Tag("R6")
     void releaseWithoutHandlersDoesNotAcknowledgeAnUnconfirmedAction(CapturedOutput output) {
-        TransactionId transaction = leavePending(First.class);
-        MessageBatch commit = new MessageBatch(
-                List.of(MessageForm.of(
-                        new Message.Commit(
-                                transaction,
-                                "shop",
-                                transaction.birthTerm(),
-                                List.of(Member.of("shop", "http://127.0.0.1:1/"))),
-                        0)),
-                null);
+        MessageBatch commit = commitOf(leavePending(First.class));
 
         try (RunningService next = new RunningService(List.of(), database)) {
             ParticipantMessages messages = next.bean(ParticipantMessages.class);
@@ -159,6 +150,23 @@ class ActionReleaseTest {
             RunningService.eventually()
                     .until(() -> !messages.answer(commit).replies().isEmpty());
         }
+    }
+
+    @Test
+    @Tag("R6")
+    void instanceThatStartedBeforeTheTablesExistedDoesNotAcknowledgeAnUnconfirmedAction() {
+        try (RunningService old = new RunningService(List.of(), database)) {
+            MessageBatch commit = commitOf(leavePending(First.class));
+
+            assertThat(old.bean(ParticipantMessages.class).answer(commit).replies())
+                    .isEmpty();
+        }
+    }
+
+    private static MessageBatch commitOf(TransactionId transaction) {
+        Message commit = new Message.Commit(
+                transaction, "shop", transaction.birthTerm(), List.of(Member.of("shop", "http://127.0.0.1:1/")));
+        return new MessageBatch(List.of(MessageForm.of(commit, 0)), null);
     }
 
     @Test

@@ -15,7 +15,9 @@ import io.assent.system.PlainHttp;
 import io.assent.system.ServerGroup;
 import io.assent.system.TestJars;
 import io.assent.system.Timeouts;
+import io.assent.system.compatibility.Release;
 import java.io.IOException;
+import java.net.URI;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -45,26 +47,31 @@ class ActionsPageIT {
     private static PaymentProvider provider;
 
     private static String transactions;
+    private static Server coordinator;
+    private static List<String> program;
     private static Server shop;
 
     @BeforeAll
     static void start() throws IOException {
         provider = new PaymentProvider();
         servers = new ServerGroup(directory);
-        Server coordinator = servers.startCoordinator(TestJars.coordinator().program());
+        coordinator = servers.startCoordinator(TestJars.coordinator().program());
         transactions = coordinator.url() + "/v1/transactions";
-        List<String> program = PageExample.compile("actions.md", TestJars.bank(), "", directory);
+        program = PageExample.compile("actions.md", TestJars.bank(), "", directory);
         servers.awaitReady();
-        shop = servers.start(
-                "shop",
-                Ports.freeUrl(),
-                Timeouts.withLongServiceTimeouts(program),
-                List.of(
-                        "--assent.coordinators=" + coordinator.url(),
-                        "--provider.url=" + provider.url(),
-                        "--spring.datasource.url=jdbc:h2:file:" + directory.resolve("shop") + ";DB_CLOSE_ON_EXIT=FALSE",
-                        "--assent.actions.scan-interval=100ms"));
+        shop = startShop(Ports.freeUrl(), program);
         awaitShop();
+    }
+
+    private static Server startShop(URI url, List<String> release, String... arguments) {
+        List<String> common = List.of(
+                "--assent.coordinators=" + coordinator.url(),
+                "--provider.url=" + provider.url(),
+                "--spring.datasource.url=jdbc:h2:file:" + directory.resolve("shop") + ";DB_CLOSE_ON_EXIT=FALSE",
+                "--assent.actions.scan-interval=100ms");
+        return servers.start(
+                Server.springBoot("shop", url, Timeouts.withLongServiceTimeouts(release), common, directory),
+                arguments);
     }
 
     private static void awaitShop() {
@@ -102,6 +109,34 @@ class ActionsPageIT {
                 () -> get(transactions + "?attention=ANY").contains("HEURISTIC"));
         assertThat(provider.holdsOf(PaymentProvider.EXPIRED)).containsExactly(State.HELD);
         assertThat(orders()).contains(PaymentProvider.EXPIRED);
+        Polling.until(
+                "the action is listed",
+                Timeouts.CONDITION,
+                () -> get(coordinator.url() + "/v1/actions").contains("has expired"));
+    }
+
+    @Test
+    void completesTheActionsThatAReleasedSdkLeftPending(@TempDir Path classes) throws IOException {
+        List<String> released = PageExample.compile("actions.md", new Release("a4a63a82").bank(), "", classes);
+        replaceShop(released, "--assent.actions.paused=true");
+        String committed = begin(Protocol.TWO_PHASE);
+        commit(committed, order("pending", "Assent-Transaction", committed));
+        order("abandoned", "Assent-Transaction", begin(Protocol.TWO_PHASE));
+        Polling.until("the branch has committed", Timeouts.CONDITION, () -> orders().contains("pending"));
+        assertThat(provider.holdsOf("pending")).containsExactly(State.HELD);
+        assertThat(provider.holdsOf("abandoned")).containsExactly(State.HELD);
+
+        replaceShop(program);
+
+        awaitState(transactions + "/" + committed, "COMMITTED");
+        assertThat(provider.holdsOf("pending")).containsExactly(State.CAPTURED);
+        awaitHold("abandoned", State.VOIDED);
+    }
+
+    private static void replaceShop(List<String> release, String... arguments) {
+        shop.kill();
+        shop = startShop(shop.url(), release, arguments);
+        awaitShop();
     }
 
     @Test

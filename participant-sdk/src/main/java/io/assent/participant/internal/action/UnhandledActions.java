@@ -8,10 +8,11 @@ import java.util.List;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.util.function.ThrowingSupplier;
 
 /**
- * The gate of a service that has the action tables but no handler. An earlier release may have left actions there, or
- * may still be running, so COMMIT is not acknowledged while one of them awaits its confirmation (rule R6).
+ * The gate of a service without handlers. Another release may have left actions in the database, or may be running
+ * now, so COMMIT is not acknowledged while one of them awaits its confirmation (rule R6).
  */
 public final class UnhandledActions implements CommitGate {
 
@@ -19,16 +20,31 @@ public final class UnhandledActions implements CommitGate {
     private static final Logger LOG = LoggerFactory.getLogger(UnhandledActions.class);
 
     private final ActionJournal journal;
+    private final ThrowingSupplier<Boolean> tablesExist;
+    private volatile boolean hasTables;
     private volatile Deadline nextReport = Deadline.in(Duration.ZERO);
 
     /** Creates the gate, and reports the actions that are pending now. */
-    public UnhandledActions(ActionJournal journal) {
+    public UnhandledActions(ActionJournal journal, ThrowingSupplier<Boolean> tablesExist) {
         this.journal = journal;
-        report();
+        this.tablesExist = tablesExist;
+        beforeForeignCommit();
+    }
+
+    /** Looks for the tables, which the release with the first handler creates while this one still runs. */
+    @Override
+    public void beforeForeignCommit() {
+        if (!hasTables && tablesExist.get()) {
+            hasTables = true;
+            report();
+        }
     }
 
     @Override
     public Optional<Reply> review(Reply.Acknowledged acknowledgement) {
+        if (!hasTables) {
+            return Optional.of(acknowledgement);
+        }
         if (nextReport.isOver()) {
             report();
         }

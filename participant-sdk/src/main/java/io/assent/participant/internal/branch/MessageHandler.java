@@ -112,6 +112,12 @@ public final class MessageHandler implements ParticipantMessages, AutoCloseable 
         permits.acquireUninterruptibly();
         CompletableFuture<Optional<Reply>> pendingReply = CompletableFuture.completedFuture(Optional.empty());
         try {
+            if (message instanceof Message.Commit
+                    && branches.find(message.transaction())
+                            .filter(LiveBranch::hasCompletedWork)
+                            .isEmpty()) {
+                commitGate.beforeForeignCommit();
+            }
             if (registerIncarnationIfNeeded(message)) {
                 pendingReply = branches.receive(message);
             }
