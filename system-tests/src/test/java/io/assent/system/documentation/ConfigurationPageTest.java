@@ -8,6 +8,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
@@ -20,6 +22,46 @@ class ConfigurationPageTest {
 
     private static final Path PAGE = Path.of("..", "docs", "reference", "configuration.md");
     private static final String METADATA = "target/classes/META-INF/spring-configuration-metadata.json";
+
+    private static final Set<String> COMMON_IN_COORDINATOR = Set.of(
+            "assent.cluster.groups",
+            "assent.cluster.join",
+            "assent.cluster.nodes",
+            "assent.cluster.replicas",
+            "assent.cluster.restore",
+            "assent.cluster.ssl-bundle",
+            "assent.delivery.allowed-hosts",
+            "assent.delivery.ssl-bundle",
+            "assent.history.max-size",
+            "assent.history.retention",
+            "assent.log.retention",
+            "assent.node.data-dir",
+            "assent.node.id",
+            "assent.node.raft",
+            "assent.node.url",
+            "assent.node.zone",
+            "assent.raft.open",
+            "assent.raft.ssl-bundle",
+            "assent.security.clients",
+            "assent.security.participant-hosts",
+            "assent.security.secret",
+            "assent.security.secret-file");
+
+    private static final Set<String> COMMON_IN_SDK = Set.of(
+            "assent.cache.names",
+            "assent.coordinators",
+            "assent.enabled",
+            "assent.files.root",
+            "assent.initiator.timeout",
+            "assent.participant.connections",
+            "assent.participant.fallback-url",
+            "assent.participant.id",
+            "assent.participant.schema",
+            "assent.participant.url",
+            "assent.security.client-secret-file",
+            "assent.security.require-signature",
+            "assent.security.secret-file",
+            "assent.security.ssl-bundle");
 
     private record ConfigurationProperty(String name, String type, String defaultValue, String description) {
 
@@ -55,9 +97,15 @@ class ConfigurationPageTest {
                 "",
                 "These are Spring Boot properties. You can set each one in a configuration file, as a command-line"
                         + " argument (`--assent.node.id=n1`) or as an environment variable (`ASSENT_NODE_ID`). If a"
-                        + " value is out of range, startup fails with an error that names the property."));
-        addSection(lines, "Coordinator", Path.of("..", "coordinator", METADATA));
-        addSection(lines, "SDK", Path.of("..", "participant-sdk", METADATA));
+                        + " value is out of range, startup fails with an error that names the property.",
+                "",
+                "Most installations need only the first two tables. The advanced properties follow them."));
+        List<ConfigurationProperty> coordinator = read("coordinator", COMMON_IN_COORDINATOR);
+        List<ConfigurationProperty> sdk = read("participant-sdk", COMMON_IN_SDK);
+        addSection(lines, "Coordinator", only(coordinator, COMMON_IN_COORDINATOR));
+        addSection(lines, "SDK", only(sdk, COMMON_IN_SDK));
+        addSection(lines, "Advanced coordinator properties", except(coordinator, COMMON_IN_COORDINATOR));
+        addSection(lines, "Advanced SDK properties", except(sdk, COMMON_IN_SDK));
         String page = String.join("\n", lines) + "\n";
         if ("write".equals(System.getProperty("assent.docs"))) {
             Files.writeString(PAGE, page);
@@ -65,7 +113,8 @@ class ConfigurationPageTest {
         assertThat(Files.readString(PAGE)).isEqualTo(page);
     }
 
-    private static void addSection(List<String> lines, String title, Path metadata) throws IOException {
+    private static List<ConfigurationProperty> read(String module, Set<String> common) throws IOException {
+        Path metadata = Path.of("..", module, METADATA);
         JsonNode all = JsonMapper.builder().build().readTree(Files.readString(metadata));
         List<ConfigurationProperty> properties = all.path("properties")
                 .valueStream()
@@ -77,6 +126,19 @@ class ConfigurationPageTest {
                 .isNotEmpty()
                 .allSatisfy(property ->
                         assertThat(property.description()).as(property.name()).isNotBlank());
+        assertThat(properties).extracting(ConfigurationProperty::name).containsAll(common);
+        return properties;
+    }
+
+    private static Stream<ConfigurationProperty> only(List<ConfigurationProperty> properties, Set<String> names) {
+        return properties.stream().filter(property -> names.contains(property.name()));
+    }
+
+    private static Stream<ConfigurationProperty> except(List<ConfigurationProperty> properties, Set<String> names) {
+        return properties.stream().filter(property -> !names.contains(property.name()));
+    }
+
+    private static void addSection(List<String> lines, String title, Stream<ConfigurationProperty> properties) {
         lines.addAll(List.of("", "## " + title, "", "| Property | Type | Default | Description |"));
         lines.add("| --- | --- | --- | --- |");
         properties.forEach(property -> lines.add(property.row()));
