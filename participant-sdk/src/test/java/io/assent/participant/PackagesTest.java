@@ -35,6 +35,7 @@ class PackagesTest {
             Path.of("..", "README.md"),
             Path.of("..", "docs", "getting-started", "tutorial.md"),
             Path.of("..", "docs", "developing", "spring-boot.md"),
+            Path.of("..", "docs", "reference", "spring-boot.md"),
             Path.of("..", "docs", "developing", "errors.md"),
             Path.of("..", "docs", "developing", "databases.md"),
             Path.of("..", "docs", "developing", "testing.md"));

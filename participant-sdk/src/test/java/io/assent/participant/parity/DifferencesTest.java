@@ -21,7 +21,7 @@ class DifferencesTest {
 
     @Test
     void everyDifferenceHasARowInTheManual() throws IOException {
-        String page = Files.readString(Path.of("..", "docs", "developing", "spring-boot.md"));
+        String page = Files.readString(Path.of("..", "docs", "reference", "spring-boot.md"));
 
         assertThat(Difference.values())
                 .allSatisfy(difference -> assertThat(page).contains("| " + difference.text + " |"));
