@@ -1,8 +1,10 @@
 package io.assent.participant;
 
 /**
- * Indicates whether the {@code Assent-Branch} header of a response is known to reach the caller, as reported in the
- * request's {@code Assent-Path} header.
+ * Internal: indicates whether the {@code Assent-Branch} header of a response is known to reach the caller, as reported
+ * in the request's {@code Assent-Path} header.
+ *
+ * @hidden
  */
 public enum AnswerPath {
     /** The caller reported nothing. It does not support path reporting and may never see a response's branches. */

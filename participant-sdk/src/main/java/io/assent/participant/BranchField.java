@@ -25,10 +25,13 @@ import org.greenbytes.http.sfv.TokenItem;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serializes and parses the {@code Assent-Branch}, {@code Assent-Branches} and {@code Assent-Waiting} headers.
+ * Internal: serializes and parses the {@code Assent-Branch}, {@code Assent-Branches} and {@code Assent-Waiting}
+ * headers.
  *
  * <p>Each is a structured List (RFC 9651) of participant ids with optional parameters. Several members on one line,
  * several header lines, and lines joined by a proxy are therefore equivalent.
+ *
+ * @hidden
  */
 public final class BranchField {
 

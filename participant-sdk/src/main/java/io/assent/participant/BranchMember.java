@@ -5,12 +5,13 @@ import io.assent.protocol.Vote;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An entry of the {@code Assent-Branch} header, which identifies a live branch that a call has used.
+ * Internal: an entry of the {@code Assent-Branch} header, which identifies a live branch that a call has used.
  *
  * @param member the participant, with the number of {@code calls} that its branch has executed and the vote, if any,
  *     cast after those calls
  * @param seen the number of responses naming the participant that this entry represents (rule L8), at least 1. If the
  *     service works in its own branch without a call, each unit of work counts as a response
+ * @hidden
  */
 public record BranchMember(Member member, int seen) {
 

@@ -4,9 +4,11 @@ import io.assent.protocol.TransactionId;
 import java.util.Set;
 
 /**
- * A resource, such as a database, a file store or a cache, that takes part in distributed transactions.
+ * Internal: a resource, such as a database, a file store or a cache, that takes part in distributed transactions.
  *
  * <p>A resource has one participant id and at most one branch per transaction. Implementations must be thread-safe.
+ *
+ * @hidden
  */
 public interface BranchResource {
 

@@ -8,7 +8,11 @@ import org.slf4j.LoggerFactory;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationUtils;
 
-/** Runs the callbacks of an initiator or a branch once the outcome is known. This class is for the SDK's own use. */
+/**
+ * Internal: runs the callbacks of an initiator or a branch once the outcome is known.
+ *
+ * @hidden
+ */
 public final class CompletionCallbacks {
 
     private static final Logger LOG = LoggerFactory.getLogger(CompletionCallbacks.class);

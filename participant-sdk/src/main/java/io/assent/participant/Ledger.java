@@ -3,10 +3,12 @@ package io.assent.participant;
 import io.assent.protocol.TransactionId;
 
 /**
- * The durable state of a participant apart from its branches. It holds the group incarnations that the participant's
- * own coordinators have confirmed, and the horizons up to which transactions are forgotten.
+ * Internal: the durable state of a participant apart from its branches. It holds the group incarnations that the
+ * participant's own coordinators have confirmed, and the horizons up to which transactions are forgotten.
  *
  * <p>Implementations must be thread-safe.
+ *
+ * @hidden
  */
 public interface Ledger {
 

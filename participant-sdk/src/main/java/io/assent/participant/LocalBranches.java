@@ -6,9 +6,11 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
 /**
- * Gives the code that begins a transaction or receives a call access to the service's own branches.
+ * Internal: gives the code that begins a transaction or receives a call access to the service's own branches.
  *
  * <p>A service with a participant id provides an implementation. Other services use {@link #NONE}.
+ *
+ * @hidden
  */
 public interface LocalBranches {
 

@@ -10,7 +10,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The propagation headers of an incoming request.
+ * Internal: the propagation headers of an incoming request.
  *
  * @param transaction the caller's transaction
  * @param protocol the transaction's commit protocol
@@ -20,6 +20,7 @@ import java.util.stream.Collectors;
  * @param live the live branches that the caller knows
  * @param waiting the participants whose active branch is waiting, directly or indirectly, for this call
  * @param path what the caller knows about the path that the response will take
+ * @hidden
  */
 public record ReceivedCall(
         TransactionId transaction,

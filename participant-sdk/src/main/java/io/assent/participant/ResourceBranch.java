@@ -11,12 +11,14 @@ import java.util.Optional;
 import org.springframework.transaction.annotation.Isolation;
 
 /**
- * Performs the operations on one branch in its resource, as decided by the participant's protocol role.
+ * Internal: performs the operations on one branch in its resource, as decided by the participant's protocol role.
  *
  * <p>Failures and uncertain results are reported through return values, unless a method names an exception.
  * Only one thread calls an instance at a time.
  * While a unit of work runs, only {@link #connection}, {@link #isIntact}, {@link #restart} and
  * {@link #preventReuse} are called.
+ *
+ * @hidden
  */
 public interface ResourceBranch {
 

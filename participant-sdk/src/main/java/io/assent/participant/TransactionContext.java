@@ -4,20 +4,12 @@ import io.assent.protocol.AbortReason;
 import io.assent.protocol.Member;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.TransactionId;
-import io.assent.protocol.Vote;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Queue;
 import java.util.Set;
-import java.util.TreeSet;
-import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.ConcurrentSkipListSet;
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -29,6 +21,7 @@ import org.springframework.transaction.support.TransactionSynchronization;
  * <p>Each incoming request and each invocation of an initiating method has its own context. It is bound to a thread by
  * {@link #bind}, and propagated to other threads by Micrometer's context propagation. This class is thread-safe.
  */
+@SuppressWarnings("InlineMeSuggester") // Inlining a deprecated method would make its caller use an internal type.
 public final class TransactionContext {
 
     // The only static state. Like Spring's own transaction, the context belongs to the thread.
@@ -41,61 +34,18 @@ public final class TransactionContext {
         void close();
     }
 
-    /** A callback that begins the transaction. It is not called again once it has succeeded. */
+    /**
+     * @hidden
+     * @deprecated for use by the SDK only
+     */
+    @Deprecated
     @FunctionalInterface
     public interface Begin extends Supplier<TransactionId> {}
 
-    private final ReentrantLock beginLock = new ReentrantLock();
-    private final Protocol protocol;
-    private final Duration timeout;
-    private final boolean repeatableCalls;
-    private final @Nullable Begin begin;
-    private final @Nullable ReceivedCall call;
-    private final ContextBranches branches = new ContextBranches();
-    private volatile @Nullable TransactionId id;
-    private volatile @Nullable Deadline deadline;
-    private volatile @Nullable AbortReason rollbackOnly;
-    private final Set<String> activeParticipants = new ConcurrentSkipListSet<>();
-    private final Queue<Runnable> beforeResponse = new ConcurrentLinkedQueue<>();
-    private final Queue<Runnable> afterCommit = new ConcurrentLinkedQueue<>();
-    private final List<TransactionSynchronization> synchronizations = new CopyOnWriteArrayList<>();
-    private final Queue<Thread> joinedThreads = new ConcurrentLinkedQueue<>();
-    private final Thread creator = Thread.currentThread();
-    private int callsInFlight;
-    private volatile boolean rollbackDeliberate;
-    private volatile boolean ended;
+    final ContextState state;
 
-    private TransactionContext(
-            Protocol protocol,
-            Duration timeout,
-            boolean repeatableCalls,
-            @Nullable Begin begin,
-            @Nullable ReceivedCall call) {
-        this.protocol = protocol;
-        this.timeout = timeout;
-        this.repeatableCalls = repeatableCalls;
-        this.begin = begin;
-        this.call = call;
-    }
-
-    /**
-     * Creates the context of a transaction that this service begins lazily, when the id is first needed.
-     *
-     * @param timeout the transaction timeout, counted from when the transaction begins
-     * @param repeatableCalls whether a call that received no response can safely be retried or ignored
-     * @param begin begins the transaction at the coordinators; may block or fail
-     */
-    public static TransactionContext initiated(
-            Protocol protocol, Duration timeout, boolean repeatableCalls, Begin begin) {
-        return new TransactionContext(protocol, timeout, repeatableCalls, begin, null);
-    }
-
-    /** Creates the context of a transaction received with a request. Its remaining time is counted from now. */
-    public static TransactionContext received(ReceivedCall call) {
-        TransactionContext context = new TransactionContext(call.protocol(), call.timeLeft(), false, null, call);
-        context.id = call.transaction();
-        context.deadline = Deadline.in(call.timeLeft());
-        return context;
+    TransactionContext(ContextState state) {
+        this.state = state;
     }
 
     /** Returns the context of the current thread, or null if the thread is not in a distributed transaction. */
@@ -120,17 +70,9 @@ public final class TransactionContext {
         return () -> restore(before);
     }
 
-    static void restore(@Nullable TransactionContext before) {
-        if (before == null) {
-            CURRENT.remove();
-        } else {
-            CURRENT.set(before);
-        }
-    }
-
     /** Returns the transaction's commit protocol. */
     public Protocol protocol() {
-        return protocol;
+        return state.protocol();
     }
 
     /**
@@ -141,66 +83,27 @@ public final class TransactionContext {
      * @throws IllegalTransactionStateException if the initiating method has finished
      */
     public TransactionId id() {
-        requireNotEnded();
-        TransactionId known = id;
-        return known != null ? known : beginOnce();
-    }
-
-    private void requireNotEnded() {
-        if (ended) {
-            throw new IllegalTransactionStateException("The transaction " + (id == null ? "" : id + " ")
-                    + "has already ended. Finish all work before the method that began it returns.");
-        }
-    }
-
-    private TransactionId beginOnce() {
-        beginLock.lock();
-        try {
-            TransactionId known = id;
-            if (known == null) {
-                if (begin == null) {
-                    throw new IllegalStateException("A received transaction must already have an ID");
-                }
-                Deadline earliestDeadline = Deadline.in(timeout);
-                known = begin.get();
-                deadline = earliestDeadline;
-                id = known;
-            }
-            return known;
-        } finally {
-            beginLock.unlock();
-        }
+        return state.id();
     }
 
     /** Returns the transaction id, or empty if the transaction has not begun. */
     public Optional<TransactionId> idIfBegun() {
-        return Optional.ofNullable(id);
+        return state.idIfBegun();
     }
 
     /** Returns whether this service initiates the transaction, rather than having received it with a request. */
     public boolean isInitiated() {
-        return call == null;
-    }
-
-    /** Returns the request's propagation headers, or empty if this service initiates the transaction. */
-    public Optional<ReceivedCall> receivedCall() {
-        return Optional.ofNullable(call);
+        return state.isInitiated();
     }
 
     /** Returns the transaction's deadline. Until the transaction has begun, this is the full timeout from now. */
     public Deadline deadline() {
-        Deadline known = deadline;
-        return known != null ? known : Deadline.in(timeout);
+        return state.deadline();
     }
 
     /** Returns the remaining time, which is never negative. Until the transaction has begun, this is the timeout. */
     public Duration timeLeft() {
-        return deadline().left();
-    }
-
-    /** Returns whether the transaction can still commit after a call has received no response. */
-    public boolean repeatableCalls() {
-        return repeatableCalls;
+        return state.timeLeft();
     }
 
     /**
@@ -208,222 +111,18 @@ public final class TransactionContext {
      *
      * @param message a human-readable message, which becomes the reason for the abort
      */
-    public synchronized void setRollbackOnly(String message) {
-        rollbackDeliberate = rollbackDeliberate || rollbackOnly == null;
-        setRollbackOnly(new AbortReason(AbortReason.Code.INITIATOR, null, message));
-    }
-
-    /** Marks the transaction rollback-only. Only the first reason is kept. */
-    public synchronized void setRollbackOnly(AbortReason reason) {
-        if (rollbackOnly == null) {
-            rollbackOnly = reason;
-        }
+    public void setRollbackOnly(String message) {
+        state.setRollbackOnly(message);
     }
 
     /** Returns whether this context has been marked rollback-only. */
     public boolean isRollbackOnly() {
-        return rollbackOnly != null;
+        return state.isRollbackOnly();
     }
 
     /** Returns the reason why the transaction is rollback-only, or empty if it can still commit. */
     public Optional<AbortReason> rollbackOnlyReason() {
-        return Optional.ofNullable(rollbackOnly);
-    }
-
-    /** Returns whether the transaction is rollback-only because it is the victim of a deadlock between services. */
-    public boolean isDeadlockVictim() {
-        AbortReason reason = rollbackOnly;
-        return reason != null && reason.code() == AbortReason.Code.DEADLOCK;
-    }
-
-    /**
-     * Returns whether the initiating method itself marked the transaction rollback-only, through
-     * {@link #setRollbackOnly(String)}. The abort is then expected.
-     */
-    public boolean isRollbackDeliberate() {
-        return rollbackDeliberate;
-    }
-
-    /**
-     * Opens a scope for work that joins the transaction. If that work marks the transaction rollback-only, the rollback
-     * does not count as deliberate, so the initiator is notified of it.
-     */
-    public Scope join() {
-        boolean before = isRollbackOnly();
-        Thread thread = Thread.currentThread();
-        joinedThreads.add(thread);
-        return () -> {
-            joinedThreads.remove(thread);
-            if (!before) {
-                rollbackDeliberate = false;
-            }
-        };
-    }
-
-    /** Returns whether this thread is running work that has {@linkplain #join joined} the transaction. */
-    public boolean isJoinedOnThisThread() {
-        return joinedThreads.contains(Thread.currentThread());
-    }
-
-    /**
-     * Records that a local transaction has begun in the given participant's branch. The branch counts as waiting for
-     * any call made from now on.
-     */
-    public void workBegan(String participant) {
-        activeParticipants.add(participant);
-    }
-
-    /** Records that the local transaction in the given participant's branch has ended. */
-    public void workEnded(String participant) {
-        activeParticipants.remove(participant);
-    }
-
-    /**
-     * Returns the participants, here or at an upstream caller, whose active branch cannot continue until a call made
-     * now has completed.
-     */
-    public Set<String> waiting() {
-        Set<String> all = new TreeSet<>(activeParticipants);
-        if (call != null) {
-            all.addAll(call.waiting());
-        }
-        return all;
-    }
-
-    /**
-     * Records the response to a business call.
-     *
-     * @param host the scheme and authority to which the call was sent
-     * @param members the members of the response's {@code Assent-Branch} header
-     */
-    public void answered(String host, List<BranchMember> members) {
-        branches.addReported(members).ifPresent(this::setRollbackOnly);
-        branches.addLive(host, members);
-    }
-
-    /** Records the branches in which the initiating service itself has worked. */
-    public void workedLocally(List<BranchMember> members) {
-        branches.addReported(members).ifPresent(this::setRollbackOnly);
-    }
-
-    /** Returns the tokens, by participant id, of the branches reported in responses from the given host. */
-    public Map<String, String> tokensAt(String host) {
-        return liveAt(host).stream().collect(Collectors.toMap(LiveMember::participant, LiveMember::token));
-    }
-
-    /** Returns the live branches reported in responses from the given host. */
-    public List<LiveMember> liveAt(String host) {
-        return branches.liveAt(host);
-    }
-
-    /** Returns all live branches that are known here: this service's own, its caller's, and those in responses. */
-    public List<LiveMember> live() {
-        return branches.live(call == null ? List.of() : call.live());
-    }
-
-    /**
-     * Records one of this service's own branches for the response to the current request. Replaces any earlier entry
-     * for the same participant.
-     */
-    public void reportOwn(BranchMember member) {
-        branches.addOwn(member);
-    }
-
-    /**
-     * Returns the members that the response to the current request must list, one per participant. These are this
-     * service's own branches and those reported in the responses that it received while serving the request.
-     *
-     * <p>If the transaction is rollback-only, the first member has a NO vote, which makes the initiator abort.
-     */
-    public List<BranchMember> answerMembers() {
-        List<BranchMember> members = branches.all();
-        if (isRollbackOnly() && !members.isEmpty()) {
-            members.set(0, members.getFirst().withVote(Vote.NO));
-        }
-        return members;
-    }
-
-    /** Returns this service's own members of {@link #answerMembers}, as they were recorded. */
-    public List<BranchMember> ownMembers() {
-        return branches.own();
-    }
-
-    /**
-     * Registers an action to run once on the request thread, just before the response is written. That is the last
-     * opportunity to call {@link #reportOwn}.
-     */
-    public void beforeAnswer(Runnable action) {
-        beforeResponse.add(action);
-    }
-
-    /** Runs each action registered with {@link #beforeResponse} once. */
-    public void prepareAnswer() {
-        runAll(beforeResponse);
-    }
-
-    /**
-     * Registers an action to run when this service learns that the transaction has committed. Equal actions run only
-     * once. Actions never run in a received transaction, because another service completes it.
-     */
-    public synchronized void afterCommit(Runnable action) {
-        if (!afterCommit.contains(action)) {
-            afterCommit.add(action);
-        }
-    }
-
-    /** Runs the actions registered with {@link #afterCommit}. Called once the transaction has committed. */
-    public void committed() {
-        runAll(afterCommit);
-    }
-
-    private static void runAll(Queue<Runnable> actions) {
-        for (Runnable action = actions.poll(); action != null; action = actions.poll()) {
-            action.run();
-        }
-    }
-
-    /** Returns the members to send with the commit request, including early votes if the protocol accepts them. */
-    public List<Member> commitMembers() {
-        List<Member> members = branches.forCommit();
-        return protocol.allowsShortcuts()
-                ? members
-                : members.stream().map(TransactionContext::withoutPositiveVote).toList();
-    }
-
-    /** Removes any vote but NO. Every protocol accepts an early NO, but other votes must be requested by PREPARE. */
-    private static Member withoutPositiveVote(Member member) {
-        return member.vote() == Vote.NO ? member : member.withVote(null);
-    }
-
-    /**
-     * Registers an outgoing call, which is in flight until the returned scope is closed.
-     *
-     * @throws IllegalTransactionStateException if the context has ended
-     */
-    public synchronized Scope beginCall() {
-        requireNotEnded();
-        callsInFlight++;
-        return this::endCall;
-    }
-
-    private synchronized void endCall() {
-        callsInFlight--;
-    }
-
-    /** Marks the transaction rollback-only if a call is in flight, because a commit could miss its work. */
-    public synchronized void rejectCallsInFlight() {
-        if (callsInFlight > 0 && !repeatableCalls) {
-            setRollbackOnly(new AbortReason(
-                    AbortReason.Code.INITIATOR,
-                    null,
-                    "A call on another thread was still in flight when the method finished. Wait for every call"
-                            + " before returning, for example with join() or block()"));
-        }
-    }
-
-    /** Returns whether this thread created the context and has not ended it. */
-    public boolean isActiveOnThisThread() {
-        return !ended && creator == Thread.currentThread();
+        return state.rollbackOnlyReason();
     }
 
     /**
@@ -433,24 +132,267 @@ public final class TransactionContext {
      * @throws IllegalTransactionStateException if another service initiates the transaction, or it has ended
      */
     public void registerSynchronization(TransactionSynchronization synchronization) {
-        requireNotEnded();
-        if (!isInitiated()) {
-            throw new IllegalTransactionStateException("Another service decides this transaction. Register the callback"
-                    + " with TransactionSynchronizationManager in a method with @Branch.");
-        }
-        synchronizations.add(synchronization);
+        state.registerSynchronization(synchronization);
     }
 
-    /** Returns the registered callbacks, in the order of their registration. */
+    static void restore(@Nullable TransactionContext before) {
+        if (before == null) {
+            CURRENT.remove();
+        } else {
+            CURRENT.set(before);
+        }
+    }
+
+    /**
+     * @hidden
+     * @deprecated for use by the SDK only
+     */
+    @Deprecated
+    public static TransactionContext initiated(
+            Protocol protocol, Duration timeout, boolean repeatableCalls, Begin begin) {
+        return ContextState.initiated(protocol, timeout, repeatableCalls, begin);
+    }
+
+    /**
+     * @hidden
+     * @deprecated for use by the SDK only
+     */
+    @Deprecated
+    public static TransactionContext received(ReceivedCall call) {
+        return ContextState.received(call);
+    }
+
+    /**
+     * @hidden
+     * @deprecated for use by the SDK only
+     */
+    @Deprecated
+    public Optional<ReceivedCall> receivedCall() {
+        return state.receivedCall();
+    }
+
+    /**
+     * @hidden
+     * @deprecated for use by the SDK only
+     */
+    @Deprecated
+    public boolean repeatableCalls() {
+        return state.repeatableCalls();
+    }
+
+    /**
+     * @hidden
+     * @deprecated for use by the SDK only
+     */
+    @Deprecated
+    public void setRollbackOnly(AbortReason reason) {
+        state.setRollbackOnly(reason);
+    }
+
+    /**
+     * @hidden
+     * @deprecated for use by the SDK only
+     */
+    @Deprecated
+    public boolean isRollbackDeliberate() {
+        return state.isRollbackDeliberate();
+    }
+
+    /**
+     * @hidden
+     * @deprecated for use by the SDK only
+     */
+    @Deprecated
+    public Scope join() {
+        return state.join();
+    }
+
+    /**
+     * @hidden
+     * @deprecated for use by the SDK only
+     */
+    @Deprecated
+    public boolean isJoinedOnThisThread() {
+        return state.isJoinedOnThisThread();
+    }
+
+    /**
+     * @hidden
+     * @deprecated for use by the SDK only
+     */
+    @Deprecated
+    public void workBegan(String participant) {
+        state.workBegan(participant);
+    }
+
+    /**
+     * @hidden
+     * @deprecated for use by the SDK only
+     */
+    @Deprecated
+    public void workEnded(String participant) {
+        state.workEnded(participant);
+    }
+
+    /**
+     * @hidden
+     * @deprecated for use by the SDK only
+     */
+    @Deprecated
+    public Set<String> waiting() {
+        return state.waiting();
+    }
+
+    /**
+     * @hidden
+     * @deprecated for use by the SDK only
+     */
+    @Deprecated
+    public void answered(String host, List<BranchMember> members) {
+        state.answered(host, members);
+    }
+
+    /**
+     * @hidden
+     * @deprecated for use by the SDK only
+     */
+    @Deprecated
+    public void workedLocally(List<BranchMember> members) {
+        state.workedLocally(members);
+    }
+
+    /**
+     * @hidden
+     * @deprecated for use by the SDK only
+     */
+    @Deprecated
+    public Map<String, String> tokensAt(String host) {
+        return state.tokensAt(host);
+    }
+
+    /**
+     * @hidden
+     * @deprecated for use by the SDK only
+     */
+    @Deprecated
+    public List<LiveMember> liveAt(String host) {
+        return state.liveAt(host);
+    }
+
+    /**
+     * @hidden
+     * @deprecated for use by the SDK only
+     */
+    @Deprecated
+    public void reportOwn(BranchMember member) {
+        state.reportOwn(member);
+    }
+
+    /**
+     * @hidden
+     * @deprecated for use by the SDK only
+     */
+    @Deprecated
+    public List<BranchMember> answerMembers() {
+        return state.answerMembers();
+    }
+
+    /**
+     * @hidden
+     * @deprecated for use by the SDK only
+     */
+    @Deprecated
+    public List<BranchMember> ownMembers() {
+        return state.ownMembers();
+    }
+
+    /**
+     * @hidden
+     * @deprecated for use by the SDK only
+     */
+    @Deprecated
+    public void beforeAnswer(Runnable action) {
+        state.beforeAnswer(action);
+    }
+
+    /**
+     * @hidden
+     * @deprecated for use by the SDK only
+     */
+    @Deprecated
+    public void prepareAnswer() {
+        state.prepareAnswer();
+    }
+
+    /**
+     * @hidden
+     * @deprecated for use by the SDK only
+     */
+    @Deprecated
+    public void afterCommit(Runnable action) {
+        state.afterCommit(action);
+    }
+
+    /**
+     * @hidden
+     * @deprecated for use by the SDK only
+     */
+    @Deprecated
+    public void committed() {
+        state.committed();
+    }
+
+    /**
+     * @hidden
+     * @deprecated for use by the SDK only
+     */
+    @Deprecated
+    public List<Member> commitMembers() {
+        return state.commitMembers();
+    }
+
+    /**
+     * @hidden
+     * @deprecated for use by the SDK only
+     */
+    @Deprecated
+    public Scope beginCall() {
+        return state.beginCall();
+    }
+
+    /**
+     * @hidden
+     * @deprecated for use by the SDK only
+     */
+    @Deprecated
+    public void rejectCallsInFlight() {
+        state.rejectCallsInFlight();
+    }
+
+    /**
+     * @hidden
+     * @deprecated for use by the SDK only
+     */
+    @Deprecated
+    public boolean isActiveOnThisThread() {
+        return state.isActiveOnThisThread();
+    }
+
+    /**
+     * @hidden
+     * @deprecated for use by the SDK only
+     */
+    @Deprecated
     public List<TransactionSynchronization> synchronizations() {
-        return List.copyOf(synchronizations);
+        return state.synchronizations();
     }
 
-    /** Ends the context. {@link #id} and further calls are rejected, and a call in flight aborts the transaction. */
-    public synchronized void end() {
-        if (!ended) {
-            ended = true;
-            rejectCallsInFlight();
-        }
+    /**
+     * @hidden
+     * @deprecated for use by the SDK only
+     */
+    @Deprecated
+    public void end() {
+        state.end();
     }
 }

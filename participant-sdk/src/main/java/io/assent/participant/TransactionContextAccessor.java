@@ -3,7 +3,11 @@ package io.assent.participant;
 import io.micrometer.context.ThreadLocalAccessor;
 import org.jspecify.annotations.Nullable;
 
-/** Enables Micrometer's context propagation to propagate the {@link TransactionContext} to other threads. */
+/**
+ * Internal: enables Micrometer's context propagation to propagate the {@link TransactionContext} to other threads.
+ *
+ * @hidden
+ */
 public final class TransactionContextAccessor implements ThreadLocalAccessor<TransactionContext> {
 
     /** The key of the context in a snapshot. */

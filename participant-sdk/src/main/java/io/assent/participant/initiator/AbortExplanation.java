@@ -1,6 +1,7 @@
 package io.assent.participant.initiator;
 
 import io.assent.participant.BranchMember;
+import io.assent.participant.ContextState;
 import io.assent.participant.CoordinatorClient;
 import io.assent.participant.Deadline;
 import io.assent.participant.TransactionAbortedException;
@@ -35,7 +36,7 @@ final class AbortExplanation {
     /** Returns the exception with an explanation added, if the responses seen in the context provide one. */
     static TransactionAbortedException explain(
             TransactionAbortedException abort, TransactionContext context, CoordinatorClient coordinators) {
-        List<BranchMember> seen = context.answerMembers();
+        List<BranchMember> seen = ContextState.of(context).answerMembers();
         AbortReason reason = withUnreportedBranch(abort, seen, coordinators);
         String explanation = explanation(reason, seen);
         if (explanation == null) {

@@ -1,5 +1,6 @@
 package io.assent.participant.initiator;
 
+import io.assent.participant.ContextState;
 import io.assent.participant.CoordinatorClient;
 import io.assent.participant.Deadline;
 import io.assent.participant.LocalBranches;
@@ -63,13 +64,14 @@ final class CoordinatedRunner implements TransactionRunner {
             TransactionContext context, TransactionSettings settings, DistributedTransactions.Work<T> work)
             throws Throwable {
         TransactionContext.Scope entered = local.join(context);
-        TransactionContext.Scope joined = context.join();
+        TransactionContext.Scope joined = ContextState.of(context).join();
         try {
             return work.run(context);
         } catch (Throwable failure) {
             if (settings.rollbackOn().test(failure)) {
-                context.setRollbackOnly(
-                        new AbortReason(AbortReason.Code.INITIATOR, null, settings.name() + " failed: " + failure));
+                ContextState.of(context)
+                        .setRollbackOnly(new AbortReason(
+                                AbortReason.Code.INITIATOR, null, settings.name() + " failed: " + failure));
             }
             throw failure;
         } finally {
@@ -84,7 +86,7 @@ final class CoordinatedRunner implements TransactionRunner {
         rejectInsideLocalTransaction(settings);
         // A keyed transaction begins before the work, and its timeout does not include the wait for a duplicate.
         TransactionId keyed = key == null ? null : begin(settings, key);
-        TransactionContext context = TransactionContext.initiated(
+        TransactionContext context = ContextState.initiated(
                 settings.protocol(),
                 settings.timeout(),
                 settings.repeatableCalls(),
@@ -121,7 +123,7 @@ final class CoordinatedRunner implements TransactionRunner {
             completion.complete();
             return result;
         } finally {
-            context.end();
+            ContextState.of(context).end();
             bound.close();
             completion.afterCompletion();
         }

@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  * <p>The transaction commits when the callback returns. It aborts if the callback throws an exception or calls
  * {@link TransactionContext#setRollbackOnly(String)}.
  *
- * <p>This class is immutable. The {@code with} methods return a new template.
+ * <p>The SDK provides a bean of this type for TWO_PHASE transactions with the default timeout. This class is immutable.
+ * The {@code with} methods return a new template.
  */
 public final class DistributedTransactionTemplate {
 
@@ -29,7 +30,11 @@ public final class DistributedTransactionTemplate {
         T doInTransaction(TransactionContext context);
     }
 
-    /** Creates a template for TWO_PHASE transactions with the default timeout. */
+    /**
+     * Internal: creates the template that the SDK provides as a bean.
+     *
+     * @hidden
+     */
     public DistributedTransactionTemplate(DistributedTransactions transactions) {
         this(
                 transactions,
@@ -80,7 +85,7 @@ public final class DistributedTransactionTemplate {
      * {@link io.assent.participant.TransactionAlreadyCommittedException} and {@link #executeWithoutResult} returns
      * normally. After an abort, the work runs again in a new transaction.
      *
-     * @param key the key, or null for none
+     * @param key the {@linkplain DistributedTransactional#idempotencyKey key}, or null for none
      */
     public DistributedTransactionTemplate withIdempotencyKey(@Nullable String key) {
         return withIdempotencyKey(key, null);
@@ -89,7 +94,8 @@ public final class DistributedTransactionTemplate {
     /**
      * Returns a template like {@link #withIdempotencyKey(String)} that also rejects the key for another request.
      *
-     * @param fingerprint a description of the request that is the same for every retry, or null
+     * @param fingerprint a description of the request that is the same for every retry, or null. A retry with another
+     *     fingerprint is rejected with the problem {@code idempotency-conflict}
      */
     public DistributedTransactionTemplate withIdempotencyKey(@Nullable String key, @Nullable String fingerprint) {
         return new DistributedTransactionTemplate(

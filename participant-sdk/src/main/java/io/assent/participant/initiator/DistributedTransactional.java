@@ -59,8 +59,9 @@ public @interface DistributedTransactional {
     boolean repeatableCalls() default false;
 
     /**
-     * A SpEL expression for the {@linkplain IdempotencyKey idempotency key}, such as {@code "'pay-' + #order.id"}. A
-     * null or blank result means no key.
+     * A SpEL expression for the idempotency key, such as {@code "'pay-' + #order.id"}. A
+     * null or blank result means no key. Keys are scoped by {@code spring.application.name}, and only their hash is
+     * sent. The coordinators remember a key for their retention period, counted from the first attempt.
      *
      * <p>If a transaction with the key has committed, the method is not invoked: a {@code void} method returns, and any
      * other throws {@link io.assent.participant.TransactionAlreadyCommittedException}. After an abort, the method runs

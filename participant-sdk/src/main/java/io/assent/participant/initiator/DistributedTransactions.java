@@ -14,8 +14,10 @@ import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.PlatformTransactionManager;
 
 /**
- * Executes work in a distributed transaction. Begins or joins the transaction, collects the branches reported by
- * downstream responses, and requests commit or abort. This class is thread-safe.
+ * Internal: executes work in a distributed transaction. Begins or joins the transaction, collects the branches reported
+ * by downstream responses, and requests commit or abort. This class is thread-safe.
+ *
+ * @hidden
  */
 public final class DistributedTransactions {
 

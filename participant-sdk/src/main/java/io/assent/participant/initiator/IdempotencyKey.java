@@ -3,7 +3,7 @@ package io.assent.participant.initiator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Identifies one business operation across retries, so that it commits at most once.
+ * Internal: identifies one business operation across retries, so that it commits at most once.
  *
  * <p>Keys are scoped by {@code spring.application.name}. The coordinators remember a key for their retention period,
  * counted from the first attempt.
@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param value any text that is unique for the operation, such as {@code "pay-" + orderId}. Only its hash is sent
  * @param fingerprint a description of the request, or null. A retry with the same key and another fingerprint is
  *     rejected with the problem {@code idempotency-conflict}
+ * @hidden
  */
 public record IdempotencyKey(String value, @Nullable String fingerprint) {
 

@@ -1,5 +1,6 @@
 package io.assent.participant.initiator;
 
+import io.assent.participant.ContextState;
 import io.assent.participant.TransactionAbortedException;
 import io.assent.participant.TransactionContext;
 import io.assent.protocol.AbortReason;
@@ -40,19 +41,23 @@ final class LocalOnlyRunner implements TransactionRunner {
                 requiresNew
                         ? TransactionDefinition.PROPAGATION_REQUIRES_NEW
                         : TransactionDefinition.PROPAGATION_REQUIRED));
-        TransactionContext.Scope scope = existing != null ? context.join() : context.bind();
+        TransactionContext.Scope scope =
+                existing != null ? ContextState.of(context).join() : context.bind();
         T result;
         try {
             result = work.run(context);
         } catch (Throwable failure) {
             if (settings.rollbackOn().test(failure)) {
-                context.setRollbackOnly(new AbortReason(AbortReason.Code.INITIATOR, null, failure.toString()));
+                ContextState.of(context)
+                        .setRollbackOnly(new AbortReason(AbortReason.Code.INITIATOR, null, failure.toString()));
             }
             throw failure;
         } finally {
             scope.close();
             if (existing == null && TransactionSynchronizationManager.isSynchronizationActive()) {
-                context.synchronizations().forEach(TransactionSynchronizationManager::registerSynchronization);
+                ContextState.of(context)
+                        .synchronizations()
+                        .forEach(TransactionSynchronizationManager::registerSynchronization);
             }
             if (context.isRollbackOnly()) {
                 status.setRollbackOnly();
@@ -60,7 +65,7 @@ final class LocalOnlyRunner implements TransactionRunner {
             local.commit(status);
         }
         AbortReason reason = context.rollbackOnlyReason().orElse(null);
-        if (existing == null && reason != null && !context.isRollbackDeliberate()) {
+        if (existing == null && reason != null && !ContextState.of(context).isRollbackDeliberate()) {
             throw new TransactionAbortedException(context.idIfBegun().orElse(null), reason);
         }
         return result;
@@ -69,7 +74,7 @@ final class LocalOnlyRunner implements TransactionRunner {
     private static TransactionContext newContext(TransactionSettings settings) {
         TransactionId.Birth birth =
                 new TransactionId.Birth(0, ThreadLocalRandom.current().nextLong(), 1, 1);
-        return TransactionContext.initiated(
+        return ContextState.initiated(
                 settings.protocol(),
                 settings.timeout(),
                 settings.repeatableCalls(),

@@ -2,6 +2,7 @@ package io.assent.participant.initiator;
 
 import io.assent.participant.BranchMember;
 import io.assent.participant.CompletionCallbacks;
+import io.assent.participant.ContextState;
 import io.assent.participant.CoordinatorClient;
 import io.assent.participant.CoordinatorRefusedException;
 import io.assent.participant.Deadline;
@@ -76,16 +77,16 @@ final class TransactionCompletion {
         beforeCommit();
         abortIfVictim(null);
         beforeCompletion();
-        context.rejectCallsInFlight();
+        ContextState.of(context).rejectCallsInFlight();
         if (!context.isRollbackOnly() && context.idIfBegun().isPresent()) {
             prepareLocally();
         }
-        context.end();
+        ContextState.of(context).end();
         AbortReason reason = context.rollbackOnlyReason().orElse(null);
         TransactionId transaction = context.idIfBegun().orElse(null);
         if (reason != null) {
             abort(reason.message());
-            if (!context.isRollbackDeliberate()) {
+            if (!ContextState.of(context).isRollbackDeliberate()) {
                 throw new TransactionAbortedException(transaction, reason);
             }
         } else if (transaction != null) {
@@ -97,7 +98,7 @@ final class TransactionCompletion {
 
     /** Gives every victim the same exception, wherever its wait was cancelled, so that a retry can select it. */
     private void abortIfVictim(@Nullable Throwable failure) {
-        if (context.isDeadlockVictim()) {
+        if (ContextState.of(context).isDeadlockVictim()) {
             String message = context.rollbackOnlyReason().orElseThrow().message();
             abort(message);
             throw new DistributedDeadlockException(
@@ -106,15 +107,17 @@ final class TransactionCompletion {
     }
 
     private void beforeCommit() {
-        if (context.synchronizations().isEmpty() || context.isRollbackOnly()) {
+        if (ContextState.of(context).synchronizations().isEmpty() || context.isRollbackOnly()) {
             return;
         }
         try {
             TransactionContext.Scope entered = local.enter(context);
             try {
                 // A callback may register further ones.
-                for (int next = 0; next < context.synchronizations().size(); ) {
-                    List<TransactionSynchronization> all = context.synchronizations();
+                for (int next = 0;
+                        next < ContextState.of(context).synchronizations().size(); ) {
+                    List<TransactionSynchronization> all =
+                            ContextState.of(context).synchronizations();
                     sorted(all.subList(next, all.size())).forEach(callback -> callback.beforeCommit(false));
                     next = all.size();
                 }
@@ -132,12 +135,13 @@ final class TransactionCompletion {
     private void beforeCompletion() {
         boolean first = !completing;
         completing = true;
-        if (!first || context.synchronizations().isEmpty()) {
+        if (!first || ContextState.of(context).synchronizations().isEmpty()) {
             return;
         }
         TransactionContext.Scope entered = local.enter(context);
         try {
-            for (TransactionSynchronization callback : sorted(context.synchronizations())) {
+            for (TransactionSynchronization callback :
+                    sorted(ContextState.of(context).synchronizations())) {
                 try {
                     callback.beforeCompletion();
                 } catch (RuntimeException | Error e) {
@@ -152,7 +156,9 @@ final class TransactionCompletion {
     /** Runs the callbacks for the outcome. The transaction must no longer be bound to the thread. */
     void afterCompletion() {
         CompletionCallbacks.run(
-                sorted(context.synchronizations()), status, context.idIfBegun().orElse(null));
+                sorted(ContextState.of(context).synchronizations()),
+                status,
+                context.idIfBegun().orElse(null));
     }
 
     private static List<TransactionSynchronization> sorted(List<TransactionSynchronization> callbacks) {
@@ -161,20 +167,23 @@ final class TransactionCompletion {
 
     private void prepareLocally() {
         try {
-            context.workedLocally(local.prepare(context));
+            ContextState.of(context).workedLocally(local.prepare(context));
         } catch (RuntimeException e) {
             LOG.warn("Failed to prepare the initiator's own branch: transaction={}", context.idIfBegun(), e);
-            context.setRollbackOnly(new AbortReason(
-                    AbortReason.Code.VOTE_NO, null, "the initiator's own branch could not be prepared: " + e));
+            ContextState.of(context)
+                    .setRollbackOnly(new AbortReason(
+                            AbortReason.Code.VOTE_NO, null, "the initiator's own branch could not be prepared: " + e));
         }
     }
 
     private void commit(TransactionId transaction) {
         Deadline until = context.deadline().plus(COMMIT_GRACE_PERIOD);
         try {
-            TransactionView committed =
-                    observe("commit", () -> coordinators.commit(transaction, context.commitMembers(), until));
-            context.committed();
+            TransactionView committed = observe(
+                    "commit",
+                    () -> coordinators.commit(
+                            transaction, ContextState.of(context).commitMembers(), until));
+            ContextState.of(context).committed();
             reportHeuristics(committed);
             status = TransactionSynchronization.STATUS_COMMITTED;
         } catch (TransactionAbortedException e) {
@@ -200,7 +209,11 @@ final class TransactionCompletion {
     /** An earlier commit request may have succeeded although its response was lost. The abort request reveals that. */
     private Outcome abortAfterRejection(TransactionId transaction, Deadline until) {
         try {
-            return coordinators.abort(transaction, "the commit request was rejected", context.commitMembers(), until);
+            return coordinators.abort(
+                    transaction,
+                    "the commit request was rejected",
+                    ContextState.of(context).commitMembers(),
+                    until);
         } catch (CoordinatorRefusedException e) {
             throw new OutcomeUnknownException(
                     transaction,
@@ -234,8 +247,9 @@ final class TransactionCompletion {
      * that its request did not list are rolled back (L2).
      */
     private RuntimeException committedByAnotherClient(TransactionId transaction, @Nullable TransactionView decided) {
-        List<String> participants =
-                context.answerMembers().stream().map(BranchMember::participant).toList();
+        List<String> participants = ContextState.of(context).answerMembers().stream()
+                .map(BranchMember::participant)
+                .toList();
         String committedBranches = decided == null
                 ? ""
                 : " for "
@@ -265,17 +279,23 @@ final class TransactionCompletion {
         } catch (RuntimeException e) {
             LOG.warn("Failed to roll back the initiator's own branch: transaction={}", context.idIfBegun(), e);
         }
-        context.end();
+        ContextState.of(context).end();
         context.idIfBegun().ifPresent(transaction -> {
             Outcome outcome = null;
             try {
                 outcome = observe(
                         "abort",
-                        () -> context.isDeadlockVictim()
+                        () -> ContextState.of(context).isDeadlockVictim()
                                 ? coordinators.abortAsVictim(
-                                        transaction, message, context.commitMembers(), context.deadline())
+                                        transaction,
+                                        message,
+                                        ContextState.of(context).commitMembers(),
+                                        context.deadline())
                                 : coordinators.abort(
-                                        transaction, message, context.commitMembers(), context.deadline()));
+                                        transaction,
+                                        message,
+                                        ContextState.of(context).commitMembers(),
+                                        context.deadline()));
             } catch (RuntimeException e) {
                 LOG.warn(
                         "The abort request failed. The transaction will abort when it times out: transaction={}",

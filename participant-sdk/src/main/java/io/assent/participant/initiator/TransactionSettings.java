@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.util.function.Predicate;
 
 /**
- * The attributes of a distributed transaction, such as its protocol, timeout and rollback rules.
+ * Internal: the attributes of a distributed transaction, such as its protocol, timeout and rollback rules.
  *
  * @param name a human-readable name for the work
  * @param protocol the commit protocol of a new transaction
@@ -13,6 +13,7 @@ import java.util.function.Predicate;
  * @param propagation how an existing transaction is treated
  * @param repeatableCalls whether calls can safely be retried or left without a response
  * @param rollbackOn selects the exceptions that abort the transaction
+ * @hidden
  */
 public record TransactionSettings(
         String name,

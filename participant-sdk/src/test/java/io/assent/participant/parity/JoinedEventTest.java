@@ -3,6 +3,7 @@ package io.assent.participant.parity;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.assent.participant.ContextState;
 import io.assent.participant.LocalBranches;
 import io.assent.participant.ReceivedCall;
 import io.assent.participant.TransactionContext;
@@ -66,7 +67,7 @@ class JoinedEventTest {
     }
 
     private TransactionContext received() {
-        return TransactionContext.received(new ReceivedCall(
+        return ContextState.received(new ReceivedCall(
                 template.execute(TransactionContext::id), Protocol.TWO_PHASE, Duration.ofMinutes(1), false, Map.of()));
     }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.assent.participant.Applications;
+import io.assent.participant.ContextState;
 import io.assent.participant.TransactionAbortedException;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.initiator.DistributedTransactionTemplate;
@@ -135,12 +136,13 @@ abstract class ParityContract {
         TransactionContext unused = (TransactionContext) initiator.run(TransactionContext::current);
         TransactionContext flushed = (TransactionContext) initiator.run(() -> {
             shop.entities().persist(ShopApplication.Item.of("b", 1));
-            assertThat(TransactionContext.current().ownMembers()).isEmpty();
+            assertThat(ContextState.of(TransactionContext.current()).ownMembers())
+                    .isEmpty();
             return TransactionContext.current();
         });
 
-        assertThat(unused.commitMembers()).isEmpty();
-        assertThat(flushed.commitMembers()).hasSize(1);
+        assertThat(ContextState.of(unused).commitMembers()).isEmpty();
+        assertThat(ContextState.of(flushed).commitMembers()).hasSize(1);
         assertThat(state().getFirst()).isEqualTo("a=10 b=1");
     }
 

@@ -2,6 +2,7 @@ package io.assent.participant.parity;
 
 import io.assent.participant.AnswerPath;
 import io.assent.participant.BranchMember;
+import io.assent.participant.ContextState;
 import io.assent.participant.LocalBranches;
 import io.assent.participant.ReceivedCall;
 import io.assent.participant.TransactionContext;
@@ -27,7 +28,7 @@ final class ReceivedRequests {
     /** Commits the transaction unless the work throws an unchecked exception, as {@code @Transactional} would. */
     <T> T serve(Callable<T> work) throws Exception {
         TransactionId id = InProcessCoordinator.issue();
-        TransactionContext context = TransactionContext.received(new ReceivedCall(
+        TransactionContext context = ContextState.received(new ReceivedCall(
                 id, id.protocol(), Duration.ofMinutes(1), false, List.of(), Set.of(), AnswerPath.PROVEN));
         T result;
         try {
@@ -50,13 +51,15 @@ final class ReceivedRequests {
             return work.call();
         } finally {
             entered.close();
-            context.prepareAnswer();
-            context.end();
+            ContextState.of(context).prepareAnswer();
+            ContextState.of(context).end();
             bound.close();
         }
     }
 
     private static List<Member> members(TransactionContext context) {
-        return context.ownMembers().stream().map(BranchMember::member).toList();
+        return ContextState.of(context).ownMembers().stream()
+                .map(BranchMember::member)
+                .toList();
     }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import io.assent.participant.ContextState;
 import io.assent.participant.CoordinatorClient;
 import io.assent.participant.LocalBranches;
 import io.assent.participant.TransactionContext;
@@ -256,7 +257,8 @@ class EventPublicationTest {
         service.abort(() -> {
             propagation(TransactionDefinition.PROPAGATION_NOT_SUPPORTED)
                     .accept(() -> service.context().publishEvent(event));
-            assertThat(TransactionContext.current().synchronizations()).isEmpty();
+            assertThat(ContextState.of(TransactionContext.current()).synchronizations())
+                    .isEmpty();
         });
 
         assertThat(publications()).containsExactly("PUBLISHED");

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.assent.participant.Branch;
 import io.assent.participant.BranchField;
 import io.assent.participant.BranchRefusedException;
+import io.assent.participant.ContextState;
 import io.assent.participant.LiveMember;
 import io.assent.participant.TransactionAbortedException;
 import io.assent.participant.TransactionContext;
@@ -337,8 +338,10 @@ class SeveralDatabasesTest {
     @Test
     void contextListsEachBranchAsWaitingOnlyWhileItsTransactionalMethodRuns() {
         service.commit(() -> work.shop(() -> {
-            work.stock(() -> assertThat(TransactionContext.current().waiting()).containsExactly("shop", "stock"));
-            assertThat(TransactionContext.current().waiting()).containsExactly("shop");
+            work.stock(() -> assertThat(
+                            ContextState.of(TransactionContext.current()).waiting())
+                    .containsExactly("shop", "stock"));
+            assertThat(ContextState.of(TransactionContext.current()).waiting()).containsExactly("shop");
         }));
     }
 

@@ -1,5 +1,6 @@
 package io.assent.participant.internal.action;
 
+import io.assent.participant.ContextState;
 import io.assent.participant.Deadline;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.action.ActionHandler;
@@ -83,10 +84,11 @@ public final class JournaledActions implements ActionRunner {
         } catch (RuntimeException e) {
             TransactionContext context = TransactionContext.current();
             if (context != null) {
-                context.setRollbackOnly(new AbortReason(
-                        AbortReason.Code.INITIATOR,
-                        null,
-                        "the action \"" + named.name() + "\" was not recorded: " + e));
+                ContextState.of(context)
+                        .setRollbackOnly(new AbortReason(
+                                AbortReason.Code.INITIATOR,
+                                null,
+                                "the action \"" + named.name() + "\" was not recorded: " + e));
             }
             throw e;
         }

@@ -1,5 +1,6 @@
 package io.assent.participant.internal.advice;
 
+import io.assent.participant.ContextState;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.initiator.DistributedTransactional;
 import io.assent.participant.initiator.DistributedTransactions;
@@ -103,7 +104,7 @@ public final class DistributedTransactionInterceptor implements MethodIntercepto
         String problem = "The @DistributedTransactional method " + settings.name() + " returned a "
                 + ClassUtils.getShortName(result.getClass()) + " before its work was done, so the transaction would"
                 + " commit without that work. Wait for the result in the method, and return the value.";
-        context.setRollbackOnly(new AbortReason(AbortReason.Code.INITIATOR, null, problem));
+        ContextState.of(context).setRollbackOnly(new AbortReason(AbortReason.Code.INITIATOR, null, problem));
         throw new IllegalTransactionStateException(problem);
     }
 

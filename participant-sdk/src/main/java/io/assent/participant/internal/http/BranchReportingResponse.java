@@ -3,6 +3,7 @@ package io.assent.participant.internal.http;
 import io.assent.participant.AnswerPath;
 import io.assent.participant.BranchField;
 import io.assent.participant.BranchMember;
+import io.assent.participant.ContextState;
 import io.assent.participant.LocalBranches;
 import io.assent.participant.ReceivedCall;
 import io.assent.participant.TransactionContext;
@@ -57,7 +58,8 @@ final class BranchReportingResponse extends HttpServletResponseWrapper {
         this.local = local;
         this.enlistment = enlistment;
         this.alwaysSendHeader =
-                context.receivedCall().map(ReceivedCall::path).orElse(AnswerPath.UNTOLD) != AnswerPath.UNTOLD;
+                ContextState.of(context).receivedCall().map(ReceivedCall::path).orElse(AnswerPath.UNTOLD)
+                        != AnswerPath.UNTOLD;
     }
 
     @Override
@@ -150,13 +152,14 @@ final class BranchReportingResponse extends HttpServletResponseWrapper {
 
     private void reportChanges(int status) throws IOException {
         if (status != UNKNOWN_STATUS) {
-            context.rejectCallsInFlight();
+            ContextState.of(context).rejectCallsInFlight();
         }
-        context.prepareAnswer();
+        ContextState.of(context).prepareAnswer();
         List<BranchMember> members = members();
         if (isCommitted()) {
             if (!headerValue(members).equals(reportedValue)) {
-                context.setRollbackOnly(reason("the response was committed before the request's work had finished"));
+                ContextState.of(context)
+                        .setRollbackOnly(reason("the response was committed before the request's work had finished"));
                 enlistment.abort();
             }
             return;
@@ -180,7 +183,7 @@ final class BranchReportingResponse extends HttpServletResponseWrapper {
     /** Rolls back work whose commit cannot be guaranteed, and ensures that the response is an error. */
     private void rollBackAndReject(int status, ProblemResponse problem) throws IOException {
         local.rollBack(context);
-        context.setRollbackOnly(reason(problem.detail()));
+        ContextState.of(context).setRollbackOnly(reason(problem.detail()));
         if (status >= SC_BAD_REQUEST) {
             setBranchHeader(members());
             return;
@@ -200,7 +203,7 @@ final class BranchReportingResponse extends HttpServletResponseWrapper {
      * first of this service's own members, if any, with a NO vote.
      */
     private List<BranchMember> members() {
-        List<BranchMember> members = context.answerMembers();
+        List<BranchMember> members = ContextState.of(context).answerMembers();
         if (headerValue(members).length() <= BranchField.BRANCH_LIMIT) {
             return members;
         }
@@ -208,7 +211,7 @@ final class BranchReportingResponse extends HttpServletResponseWrapper {
         if (!isCommitted()) {
             setStatus(SC_INTERNAL_SERVER_ERROR);
         }
-        List<BranchMember> own = context.ownMembers();
+        List<BranchMember> own = ContextState.of(context).ownMembers();
         return own.isEmpty() ? List.of() : List.of(own.getFirst().withVote(Vote.NO));
     }
 

@@ -2,6 +2,7 @@ package io.assent.participant.internal.http;
 
 import io.assent.participant.AnswerPath;
 import io.assent.participant.BranchMember;
+import io.assent.participant.ContextState;
 import io.assent.participant.CoordinatorClient;
 import io.assent.participant.CoordinatorRefusedException;
 import io.assent.participant.Deadline;
@@ -48,7 +49,8 @@ final class Enlistment {
         this.coordinators = coordinators;
         this.context = context;
         this.transaction = context.id();
-        this.call = context.receivedCall()
+        this.call = ContextState.of(context)
+                .receivedCall()
                 .orElseThrow(() -> new IllegalArgumentException("The context does not belong to a received call"));
     }
 
@@ -134,9 +136,10 @@ final class Enlistment {
         try {
             String message =
                     context.rollbackOnlyReason().map(Enlistment::describe).orElse("A branch was rolled back");
-            List<Member> members =
-                    context.answerMembers().stream().map(BranchMember::member).toList();
-            Outcome outcome = context.isDeadlockVictim()
+            List<Member> members = ContextState.of(context).answerMembers().stream()
+                    .map(BranchMember::member)
+                    .toList();
+            Outcome outcome = ContextState.of(context).isDeadlockVictim()
                     ? coordinators.abortAsVictim(transaction, message, members, requestDeadline())
                     : coordinators.abort(transaction, message, members, requestDeadline());
             return outcome == Outcome.ABORTED ? Optional.empty() : Optional.of(transactionOver("it committed"));

@@ -1,6 +1,7 @@
 package io.assent.participant.internal.http;
 
 import io.assent.participant.BranchField;
+import io.assent.participant.ContextState;
 import io.assent.participant.MalformedBranchFieldException;
 import io.assent.participant.TransactionContext;
 import io.assent.protocol.AbortReason;
@@ -70,7 +71,7 @@ final class OutgoingCall implements AutoCloseable {
         this.host = host(uri);
         this.template = template;
         try {
-            this.inFlight = context.beginCall();
+            this.inFlight = ContextState.of(context).beginCall();
         } catch (IllegalTransactionStateException e) {
             // Also logged, because the exception may go unobserved on this thread.
             LOG.error("A call to {} was not sent, because its transaction had already ended: {}", host, e.getMessage());
@@ -114,7 +115,9 @@ final class OutgoingCall implements AutoCloseable {
 
     /** Records that the request ended without a response, so that it may or may not have been executed. */
     void onFailure(Throwable failure) {
-        if (awaitingResponse && !context.repeatableCalls() && !ConnectFailures.isConnectFailure(failure)) {
+        if (awaitingResponse
+                && !ContextState.of(context).repeatableCalls()
+                && !ConnectFailures.isConnectFailure(failure)) {
             abort(AbortReason.Code.INITIATOR, "A call to " + host + " ended without a response: " + failure);
         }
     }
@@ -196,9 +199,15 @@ final class OutgoingCall implements AutoCloseable {
         }
         headers.set(Headers.RESEND, "?1");
         // The called service may pass the transaction on to any of the branches.
-        String live = BranchField.writeLive(context.live());
-        setOrRemove(headers, Headers.BRANCHES, live.isEmpty() ? BranchField.writeLive(context.liveAt(host)) : live);
-        setOrRemove(headers, Headers.WAITING, BranchField.writeParticipants(context.waiting()));
+        String live = BranchField.writeLive(ContextState.of(context).live());
+        setOrRemove(
+                headers,
+                Headers.BRANCHES,
+                live.isEmpty() ? BranchField.writeLive(ContextState.of(context).liveAt(host)) : live);
+        setOrRemove(
+                headers,
+                Headers.WAITING,
+                BranchField.writeParticipants(ContextState.of(context).waiting()));
     }
 
     private static void setOrRemove(HttpHeaders headers, String name, String value) {
@@ -213,9 +222,9 @@ final class OutgoingCall implements AutoCloseable {
         try {
             BranchField.Answer header = BranchField.readAnswer(lines);
             if (header.refusal() != null) {
-                context.setRollbackOnly(header.refusal());
+                ContextState.of(context).setRollbackOnly(header.refusal());
             }
-            context.answered(host, header.members());
+            ContextState.of(context).answered(host, header.members());
             return Optional.of(header);
         } catch (MalformedBranchFieldException e) {
             abort(
@@ -236,7 +245,7 @@ final class OutgoingCall implements AutoCloseable {
         if (!ended) {
             paths.remove(path);
         } else if (success && context.isInitiated()) {
-            context.afterCommit(new MarkProven(paths, path));
+            ContextState.of(context).afterCommit(new MarkProven(paths, path));
         } else if (success) {
             paths.add(path);
         }
@@ -265,7 +274,7 @@ final class OutgoingCall implements AutoCloseable {
     }
 
     private void abort(AbortReason.Code code, String message) {
-        context.setRollbackOnly(new AbortReason(code, null, message));
+        ContextState.of(context).setRollbackOnly(new AbortReason(code, null, message));
     }
 
     private static String host(URI uri) {

@@ -3,6 +3,7 @@ package io.assent.participant.internal.http;
 import io.assent.participant.AnswerPath;
 import io.assent.participant.BranchField;
 import io.assent.participant.BranchRefusedException;
+import io.assent.participant.ContextState;
 import io.assent.participant.CoordinatorClient;
 import io.assent.participant.LocalBranches;
 import io.assent.participant.MalformedBranchFieldException;
@@ -86,7 +87,7 @@ public final class TransactionFilter extends OncePerRequestFilter {
             reject(request, response, ProblemType.INVALID_REQUEST, e.getMessage());
             return;
         }
-        admit(TransactionContext.received(call), request, response, chain);
+        admit(ContextState.received(call), request, response, chain);
     }
 
     /** Turns a call away before the application sees it, so that the caller can send it to another instance. */
@@ -158,7 +159,7 @@ public final class TransactionFilter extends OncePerRequestFilter {
                 if (request.isAsyncStarted()) {
                     request.getAsyncContext().addListener(new AsyncCompletionListener(reporting, context));
                 } else {
-                    context.end();
+                    ContextState.of(context).end();
                 }
                 bound.close();
             }
@@ -220,7 +221,7 @@ public final class TransactionFilter extends OncePerRequestFilter {
             try {
                 reporting.complete(reporting.getStatus());
             } finally {
-                context.end();
+                ContextState.of(context).end();
             }
         }
 

@@ -1,5 +1,6 @@
 package io.assent.participant.internal.jdbc;
 
+import io.assent.participant.ContextState;
 import io.assent.participant.TransactionContext;
 import io.assent.protocol.AbortReason;
 import io.assent.protocol.TransactionId;
@@ -105,7 +106,7 @@ final class BranchPermit {
         try {
             if (observed != null && observed == activity) {
                 if (observed.context != null) {
-                    observed.context.setRollbackOnly(reason);
+                    ContextState.of(observed.context).setRollbackOnly(reason);
                 }
                 observed.interrupt.accept(reason);
             }

@@ -1,5 +1,6 @@
 package io.assent.participant.internal.jdbc;
 
+import io.assent.participant.ContextState;
 import io.assent.participant.Deadline;
 import io.assent.participant.ResourceBranch;
 import io.assent.participant.TransactionContext;
@@ -124,7 +125,9 @@ final class XaBranch implements ResourceBranch {
         TransactionContext context = TransactionContext.current();
         return context == null
                 ? 0
-                : Math.max(context.live().size(), context.waiting().size());
+                : Math.max(
+                        ContextState.of(context).live().size(),
+                        ContextState.of(context).waiting().size());
     }
 
     @Override

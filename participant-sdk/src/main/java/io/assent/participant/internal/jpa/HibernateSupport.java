@@ -1,5 +1,6 @@
 package io.assent.participant.internal.jpa;
 
+import io.assent.participant.ContextState;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.spring.OrmSupport;
 import io.assent.participant.internal.spring.UnitsOfWork;
@@ -210,7 +211,7 @@ public final class HibernateSupport implements OrmSupport {
                 WATCHED.set(before);
             }
             Optional<String> unsaved = snapshots.firstUnsavedChange();
-            unsaved.ifPresent(change -> context.setRollbackOnly(unsaved(change)));
+            unsaved.ifPresent(change -> ContextState.of(context).setRollbackOnly(unsaved(change)));
             if (session != null && (unsaved.isPresent() || snapshots.affects(session))) {
                 clearUnlessCommitted(context, resource);
             }
@@ -225,10 +226,12 @@ public final class HibernateSupport implements OrmSupport {
         try {
             copies.refresh(session);
         } catch (RuntimeException e) {
-            context.setRollbackOnly(new AbortReason(
-                    AbortReason.Code.INITIATOR,
-                    null,
-                    "The request's entities could not be refreshed. Add @Transactional to the method. Cause: " + e));
+            ContextState.of(context)
+                    .setRollbackOnly(new AbortReason(
+                            AbortReason.Code.INITIATOR,
+                            null,
+                            "The request's entities could not be refreshed. Add @Transactional to the method. Cause: "
+                                    + e));
         } finally {
             session.getJdbcCoordinator().getLogicalConnection().manualDisconnect();
         }

@@ -1,5 +1,6 @@
 package io.assent.participant.internal.spring;
 
+import io.assent.participant.ContextState;
 import io.assent.participant.TransactionContext;
 import java.lang.reflect.Method;
 import java.util.Collection;
@@ -58,7 +59,9 @@ public final class AbortedPublications extends StaticMethodMatcherPointcut imple
             TransactionSynchronization release = new Release(publications);
             if (TransactionSynchronizationManager.isActualTransactionActive()) {
                 TransactionSynchronizationManager.registerSynchronization(release);
-            } else if (context.isInitiated() && context.isActiveOnThisThread() && !units.isIndependent()) {
+            } else if (context.isInitiated()
+                    && ContextState.of(context).isActiveOnThisThread()
+                    && !units.isIndependent()) {
                 context.registerSynchronization(release);
             }
         }

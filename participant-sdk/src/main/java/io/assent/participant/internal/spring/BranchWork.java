@@ -2,6 +2,7 @@ package io.assent.participant.internal.spring;
 
 import io.assent.participant.BranchMember;
 import io.assent.participant.BranchRefusedException;
+import io.assent.participant.ContextState;
 import io.assent.participant.LiveMember;
 import io.assent.participant.ReceivedCall;
 import io.assent.participant.TransactionContext;
@@ -107,7 +108,8 @@ public final class BranchWork {
     }
 
     private boolean isCallerWaitingInBranch(TransactionContext context) {
-        return context.receivedCall()
+        return ContextState.of(context)
+                .receivedCall()
                 .filter(call -> call.waiting().contains(identity.participant()))
                 .isPresent();
     }
@@ -120,7 +122,8 @@ public final class BranchWork {
     /** Returns whether this or another instance is known to hold a branch of the transaction. */
     boolean hasBranch(TransactionContext context) {
         return workIn(context).isPresent()
-                || context.receivedCall()
+                || ContextState.of(context)
+                        .receivedCall()
                         .flatMap(call -> call.live(participant()))
                         .isPresent();
     }
@@ -177,7 +180,8 @@ public final class BranchWork {
         try {
             enter(unit, false, Isolation.DEFAULT);
         } catch (RuntimeException e) {
-            unit.context().setRollbackOnly(reason("the branch could not be opened: " + e.getMessage()));
+            ContextState.of(unit.context())
+                    .setRollbackOnly(reason("the branch could not be opened: " + e.getMessage()));
             throw e;
         }
     }
@@ -198,7 +202,7 @@ public final class BranchWork {
             }
             throw e;
         }
-        context.workBegan(identity.participant());
+        ContextState.of(context).workBegan(identity.participant());
         report(context, unit, previous);
     }
 
@@ -250,7 +254,8 @@ public final class BranchWork {
 
     /** Rejects the call if the caller knows that another instance holds the participant's branch. */
     void rejectIfHeldElsewhere(TransactionContext context, TransactionId transaction) {
-        String holder = context.receivedCall()
+        String holder = ContextState.of(context)
+                .receivedCall()
                 .flatMap(call -> call.live(identity.participant()))
                 .map(LiveMember::endpoint)
                 .orElse(null);
@@ -272,7 +277,8 @@ public final class BranchWork {
     private @Nullable String token(TransactionContext context, Optional<BranchMember> previous) {
         return previous.isPresent()
                 ? previous.get().member().token()
-                : context.receivedCall()
+                : ContextState.of(context)
+                        .receivedCall()
                         .flatMap(call -> call.live(identity.participant()))
                         .map(LiveMember::token)
                         .orElse(null);
@@ -283,18 +289,21 @@ public final class BranchWork {
                 .work()
                 .orElseThrow(() -> new IllegalStateException("A branch with a running unit of work must be open"));
         int seen = context.isInitiated() ? previous.map(BranchMember::seen).orElse(0) + 1 : 1;
-        context.reportOwn(identity.member(work, seen, null));
+        ContextState.of(context).reportOwn(identity.member(work, seen, null));
         boolean prepareNow = context.protocol().allowsShortcuts()
-                && context.receivedCall().map(ReceivedCall::prepareNow).orElse(false);
+                && ContextState.of(context)
+                        .receivedCall()
+                        .map(ReceivedCall::prepareNow)
+                        .orElse(false);
         if (prepareNow && previous.isEmpty()) {
-            context.beforeAnswer(() -> prepareBeforeResponse(context));
+            ContextState.of(context).beforeAnswer(() -> prepareBeforeResponse(context));
         }
     }
 
     private void reportRejection(TransactionContext context, Optional<BranchMember> previous) {
         BranchMember rejected = previous.map(member -> member.withVote(Vote.NO)).orElseGet(identity::memberVotingNo);
-        context.reportOwn(rejected);
-        context.setRollbackOnly(reason("the participant could not accept the work"));
+        ContextState.of(context).reportOwn(rejected);
+        ContextState.of(context).setRollbackOnly(reason("the participant could not accept the work"));
     }
 
     /**
@@ -322,15 +331,18 @@ public final class BranchWork {
         TransactionContext context = unit.context();
         units.ended(unit);
         if (!units.isReading(this)) {
-            context.workEnded(identity.participant());
+            ContextState.of(context).workEnded(identity.participant());
         }
         runAfterWork(unit);
         boolean alive = unit.end(afterWork.isEmpty() ? List.of() : List.of(new AfterOutcome()));
         if (!alive) {
-            ownMember(context).ifPresent(member -> context.reportOwn(member.withVote(Vote.NO)));
-            context.setRollbackOnly(reason(
-                    context,
-                    unit.isLocallyCommitted() ? "the branch was rolled back concurrently" : "the unit of work failed"));
+            ownMember(context).ifPresent(member -> ContextState.of(context).reportOwn(member.withVote(Vote.NO)));
+            ContextState.of(context)
+                    .setRollbackOnly(reason(
+                            context,
+                            unit.isLocallyCommitted()
+                                    ? "the branch was rolled back concurrently"
+                                    : "the unit of work failed"));
         }
         UnitCallbacks rolledBack = unit.drainCallbacks();
         if (!rolledBack.isEmpty()) {
@@ -356,7 +368,7 @@ public final class BranchWork {
     /** Records an attempt whose work has been undone. Unless the same call is retried, the branch rolls back. */
     void attemptFailed(TransactionContext context, FailedAttempt attempt) {
         failedAttempts.put(context, attempt);
-        context.beforeAnswer(() -> failUnretriedAttempt(context));
+        ContextState.of(context).beforeAnswer(() -> failUnretriedAttempt(context));
     }
 
     /** Removes and returns the failed attempt that this invocation retries, if there is one. */
@@ -368,8 +380,8 @@ public final class BranchWork {
     private void failUnretriedAttempt(TransactionContext context) {
         FailedAttempt failed = failedAttempts.remove(context);
         if (failed != null) {
-            ownMember(context).ifPresent(member -> context.reportOwn(member.withVote(Vote.NO)));
-            context.setRollbackOnly(reason("a business call failed: " + failed.failure()));
+            ownMember(context).ifPresent(member -> ContextState.of(context).reportOwn(member.withVote(Vote.NO)));
+            ContextState.of(context).setRollbackOnly(reason("a business call failed: " + failed.failure()));
             context.idIfBegun().ifPresent(branches::abort);
         }
     }
@@ -382,7 +394,7 @@ public final class BranchWork {
                 .ifPresent(member -> context.idIfBegun()
                         .filter(incarnations::isKnown)
                         .flatMap(transaction -> vote(context, transaction, member))
-                        .ifPresent(vote -> context.reportOwn(member.withVote(vote))));
+                        .ifPresent(vote -> ContextState.of(context).reportOwn(member.withVote(vote))));
     }
 
     /** Prepares the initiator's own branch. */
@@ -399,7 +411,8 @@ public final class BranchWork {
         Optional<Vote> vote = branches.find(transaction)
                 .flatMap(branch -> branch.vote(member.member().token()));
         if (vote.orElse(Vote.NO) == Vote.NO) {
-            branches.abortReason(transaction).ifPresent(message -> context.setRollbackOnly(reason(message)));
+            branches.abortReason(transaction)
+                    .ifPresent(message -> ContextState.of(context).setRollbackOnly(reason(message)));
         }
         return vote;
     }
@@ -413,7 +426,7 @@ public final class BranchWork {
 
     /** Returns the member that the context has recorded for this participant. */
     private Optional<BranchMember> ownMember(TransactionContext context) {
-        return context.ownMembers().stream()
+        return ContextState.of(context).ownMembers().stream()
                 .filter(member -> Objects.equals(member.participant(), identity.participant()))
                 .findFirst();
     }

@@ -1,6 +1,7 @@
 package io.assent.participant.internal.spring;
 
 import io.assent.participant.CompletionCallbacks;
+import io.assent.participant.ContextState;
 import io.assent.participant.TransactionContext;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,7 +43,7 @@ final class InitiatorCallbacks implements TransactionSynchronization {
     }
 
     private static InitiatorCallbacks of(TransactionContext context) {
-        for (TransactionSynchronization registered : context.synchronizations()) {
+        for (TransactionSynchronization registered : ContextState.of(context).synchronizations()) {
             if (registered instanceof InitiatorCallbacks existing) {
                 return existing;
             }

@@ -1,5 +1,6 @@
 package io.assent.participant.internal.spring;
 
+import io.assent.participant.ContextState;
 import io.assent.participant.TransactionContext;
 import io.assent.protocol.AbortReason;
 import java.util.ArrayDeque;
@@ -42,11 +43,12 @@ final class OpenTransactions {
 
     private static void rollBack(Entry entry, TransactionContext context) {
         if (!entry.status().isReadOnly()) {
-            context.setRollbackOnly(new AbortReason(
-                    AbortReason.Code.INITIATOR,
-                    null,
-                    "a local transaction was begun with getTransaction() and never completed. Commit it or roll it"
-                            + " back on every path, or use a TransactionTemplate"));
+            ContextState.of(context)
+                    .setRollbackOnly(new AbortReason(
+                            AbortReason.Code.INITIATOR,
+                            null,
+                            "a local transaction was begun with getTransaction() and never completed. Commit it or"
+                                    + " roll it back on every path, or use a TransactionTemplate"));
         }
         try {
             entry.manager().rollback(entry.status());

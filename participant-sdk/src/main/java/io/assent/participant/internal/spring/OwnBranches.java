@@ -1,6 +1,7 @@
 package io.assent.participant.internal.spring;
 
 import io.assent.participant.BranchMember;
+import io.assent.participant.ContextState;
 import io.assent.participant.LocalBranches;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.TransactionContext.Scope;
@@ -84,7 +85,8 @@ public final class OwnBranches implements LocalBranches {
         try {
             if (outermost) {
                 // Callbacks enter again after the method, which has dealt with the request's entities.
-                Object request = context.synchronizations().isEmpty() ? RequestResources.find(primary) : null;
+                Object request =
+                        ContextState.of(context).synchronizations().isEmpty() ? RequestResources.find(primary) : null;
                 entered = closingBoth(orm.watchEntities(context, request), entered);
             }
             // The request's resource returns last, when a transaction that was left open has released its place.

@@ -1,5 +1,6 @@
 package io.assent.participant.internal.spring;
 
+import io.assent.participant.ContextState;
 import io.assent.participant.TransactionContext;
 import java.lang.reflect.Method;
 import java.util.List;
@@ -48,9 +49,10 @@ public final class TransactionalEvents extends RestrictedTransactionalEventListe
                     || TransactionSynchronizationManager.isActualTransactionActive()
                     || units.isIndependent()) {
                 super.onApplicationEvent(event);
-            } else if (context.isInitiated() && context.isActiveOnThisThread()) {
+            } else if (context.isInitiated() && ContextState.of(context).isActiveOnThisThread()) {
                 synchronizationsFor(event).forEach(context::registerSynchronization);
-            } else if ((units.isBetweenUnits() || context.isJoinedOnThisThread()) && !isDefaultExecution()) {
+            } else if ((units.isBetweenUnits() || ContextState.of(context).isJoinedOnThisThread())
+                    && !isDefaultExecution()) {
                 throw new IllegalTransactionStateException(
                         "The event for " + getListenerId() + " would be dropped, because " + explainDrop(context));
             } else {

@@ -1,5 +1,6 @@
 package io.assent.participant.internal.spring;
 
+import io.assent.participant.ContextState;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.TransactionContext.Scope;
 import io.assent.participant.internal.branch.BranchRead;
@@ -217,11 +218,11 @@ public final class UnitsOfWork {
             return Optional.empty();
         }
         scope.reads.put(read, work);
-        scope.context.workBegan(participant);
+        ContextState.of(scope.context).workBegan(participant);
         read.onClose(() -> {
             scope.reads.remove(read);
             if (!scope.reads.containsValue(work) && scope.units.stream().noneMatch(unit -> unit.owner() == work)) {
-                scope.context.workEnded(participant);
+                ContextState.of(scope.context).workEnded(participant);
             }
         });
         return Optional.of(read);

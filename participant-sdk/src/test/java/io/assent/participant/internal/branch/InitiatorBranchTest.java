@@ -5,6 +5,7 @@ import static io.assent.participant.internal.branch.FakeCoordinator.commit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.assent.participant.ContextState;
 import io.assent.participant.TransactionAbortedException;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.WorkOutsideBranchException;
@@ -150,7 +151,7 @@ class InitiatorBranchTest {
     void newDistributedTransactionInsideALocalTransactionOfAnotherIsRejected() {
         assertThatThrownBy(() -> bank.work()
                         .distributed(() -> bank.work().required(() -> {
-                            TransactionContext other = TransactionContext.initiated(
+                            TransactionContext other = ContextState.initiated(
                                     transaction.protocol(), Duration.ofSeconds(5), false, coordinator::transaction);
                             bank.bean(UnitsOfWork.class).enterMethod(other);
                             return 0;

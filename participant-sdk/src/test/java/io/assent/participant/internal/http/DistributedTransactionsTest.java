@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.github.tomakehurst.wiremock.http.Fault;
 import io.assent.participant.AnswerPath;
 import io.assent.participant.BranchMember;
+import io.assent.participant.ContextState;
 import io.assent.participant.CoordinatorUnavailableException;
 import io.assent.participant.LocalBranches;
 import io.assent.participant.OutcomeUnknownException;
@@ -213,7 +214,7 @@ class DistributedTransactionsTest extends InitiatorFixture {
         @Test
         void joinsTheTransactionOfAnIncomingRequestWithoutCompletingIt() {
             bankA.respondWithBranches(A + ";calls=1");
-            TransactionContext received = TransactionContext.received(new ReceivedCall(
+            TransactionContext received = ContextState.received(new ReceivedCall(
                     TRANSACTION, Protocol.TWO_PHASE, TIMEOUT, false, List.of(), Set.of(), AnswerPath.UNTOLD));
             TransactionContext.Scope bound = received.bind();
             try {
@@ -228,7 +229,7 @@ class DistributedTransactionsTest extends InitiatorFixture {
 
             assertThat(coordinator.requests()).isEmpty();
             assertThat(received.isRollbackOnly()).isTrue();
-            assertThat(received.answerMembers())
+            assertThat(ContextState.of(received).answerMembers())
                     .singleElement()
                     .satisfies(member -> assertThat(member.member().vote()).isEqualTo(Vote.NO));
         }

@@ -8,6 +8,7 @@ import com.github.tomakehurst.wiremock.client.WireMock;
 import com.github.tomakehurst.wiremock.http.Fault;
 import io.assent.participant.BranchField;
 import io.assent.participant.BranchMember;
+import io.assent.participant.ContextState;
 import io.assent.protocol.AbortReason;
 import io.assent.protocol.Vote;
 import io.assent.protocol.api.ProblemType;
@@ -49,7 +50,7 @@ class EnlistBeforeResponseTest extends MiddleServiceFixture {
 
     @Test
     void enlistsLocalAndDownstreamBranchesUnlessTheCallerMarksThePathProven() throws Exception {
-        behaviour.work = response -> current().reportOwn(LOCAL_BRANCH);
+        behaviour.work = response -> ContextState.of(current()).reportOwn(LOCAL_BRANCH);
 
         HttpResponse<String> answer = inTransaction("/behind");
 
@@ -68,7 +69,7 @@ class EnlistBeforeResponseTest extends MiddleServiceFixture {
 
     @Test
     void successResponseOnAProvenPathSendsNoCoordinatorRequest() throws Exception {
-        behaviour.work = response -> current().reportOwn(LOCAL_BRANCH);
+        behaviour.work = response -> ContextState.of(current()).reportOwn(LOCAL_BRANCH);
 
         HttpResponse<String> answer = inTransaction("/behind", PROVEN);
 
@@ -90,7 +91,7 @@ class EnlistBeforeResponseTest extends MiddleServiceFixture {
     @ValueSource(ints = {303, 422, 503})
     void non2xxResponseEnlistsTheBranchEvenOnAProvenPath(int status) throws Exception {
         behaviour.work = response -> {
-            current().reportOwn(LOCAL_BRANCH);
+            ContextState.of(current()).reportOwn(LOCAL_BRANCH);
             setStatus(response, status);
         };
 
@@ -103,7 +104,7 @@ class EnlistBeforeResponseTest extends MiddleServiceFixture {
     @Test
     void sendRedirectEnlistsAndReportsTheBranch() throws Exception {
         behaviour.work = response -> {
-            current().reportOwn(LOCAL_BRANCH);
+            ContextState.of(current()).reportOwn(LOCAL_BRANCH);
             try {
                 response.sendRedirect("/elsewhere");
             } catch (IOException e) {
@@ -120,7 +121,7 @@ class EnlistBeforeResponseTest extends MiddleServiceFixture {
 
     @Test
     void branchIsNotEnlistedIfTheCallerAlreadyHasItsToken_L8() throws Exception {
-        behaviour.work = response -> current().reportOwn(LOCAL_BRANCH);
+        behaviour.work = response -> ContextState.of(current()).reportOwn(LOCAL_BRANCH);
 
         inTransaction("/work", "Assent-Branches", "\"middle\";token=\"m1\"");
         assertThat(coordinatorRequests()).isEmpty();
@@ -132,9 +133,9 @@ class EnlistBeforeResponseTest extends MiddleServiceFixture {
     @Test
     void rolledBackBranchSendsAnAbortThatListsAllKnownBranches() throws Exception {
         behaviour.work = response -> {
-            current().answered("http://behind", BranchField.read(List.of(B + ";calls=1")));
-            current().reportOwn(LOCAL_BRANCH.withVote(Vote.NO));
-            current().setRollbackOnly(new AbortReason(AbortReason.Code.VOTE_NO, "middle", "no money"));
+            ContextState.of(current()).answered("http://behind", BranchField.read(List.of(B + ";calls=1")));
+            ContextState.of(current()).reportOwn(LOCAL_BRANCH.withVote(Vote.NO));
+            ContextState.of(current()).setRollbackOnly(new AbortReason(AbortReason.Code.VOTE_NO, "middle", "no money"));
             throw new ResponseStatusException(HttpStatus.UNPROCESSABLE_CONTENT);
         };
 
@@ -162,7 +163,7 @@ class EnlistBeforeResponseTest extends MiddleServiceFixture {
     private void assertRolledBackWithProblem(ProblemType refusal, ProblemType expected) throws Exception {
         COORDINATOR.onEnlist(problem(refusal));
         behaviour.work = response -> {
-            current().reportOwn(LOCAL_BRANCH);
+            ContextState.of(current()).reportOwn(LOCAL_BRANCH);
             response.setHeader("Location", "/elsewhere");
         };
 
@@ -182,7 +183,7 @@ class EnlistBeforeResponseTest extends MiddleServiceFixture {
     @Test
     void rollsBackAndRespondsWith503IfNoCoordinatorResponds() throws Exception {
         COORDINATOR.onEnlist(WireMock.aResponse().withFault(Fault.EMPTY_RESPONSE));
-        behaviour.work = response -> current().reportOwn(LOCAL_BRANCH);
+        behaviour.work = response -> ContextState.of(current()).reportOwn(LOCAL_BRANCH);
 
         HttpResponse<String> answer =
                 post("/work", "", "Assent-Transaction", TRANSACTION.toString(), "Assent-Timeout", "PT0.3S");
@@ -197,7 +198,7 @@ class EnlistBeforeResponseTest extends MiddleServiceFixture {
     void failedEnlistmentRollsBackButKeepsTheApplicationsErrorResponse() throws Exception {
         COORDINATOR.onEnlist(problem(ProblemType.NOT_ACTIVE));
         behaviour.work = response -> {
-            current().reportOwn(LOCAL_BRANCH);
+            ContextState.of(current()).reportOwn(LOCAL_BRANCH);
             setStatus(response, 418);
         };
 

@@ -6,6 +6,7 @@ import static io.assent.participant.internal.http.StubCoordinator.problem;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.assent.participant.ContextState;
 import io.assent.participant.LocalBranches;
 import io.assent.participant.TransactionAbortedException;
 import io.assent.participant.initiator.DistributedTransactionTemplate;
@@ -33,7 +34,7 @@ class ThroughAGatewayTest extends MiddleServiceFixture {
     @BeforeEach
     void start() {
         gateway = new Gateway("http://127.0.0.1:" + port());
-        behaviour.work = response -> current().reportOwn(LOCAL_BRANCH);
+        behaviour.work = response -> ContextState.of(current()).reportOwn(LOCAL_BRANCH);
     }
 
     @AfterEach

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.tuple;
 import com.github.tomakehurst.wiremock.http.Fault;
 import io.assent.participant.BranchField;
 import io.assent.participant.BranchMember;
+import io.assent.participant.ContextState;
 import io.assent.participant.LiveMember;
 import io.assent.participant.LocalBranches;
 import io.assent.participant.TransactionContext;
@@ -53,7 +54,7 @@ class TransactionFilterTest extends MiddleServiceFixture {
         behaviour.work = response -> {
             assertThat(current().id()).isEqualTo(TRANSACTION);
             assertThat(current().timeLeft()).isPositive().isLessThanOrEqualTo(Duration.ofMinutes(1));
-            assertThat(current().receivedCall()).hasValueSatisfying(call -> {
+            assertThat(ContextState.of(current()).receivedCall()).hasValueSatisfying(call -> {
                 assertThat(call.prepareNow()).isTrue();
                 assertThat(call.live()).containsExactly(new LiveMember("middle", "m1", null));
             });
@@ -100,8 +101,9 @@ class TransactionFilterTest extends MiddleServiceFixture {
     void responseReportsDownstreamBranchesWithTheirResponseCounts_L8(String kind) throws Exception {
         DOWNSTREAM.respondWithBranches(B + ";token=\"b\";calls=3", B + ";token=\"b\";calls=4;vote=yes");
         behaviour.work = response -> {
-            current().answered("http://elsewhere", BranchField.read(List.of(B + ";token=\"b\";calls=2;seen=2")));
-            current().reportOwn(LOCAL_BRANCH);
+            ContextState.of(current())
+                    .answered("http://elsewhere", BranchField.read(List.of(B + ";token=\"b\";calls=2;seen=2")));
+            ContextState.of(current()).reportOwn(LOCAL_BRANCH);
         };
 
         HttpResponse<String> answer =
@@ -120,7 +122,7 @@ class TransactionFilterTest extends MiddleServiceFixture {
     @CsvSource({"true", "false"})
     void errorResponseIncludesTheBranchHeader(boolean handled) throws Exception {
         behaviour.work = response -> {
-            current().reportOwn(LOCAL_BRANCH);
+            ContextState.of(current()).reportOwn(LOCAL_BRANCH);
             if (handled) {
                 throw new ResponseStatusException(HttpStatus.UNPROCESSABLE_CONTENT);
             }
@@ -138,10 +140,10 @@ class TransactionFilterTest extends MiddleServiceFixture {
         int[] times = new int[1];
         behaviour.work = response -> {
             TransactionContext context = current();
-            context.reportOwn(LOCAL_BRANCH);
-            context.beforeAnswer(() -> {
+            ContextState.of(context).reportOwn(LOCAL_BRANCH);
+            ContextState.of(context).beforeAnswer(() -> {
                 times[0]++;
-                context.reportOwn(LOCAL_BRANCH.withVote(Vote.YES));
+                ContextState.of(context).reportOwn(LOCAL_BRANCH.withVote(Vote.YES));
             });
         };
 
@@ -152,7 +154,7 @@ class TransactionFilterTest extends MiddleServiceFixture {
     @Test
     void lostDownstreamResponseMakesTheLocalBranchVoteNo() throws Exception {
         DOWNSTREAM.respond(aResponse().withFault(Fault.EMPTY_RESPONSE));
-        behaviour.work = response -> current().reportOwn(LOCAL_BRANCH);
+        behaviour.work = response -> ContextState.of(current()).reportOwn(LOCAL_BRANCH);
 
         HttpResponse<String> answer = inTransaction("/behind");
 
@@ -178,8 +180,8 @@ class TransactionFilterTest extends MiddleServiceFixture {
             many.append(", \"bank-").append(i).append("\";endpoint=\"http://127.0.0.1:1/assent/v1/branches\";calls=1");
         }
         behaviour.work = response -> {
-            current().reportOwn(LOCAL_BRANCH);
-            current().answered("http://many", BranchField.read(List.of(many.toString())));
+            ContextState.of(current()).reportOwn(LOCAL_BRANCH);
+            ContextState.of(current()).answered("http://many", BranchField.read(List.of(many.toString())));
         };
 
         HttpResponse<String> answer = inTransaction("/work");
@@ -197,7 +199,7 @@ class TransactionFilterTest extends MiddleServiceFixture {
             } catch (IOException | UncheckedIOException e) {
                 throw new IllegalStateException(e);
             }
-            current().reportOwn(LOCAL_BRANCH);
+            ContextState.of(current()).reportOwn(LOCAL_BRANCH);
         };
 
         HttpResponse<String> answer = inTransaction("/work");
@@ -216,7 +218,7 @@ class TransactionFilterTest extends MiddleServiceFixture {
         assertThatThrownBy(() -> filter.doFilter(
                         request,
                         new MockHttpServletResponse(),
-                        (served, answer) -> current().beforeAnswer(() -> {
+                        (served, answer) -> ContextState.of(current()).beforeAnswer(() -> {
                             throw new IllegalStateException("a bug");
                         })))
                 .hasMessage("a bug");
