@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.participant.internal.jpa.HibernateSupport;
 import io.assent.participant.internal.jpa.InheritedFilters;
-import io.assent.participant.internal.spring.UnitsOfWork;
+import io.assent.participant.internal.spring.UnitOfWorkTracker;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,8 +30,8 @@ public final class CleanThread implements AfterEachCallback {
                 || TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
             found.add("a Spring transaction");
         }
-        for (Class<?> type :
-                List.of(TransactionContext.class, UnitsOfWork.class, HibernateSupport.class, InheritedFilters.class)) {
+        for (Class<?> type : List.of(
+                TransactionContext.class, UnitOfWorkTracker.class, HibernateSupport.class, InheritedFilters.class)) {
             ReflectionUtils.doWithFields(
                     type,
                     field -> {

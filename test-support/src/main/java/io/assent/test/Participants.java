@@ -2,7 +2,7 @@ package io.assent.test;
 
 import io.assent.participant.internal.action.ActionWorker;
 import io.assent.participant.internal.action.PendingAction;
-import io.assent.participant.internal.branch.Branches;
+import io.assent.participant.internal.branch.BranchRegistry;
 import io.assent.protocol.TransactionId;
 import java.util.List;
 import java.util.Set;
@@ -25,7 +25,7 @@ final class Participants implements DestructionAwareBeanPostProcessor {
 
     @Override
     public boolean requiresDestruction(Object bean) {
-        return bean instanceof Branches || bean instanceof ActionWorker;
+        return bean instanceof BranchRegistry || bean instanceof ActionWorker;
     }
 
     @Override
@@ -35,9 +35,9 @@ final class Participants implements DestructionAwareBeanPostProcessor {
 
     /** Returns the IDs of the participants whose branch is open or is running its callbacks. */
     Stream<String> busyWith(TransactionId transaction) {
-        return beansOf(Branches.class)
+        return beansOf(BranchRegistry.class)
                 .filter(branches -> !branches.isDoneWith(transaction))
-                .map(Branches::participant);
+                .map(BranchRegistry::participant);
     }
 
     /** Returns the incomplete actions. A paused context is skipped, because its database may have been stopped. */

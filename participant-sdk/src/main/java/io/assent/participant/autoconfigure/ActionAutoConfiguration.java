@@ -16,13 +16,13 @@ import io.assent.participant.internal.action.ActionWorker;
 import io.assent.participant.internal.action.ConfirmationGate;
 import io.assent.participant.internal.action.JournaledActions;
 import io.assent.participant.internal.action.LocalActions;
-import io.assent.participant.internal.branch.Branches;
+import io.assent.participant.internal.branch.BranchRegistry;
 import io.assent.participant.internal.branch.CommitGate;
 import io.assent.participant.internal.jdbc.ParticipantDatabase;
 import io.assent.participant.internal.jdbc.Schema;
 import io.assent.participant.internal.spring.ActionUnits;
 import io.assent.participant.internal.spring.OrmSupport;
-import io.assent.participant.internal.spring.UnitsOfWork;
+import io.assent.participant.internal.spring.UnitOfWorkTracker;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import java.sql.SQLException;
 import java.util.List;
@@ -54,7 +54,7 @@ public final class ActionAutoConfiguration {
     }
 
     @Bean
-    @ConditionalOnMissingBean({Actions.class, Branches.class})
+    @ConditionalOnMissingBean({Actions.class, BranchRegistry.class})
     ActionRunner assentLocalActions(ActionHandlers handlers, ApplicationContext context) {
         if (SdkMode.of(context.getEnvironment()) != SdkMode.DISABLED) {
             throw new StartupRefusedException(
@@ -66,7 +66,7 @@ public final class ActionAutoConfiguration {
     }
 
     @Configuration(proxyBeanMethods = false)
-    @ConditionalOnBean(Branches.class)
+    @ConditionalOnBean(BranchRegistry.class)
     @EnableConfigurationProperties(ActionProperties.class)
     @Import(Journals.class)
     static final class Journaled {
@@ -74,7 +74,7 @@ public final class ActionAutoConfiguration {
         @Bean
         ActionRunner assentActions(
                 ActionHandlers handlers,
-                UnitsOfWork units,
+                UnitOfWorkTracker units,
                 List<ActionWorker> workers,
                 ObjectProvider<OrmSupport> orm) {
             return new JournaledActions(
@@ -115,13 +115,16 @@ public final class ActionAutoConfiguration {
                     properties.concurrency(),
                     properties.paused());
             return new ActionWorker(
-                    own.get(ActionJournal.class), own.shared(ActionHandlers.class), own.get(Branches.class), settings);
+                    own.get(ActionJournal.class),
+                    own.shared(ActionHandlers.class),
+                    own.get(BranchRegistry.class),
+                    settings);
         }
     }
 
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(MeterBinder.class)
-    @ConditionalOnBean(Branches.class)
+    @ConditionalOnBean(BranchRegistry.class)
     static final class Metrics {
 
         @Bean
@@ -132,7 +135,7 @@ public final class ActionAutoConfiguration {
 
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass({HealthIndicator.class, ConditionalOnEnabledHealthIndicator.class})
-    @ConditionalOnBean(Branches.class)
+    @ConditionalOnBean(BranchRegistry.class)
     @ConditionalOnEnabledHealthIndicator("assent")
     static final class HealthComponent {
 

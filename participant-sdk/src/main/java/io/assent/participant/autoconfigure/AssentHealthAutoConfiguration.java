@@ -1,7 +1,7 @@
 package io.assent.participant.autoconfigure;
 
 import io.assent.participant.CoordinatorClient;
-import io.assent.participant.internal.branch.Branches;
+import io.assent.participant.internal.branch.BranchRegistry;
 import io.assent.participant.internal.http.RestCoordinatorClient;
 import java.time.Duration;
 import org.springframework.beans.factory.ObjectProvider;
@@ -27,11 +27,13 @@ public final class AssentHealthAutoConfiguration {
      */
     @Bean
     @ConditionalOnMissingBean(name = "assentHealthIndicator")
-    HealthIndicator assentHealthIndicator(CoordinatorClient coordinators, ObjectProvider<Branches> branches) {
+    HealthIndicator assentHealthIndicator(CoordinatorClient coordinators, ObjectProvider<BranchRegistry> branches) {
         return coordinators instanceof RestCoordinatorClient client
                 ? new AssentHealth(
                         client,
-                        () -> branches.stream().map(Branches::longestInDoubt).max(Duration::compareTo),
+                        () -> branches.stream()
+                                .map(BranchRegistry::longestInDoubt)
+                                .max(Duration::compareTo),
                         AssentHealth.MAX_STATUS_AGE)
                 : () -> Health.unknown()
                         .withDetail("coordinators", "unknown, because the application provides its own client")

@@ -7,22 +7,22 @@ import io.assent.participant.internal.action.UnhandledActions;
 import io.assent.participant.internal.advice.SpringTransactions;
 import io.assent.participant.internal.branch.BranchDrain;
 import io.assent.participant.internal.branch.BranchRecovery;
-import io.assent.participant.internal.branch.Branches;
+import io.assent.participant.internal.branch.BranchRegistry;
 import io.assent.participant.internal.branch.CommitGate;
 import io.assent.participant.internal.branch.DirectVotes;
 import io.assent.participant.internal.branch.HorizonTracker;
-import io.assent.participant.internal.branch.Incarnations;
+import io.assent.participant.internal.branch.IncarnationTracker;
 import io.assent.participant.internal.branch.MessageHandler;
 import io.assent.participant.internal.branch.NoticeCounters;
 import io.assent.participant.internal.branch.ObservedResource;
 import io.assent.participant.internal.branch.ParticipantIdentity;
 import io.assent.participant.internal.branch.ParticipantMessages;
-import io.assent.participant.internal.branch.Peers;
+import io.assent.participant.internal.branch.PeerInquirer;
 import io.assent.participant.internal.branch.WaitReporter;
 import io.assent.participant.internal.jdbc.ParticipantDatabase;
 import io.assent.participant.internal.spring.BranchWork;
 import io.assent.participant.internal.spring.ResourceBinding;
-import io.assent.participant.internal.spring.UnitsOfWork;
+import io.assent.participant.internal.spring.UnitOfWorkTracker;
 import java.net.URI;
 import java.util.Optional;
 import org.springframework.transaction.PlatformTransactionManager;
@@ -34,9 +34,10 @@ final class BranchBeans extends ParticipantBeans.Registrar {
     @Override
     void define(ParticipantBeans own) {
         own.define(NoticeCounters.class, () -> new NoticeCounters(own.id()));
-        own.define(Branches.class, () -> branches(own));
+        own.define(BranchRegistry.class, () -> branches(own));
         own.define(
-                Incarnations.class, () -> new Incarnations(own.get(Ledger.class), own.shared(CoordinatorClient.class)));
+                IncarnationTracker.class,
+                () -> new IncarnationTracker(own.get(Ledger.class), own.shared(CoordinatorClient.class)));
         own.define(HorizonTracker.class, () -> horizons(own));
         own.define(ParticipantMessages.class, () -> messages(own));
         own.define(ParticipantIdentity.class, () -> identity(own));
@@ -51,25 +52,26 @@ final class BranchBeans extends ParticipantBeans.Registrar {
         own.define(BranchDrain.AfterRequests.class, () -> own.get(BranchDrain.class).new AfterRequests());
         own.define(
                 BranchDrain.class,
-                () -> new BranchDrain(own.get(Branches.class), own.properties().drain()));
+                () -> new BranchDrain(
+                        own.get(BranchRegistry.class), own.properties().drain()));
     }
 
-    private static Branches branches(ParticipantBeans own) {
+    private static BranchRegistry branches(ParticipantBeans own) {
         Tracing spans = own.beanFactory().getBeanProvider(Tracing.class).getIfAvailable(() -> Tracing.OFF);
         BranchResource resource = own.get(BranchResource.class);
         ParticipantProperties.Lookup lookup = own.properties().lookup();
-        return new Branches(
+        return new BranchRegistry(
                 spans.isOn() ? new ObservedResource(resource, spans.observations()) : resource,
                 own.get(Ledger.class),
                 own.get(NoticeCounters.class),
-                own.shared(Peers.class),
+                own.shared(PeerInquirer.class),
                 lookup.after(),
                 lookup.longest());
     }
 
     private static HorizonTracker horizons(ParticipantBeans own) {
         return new HorizonTracker(
-                own.get(Branches.class),
+                own.get(BranchRegistry.class),
                 own.get(BranchResource.class),
                 own.get(Ledger.class),
                 own.shared(CoordinatorClient.class));
@@ -85,10 +87,10 @@ final class BranchBeans extends ParticipantBeans.Registrar {
 
     private static ParticipantMessages messages(ParticipantBeans own) {
         CommitGate gate = gate(own);
-        own.get(Branches.class).delayCallbacksBy(gate);
+        own.get(BranchRegistry.class).delayCallbacksBy(gate);
         return new MessageHandler(
-                own.get(Branches.class),
-                own.get(Incarnations.class),
+                own.get(BranchRegistry.class),
+                own.get(IncarnationTracker.class),
                 own.get(HorizonTracker.class),
                 own.shared(DirectVotes.class),
                 gate);
@@ -108,11 +110,11 @@ final class BranchBeans extends ParticipantBeans.Registrar {
 
     private static BranchWork work(ParticipantBeans own) {
         return new BranchWork(
-                own.get(Branches.class),
+                own.get(BranchRegistry.class),
                 own.get(BranchDrain.class),
-                own.shared(UnitsOfWork.class),
+                own.shared(UnitOfWorkTracker.class),
                 own.get(ParticipantIdentity.class),
-                own.get(Incarnations.class),
+                own.get(IncarnationTracker.class),
                 new ResourceBinding(
                         own.get(ParticipantDatabase.class).dataSourceName(),
                         SingletonSupplier.of(() -> manager(own)),
@@ -130,9 +132,9 @@ final class BranchBeans extends ParticipantBeans.Registrar {
 
     private static BranchRecovery recovery(ParticipantBeans own) {
         return new BranchRecovery(
-                own.get(Branches.class),
+                own.get(BranchRegistry.class),
                 own.get(HorizonTracker.class),
-                own.get(Incarnations.class),
+                own.get(IncarnationTracker.class),
                 own.shared(CoordinatorClient.class),
                 own.get(NoticeCounters.class),
                 own.properties().lookup().scan());

@@ -7,7 +7,7 @@ import io.assent.participant.internal.jpa.InheritedFilters;
 import io.assent.participant.internal.jpa.PostCommitListeners;
 import io.assent.participant.internal.spring.BranchWork;
 import io.assent.participant.internal.spring.OwnParticipants;
-import io.assent.participant.internal.spring.UnitsOfWork;
+import io.assent.participant.internal.spring.UnitOfWorkTracker;
 import jakarta.persistence.EntityManagerFactory;
 import java.util.List;
 import org.hibernate.SessionFactory;
@@ -36,7 +36,7 @@ public final class HibernateAutoConfiguration {
 
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-    static InheritedFilters assentInheritedFilters(UnitsOfWork units) {
+    static InheritedFilters assentInheritedFilters(UnitOfWorkTracker units) {
         return new InheritedFilters(units);
     }
 
@@ -67,7 +67,7 @@ public final class HibernateAutoConfiguration {
     }
 
     @Bean
-    HibernateSupport assentHibernateSupport(UnitsOfWork units) {
+    HibernateSupport assentHibernateSupport(UnitOfWorkTracker units) {
         return new HibernateSupport(units);
     }
 
@@ -86,7 +86,7 @@ public final class HibernateAutoConfiguration {
 
     @Bean
     SmartInitializingSingleton assentPostCommitListeners(
-            ObjectProvider<EntityManagerFactory> factories, UnitsOfWork units) {
+            ObjectProvider<EntityManagerFactory> factories, UnitOfWorkTracker units) {
         return () -> factories.stream(ObjectProvider.UNFILTERED)
                 .forEach(
                         factory -> PostCommitListeners.install(factory.unwrap(SessionFactoryImplementor.class), units));

@@ -3,7 +3,7 @@ package io.assent.participant.autoconfigure;
 import io.assent.participant.internal.spring.AbortedPublications;
 import io.assent.participant.internal.spring.BranchWork;
 import io.assent.participant.internal.spring.ExternalizedEvents;
-import io.assent.participant.internal.spring.UnitsOfWork;
+import io.assent.participant.internal.spring.UnitOfWorkTracker;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import java.util.function.Supplier;
@@ -51,7 +51,7 @@ public final class ModulithAutoConfiguration {
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
     static Advisor assentAbortedPublicationsAdvisor(
-            ObjectProvider<EventPublicationRegistry> registry, UnitsOfWork units) {
+            ObjectProvider<EventPublicationRegistry> registry, UnitOfWorkTracker units) {
         AbortedPublications advice = new AbortedPublications(registry::getObject, units);
         return new DefaultPointcutAdvisor(advice, advice);
     }
@@ -60,7 +60,7 @@ public final class ModulithAutoConfiguration {
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
     @ConditionalOnBean(EventExternalizationConfiguration.class)
     static ExternalizedEvents assentExternalizedEvents(
-            UnitsOfWork units, ObjectProvider<EventExternalizationConfiguration> routing) {
+            UnitOfWorkTracker units, ObjectProvider<EventExternalizationConfiguration> routing) {
         Supplier<EventExternalizationConfiguration> selection = SingletonSupplier.of(routing::getObject);
         return new ExternalizedEvents(units, event -> selection.get().supports(event));
     }

@@ -5,7 +5,7 @@ import io.assent.participant.CoordinatorClient;
 import io.assent.participant.LocalBranches;
 import io.assent.participant.StartupRefusedException;
 import io.assent.participant.internal.branch.DirectVotes;
-import io.assent.participant.internal.branch.Peers;
+import io.assent.participant.internal.branch.PeerInquirer;
 import io.assent.participant.internal.http.AcceptorClient;
 import io.assent.participant.internal.http.PeerClient;
 import io.assent.participant.internal.http.TomcatThreads;
@@ -13,7 +13,7 @@ import io.assent.participant.internal.spring.BranchWork;
 import io.assent.participant.internal.spring.OrmSupport;
 import io.assent.participant.internal.spring.OwnBranches;
 import io.assent.participant.internal.spring.OwnParticipants;
-import io.assent.participant.internal.spring.UnitsOfWork;
+import io.assent.participant.internal.spring.UnitOfWorkTracker;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ObjectProvider;
@@ -67,7 +67,8 @@ public final class ParticipantAutoConfiguration {
     }
 
     @Bean
-    Peers assentPeers(ParticipantProperties properties, InitiatorProperties initiator, ServiceSecurity security) {
+    PeerInquirer assentPeers(
+            ParticipantProperties properties, InitiatorProperties initiator, ServiceSecurity security) {
         if (properties.peers() && security.requireSignature() && security.secret() == null) {
             LOG.warn(
                     "assent.participant.peers is true, but inquiries from peers will be rejected, because they cannot be"
@@ -79,7 +80,7 @@ public final class ParticipantAutoConfiguration {
                         security.tls(),
                         initiator.initiator().connectTimeout(),
                         initiator.initiator().requestTimeout())
-                : Peers.NONE;
+                : PeerInquirer.NONE;
     }
 
     @Bean
@@ -113,7 +114,7 @@ public final class ParticipantAutoConfiguration {
 
     @Bean
     LocalBranches assentOwnBranches(
-            UnitsOfWork units,
+            UnitOfWorkTracker units,
             ObjectProvider<PlatformTransactionManager> manager,
             ObjectProvider<OrmSupport> orm,
             ApplicationContext application) {

@@ -1,7 +1,7 @@
 package io.assent.participant.autoconfigure;
 
 import io.assent.participant.internal.branch.BranchMetrics;
-import io.assent.participant.internal.branch.Branches;
+import io.assent.participant.internal.branch.BranchRegistry;
 import io.assent.participant.internal.branch.NoticeCounters;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -12,7 +12,7 @@ import org.springframework.context.annotation.Import;
 /** Publishes metrics about the branches of each participant. */
 @AutoConfiguration(after = ParticipantAutoConfiguration.class)
 @ConditionalOnClass(MeterBinder.class)
-@ConditionalOnBean(Branches.class)
+@ConditionalOnBean(BranchRegistry.class)
 @Import(ParticipantMetricsAutoConfiguration.Binders.class)
 public final class ParticipantMetricsAutoConfiguration {
 
@@ -22,7 +22,7 @@ public final class ParticipantMetricsAutoConfiguration {
         void define(ParticipantBeans own) {
             own.define(
                     BranchMetrics.class,
-                    () -> new BranchMetrics(own.get(Branches.class), own.get(NoticeCounters.class)));
+                    () -> new BranchMetrics(own.get(BranchRegistry.class), own.get(NoticeCounters.class)));
         }
     }
 }

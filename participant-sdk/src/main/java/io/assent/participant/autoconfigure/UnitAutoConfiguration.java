@@ -12,7 +12,7 @@ import io.assent.participant.internal.spring.OrmSupport;
 import io.assent.participant.internal.spring.OwnParticipants;
 import io.assent.participant.internal.spring.ProgrammaticTransactions;
 import io.assent.participant.internal.spring.TransactionalEvents;
-import io.assent.participant.internal.spring.UnitsOfWork;
+import io.assent.participant.internal.spring.UnitOfWorkTracker;
 import java.util.function.Supplier;
 import org.springframework.aop.Advisor;
 import org.springframework.beans.factory.BeanFactory;
@@ -41,13 +41,14 @@ public final class UnitAutoConfiguration {
     /** Looks up the participant's beans lazily, because these infrastructure beans are created before all others. */
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-    static UnitsOfWork assentUnits(ObjectProvider<OwnParticipants> participants) {
-        return new UnitsOfWork(SingletonSupplier.of(() -> participants.getIfAvailable(() -> OwnParticipants.NONE)));
+    static UnitOfWorkTracker assentUnits(ObjectProvider<OwnParticipants> participants) {
+        return new UnitOfWorkTracker(
+                SingletonSupplier.of(() -> participants.getIfAvailable(() -> OwnParticipants.NONE)));
     }
 
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-    static BeanPostProcessor assentBranchListeners(UnitsOfWork units) {
+    static BeanPostProcessor assentBranchListeners(UnitOfWorkTracker units) {
         return new BeanPostProcessor() {
             @Override
             public Object postProcessAfterInitialization(Object bean, String name) {
@@ -65,7 +66,8 @@ public final class UnitAutoConfiguration {
 
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-    static Advisor assentBranchAdvisor(UnitsOfWork units, ConfigurableBeanFactory beans, ApplicationContext context) {
+    static Advisor assentBranchAdvisor(
+            UnitOfWorkTracker units, ConfigurableBeanFactory beans, ApplicationContext context) {
         return new TransactionalPositionAdvisor(
                 AnnotationPointcuts.BRANCH,
                 new BranchInterceptor(units, new SpringTransactions(context), orm(beans)),
@@ -75,7 +77,9 @@ public final class UnitAutoConfiguration {
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
     static Advisor assentLocalTransactionAdvisor(
-            UnitsOfWork units, ObjectProvider<PlatformTransactionManager> manager, ConfigurableBeanFactory beans) {
+            UnitOfWorkTracker units,
+            ObjectProvider<PlatformTransactionManager> manager,
+            ConfigurableBeanFactory beans) {
         LocalTransactionInterceptor interceptor = new LocalTransactionInterceptor(units, manager, orm(beans));
         return new TransactionalPositionAdvisor(interceptor, interceptor, beans);
     }
@@ -83,7 +87,7 @@ public final class UnitAutoConfiguration {
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
     static Advisor assentInitiatorSessionAdvisor(
-            UnitsOfWork units, ConfigurableBeanFactory beans, ApplicationContext context) {
+            UnitOfWorkTracker units, ConfigurableBeanFactory beans, ApplicationContext context) {
         return new TransactionalPositionAdvisor(
                 AnnotationPointcuts.DISTRIBUTED,
                 new InitiatorSessionInterceptor(units, new SpringTransactions(context), orm(beans)),
@@ -98,13 +102,13 @@ public final class UnitAutoConfiguration {
     /** Intercepts statements outside a Spring transaction, which would otherwise escape the distributed transaction. */
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-    static DataSourcePostProcessor assentDataSources(UnitsOfWork units) {
+    static DataSourcePostProcessor assentDataSources(UnitOfWorkTracker units) {
         return new DataSourcePostProcessor(units);
     }
 
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-    static TransactionalEvents assentTransactionalEvents(UnitsOfWork units) {
+    static TransactionalEvents assentTransactionalEvents(UnitOfWorkTracker units) {
         return new TransactionalEvents(units);
     }
 

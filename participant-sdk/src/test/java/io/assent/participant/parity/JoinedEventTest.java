@@ -12,7 +12,7 @@ import io.assent.participant.initiator.DistributedTransactions;
 import io.assent.participant.internal.branch.ParticipantMessages;
 import io.assent.participant.internal.spring.OwnParticipants;
 import io.assent.participant.internal.spring.TransactionalEvents;
-import io.assent.participant.internal.spring.UnitsOfWork;
+import io.assent.participant.internal.spring.UnitOfWorkTracker;
 import io.assent.protocol.Protocol;
 import java.time.Duration;
 import java.util.List;
@@ -56,7 +56,8 @@ class JoinedEventTest {
     @BeforeEach
     void start() {
         application.registerBean(
-                TransactionalEvents.class, () -> new TransactionalEvents(new UnitsOfWork(() -> OwnParticipants.NONE)));
+                TransactionalEvents.class,
+                () -> new TransactionalEvents(new UnitOfWorkTracker(() -> OwnParticipants.NONE)));
         application.registerBean(Listener.class, () -> listener);
         application.refresh();
     }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.assent.participant.TransactionContext;
-import io.assent.participant.internal.branch.Branches;
+import io.assent.participant.internal.branch.BranchRegistry;
 import io.assent.participant.server.DatabaseServer;
 import io.assent.protocol.SystemTest;
 import java.util.concurrent.Callable;
@@ -23,7 +23,7 @@ class SessionStateTest {
             assertThatThrownBy(() -> service.inBranch(() -> {
                         service.jdbc().execute("SET @checks = 0");
                         application
-                                .getBean(Branches.class)
+                                .getBean(BranchRegistry.class)
                                 .abort(TransactionContext.current().id());
                         return service.jdbc().update("SET @checks = NULL");
                     }))

@@ -2,7 +2,7 @@ package io.assent.participant.internal.action;
 
 import io.assent.participant.internal.action.ActionJournal.Backlog;
 import io.assent.participant.internal.branch.BranchDrain;
-import io.assent.participant.internal.branch.Branches;
+import io.assent.participant.internal.branch.BranchRegistry;
 import io.assent.protocol.TransactionId;
 import java.time.Duration;
 import java.time.Instant;
@@ -38,7 +38,7 @@ public final class ActionWorker implements SmartLifecycle {
 
     private final ActionJournal journal;
     private final ActionHandlers handlers;
-    private final Branches branches;
+    private final BranchRegistry branches;
     private final ActionSettings settings;
     private final ActionCompletion completion;
     private final ThreadPoolTaskScheduler scheduler = new ThreadPoolTaskScheduler();
@@ -52,7 +52,8 @@ public final class ActionWorker implements SmartLifecycle {
     private volatile boolean running;
 
     /** Creates the worker for one participant. */
-    public ActionWorker(ActionJournal journal, ActionHandlers handlers, Branches branches, ActionSettings settings) {
+    public ActionWorker(
+            ActionJournal journal, ActionHandlers handlers, BranchRegistry branches, ActionSettings settings) {
         this.journal = journal;
         this.handlers = handlers;
         this.branches = branches;

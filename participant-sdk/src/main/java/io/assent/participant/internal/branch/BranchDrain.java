@@ -36,7 +36,7 @@ public final class BranchDrain implements SmartLifecycle {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
     private static final Logger LOG = LoggerFactory.getLogger(BranchDrain.class);
 
-    private final Branches branches;
+    private final BranchRegistry branches;
     private final Duration timeout;
 
     /** The calls in progress that may open a branch, at most one for each request thread. */
@@ -51,7 +51,7 @@ public final class BranchDrain implements SmartLifecycle {
      *
      * @param timeout how long each step waits for branches to be decided
      */
-    public BranchDrain(Branches branches, Duration timeout) {
+    public BranchDrain(BranchRegistry branches, Duration timeout) {
         this.branches = branches;
         this.timeout = timeout;
     }

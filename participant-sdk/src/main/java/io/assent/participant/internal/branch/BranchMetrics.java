@@ -16,11 +16,11 @@ import java.util.concurrent.TimeUnit;
  */
 public final class BranchMetrics implements MeterBinder {
 
-    private final Branches branches;
+    private final BranchRegistry branches;
     private final NoticeCounters notices;
 
     /** Creates the binder for one participant. */
-    public BranchMetrics(Branches branches, NoticeCounters notices) {
+    public BranchMetrics(BranchRegistry branches, NoticeCounters notices) {
         this.branches = branches;
         this.notices = notices;
     }
@@ -28,11 +28,11 @@ public final class BranchMetrics implements MeterBinder {
     @Override
     public void bindTo(MeterRegistry registry) {
         Tags tags = Tags.of("participant", branches.participant());
-        Gauge.builder("assent.participant.branches", branches, Branches::countWorking)
+        Gauge.builder("assent.participant.branches", branches, BranchRegistry::countWorking)
                 .description("Branches that this instance currently holds")
                 .tags(tags.and("state", "working"))
                 .register(registry);
-        Gauge.builder("assent.participant.branches", branches, Branches::countPrepared)
+        Gauge.builder("assent.participant.branches", branches, BranchRegistry::countPrepared)
                 .description("Branches that this instance currently holds")
                 .tags(tags.and("state", "prepared"))
                 .register(registry);

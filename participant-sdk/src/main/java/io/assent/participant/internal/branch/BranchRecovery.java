@@ -44,9 +44,9 @@ public final class BranchRecovery implements SmartLifecycle, DisposableBean {
 
     private static final Logger LOG = LoggerFactory.getLogger(BranchRecovery.class);
 
-    private final Branches branches;
+    private final BranchRegistry branches;
     private final HorizonTracker horizons;
-    private final Incarnations incarnations;
+    private final IncarnationTracker incarnations;
     private final CoordinatorClient coordinators;
     private final NoticeCounters notices;
     private final Duration scanInterval;
@@ -66,9 +66,9 @@ public final class BranchRecovery implements SmartLifecycle, DisposableBean {
      * @param scanInterval the delay between scans for prepared branches
      */
     public BranchRecovery(
-            Branches branches,
+            BranchRegistry branches,
             HorizonTracker horizons,
-            Incarnations incarnations,
+            IncarnationTracker incarnations,
             CoordinatorClient coordinators,
             NoticeCounters notices,
             Duration scanInterval) {

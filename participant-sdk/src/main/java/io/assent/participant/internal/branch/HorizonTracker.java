@@ -36,7 +36,7 @@ public final class HorizonTracker implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(HorizonTracker.class);
 
-    private final Branches branches;
+    private final BranchRegistry branches;
     private final BranchResource resource;
     private final Ledger ledger;
     private final CoordinatorClient coordinators;
@@ -48,7 +48,8 @@ public final class HorizonTracker implements AutoCloseable {
     private final ExecutorService threads = Executors.newSingleThreadExecutor(
             Thread.ofVirtual().name("assent-horizons").factory());
 
-    public HorizonTracker(Branches branches, BranchResource resource, Ledger ledger, CoordinatorClient coordinators) {
+    public HorizonTracker(
+            BranchRegistry branches, BranchResource resource, Ledger ledger, CoordinatorClient coordinators) {
         this.branches = branches;
         this.resource = resource;
         this.ledger = ledger;

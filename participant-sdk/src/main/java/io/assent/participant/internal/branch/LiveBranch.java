@@ -90,7 +90,7 @@ public final class LiveBranch {
     record Collaborators(
             NoticeCounters notices,
             RecentAborts recentAborts,
-            Peers peers,
+            PeerInquirer peers,
             DeferredCallbacks callbacks,
             LookupBackoff lookupBackoff,
             Consumer<LiveBranch> dropped) {}
@@ -240,7 +240,7 @@ public final class LiveBranch {
      * @return the lease, or empty if the branch has no work to see
      * @throws BranchRefusedException if the branch is prepared, so that its work cannot be read
      */
-    public Optional<BranchRead> beginRead(Deadline until) {
+    public Optional<BranchReadLease> beginRead(Deadline until) {
         return withLock(() -> {
             awaitUnitEnd(until);
             if (state.isInDoubt()) {
@@ -251,8 +251,8 @@ public final class LiveBranch {
             }
             reader = Thread.currentThread();
             leases++;
-            return Optional.of(
-                    new BranchRead(this, resource.connection(), working.work().token()));
+            return Optional.of(new BranchReadLease(
+                    this, resource.connection(), working.work().token()));
         });
     }
 

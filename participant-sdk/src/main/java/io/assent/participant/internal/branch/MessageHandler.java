@@ -39,8 +39,8 @@ public final class MessageHandler implements ParticipantMessages, AutoCloseable 
 
     private static final Logger LOG = LoggerFactory.getLogger(MessageHandler.class);
 
-    private final Branches branches;
-    private final Incarnations incarnations;
+    private final BranchRegistry branches;
+    private final IncarnationTracker incarnations;
     private final HorizonTracker horizons;
     private final DirectVotes directVotes;
     private final CommitGate commitGate;
@@ -55,8 +55,8 @@ public final class MessageHandler implements ParticipantMessages, AutoCloseable 
      * @param directVotes sends votes to acceptors
      */
     public MessageHandler(
-            Branches branches,
-            Incarnations incarnations,
+            BranchRegistry branches,
+            IncarnationTracker incarnations,
             HorizonTracker horizons,
             DirectVotes directVotes,
             CommitGate commitGate) {

@@ -27,11 +27,11 @@ final class OrphanedBranches {
 
     private static final Logger LOG = LoggerFactory.getLogger(OrphanedBranches.class);
 
-    private final Branches branches;
+    private final BranchRegistry branches;
     private final CoordinatorClient coordinators;
     private Set<LiveBranch> openBefore = Set.of();
 
-    OrphanedBranches(Branches branches, CoordinatorClient coordinators) {
+    OrphanedBranches(BranchRegistry branches, CoordinatorClient coordinators) {
         this.branches = branches;
         this.coordinators = coordinators;
     }

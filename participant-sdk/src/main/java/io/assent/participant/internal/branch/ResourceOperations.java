@@ -13,7 +13,7 @@ import org.springframework.transaction.annotation.Isolation;
 /** Executes the actions of the participant's protocol role on a resource, and reports each result as an event. */
 record ResourceOperations(ResourceBranch resource, Isolation isolation, Deadline deadline) {
 
-    /** The pause between two reads of the facts whose results must agree. */
+    /** The pause between two reads of a branch's stored state whose results must agree. */
     private static final Duration READ_RETRY_DELAY = Duration.ofMillis(100);
 
     BranchEvent execute(BranchAction.Reporting action) {

@@ -24,7 +24,7 @@ final class CoordinatorRetry<T> implements Retryable<T> {
     private static final Duration MAX_BACKOFF = Duration.ofSeconds(1);
     private static final Duration JITTER = Duration.ofMillis(25);
 
-    private final Coordinators coordinators;
+    private final CoordinatorDirectory coordinators;
     private final int group;
     private final Limits limits;
     private final Function<URI, T> request;
@@ -47,7 +47,7 @@ final class CoordinatorRetry<T> implements Retryable<T> {
         }
     }
 
-    private CoordinatorRetry(Coordinators coordinators, int group, Limits limits, Function<URI, T> request) {
+    private CoordinatorRetry(CoordinatorDirectory coordinators, int group, Limits limits, Function<URI, T> request) {
         this.coordinators = coordinators;
         this.group = group;
         this.limits = limits;
@@ -61,7 +61,7 @@ final class CoordinatorRetry<T> implements Retryable<T> {
      *     Any other exception is final
      * @throws NoResponseException the last failure, if no coordinator responded in time
      */
-    static <T> T call(Coordinators coordinators, int group, Limits limits, Function<URI, T> request) {
+    static <T> T call(CoordinatorDirectory coordinators, int group, Limits limits, Function<URI, T> request) {
         CoordinatorRetry<T> round = new CoordinatorRetry<>(coordinators, group, limits, request);
         RetryPolicy policy = RetryPolicy.builder()
                 .includes(NoResponseException.class)

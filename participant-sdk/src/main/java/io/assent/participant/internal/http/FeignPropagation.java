@@ -93,7 +93,7 @@ public final class FeignPropagation implements Capability, Ordered {
         }
         byte[] problem;
         try (response) {
-            problem = response.body().asInputStream().readNBytes(Conflict.MAX_BODY_BYTES);
+            problem = response.body().asInputStream().readNBytes(ConflictResponse.MAX_BODY_BYTES);
         }
         if (!call.onConflict(problem)) {
             return response.toBuilder().body(problem).build();

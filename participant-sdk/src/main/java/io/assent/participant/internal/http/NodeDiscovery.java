@@ -24,12 +24,12 @@ final class NodeDiscovery {
     private static final int MAX_SUGGESTED_NODES = 5;
     private static final Logger LOG = LoggerFactory.getLogger(NodeDiscovery.class);
 
-    private final Coordinators coordinators;
+    private final CoordinatorDirectory coordinators;
     private final CoordinatorHttp http;
     private volatile @Nullable String warning;
     private volatile Deadline nextWarning = Deadline.in(Duration.ZERO);
 
-    NodeDiscovery(Coordinators coordinators, CoordinatorHttp http) {
+    NodeDiscovery(CoordinatorDirectory coordinators, CoordinatorHttp http) {
         this.coordinators = coordinators;
         this.http = http;
     }
@@ -52,7 +52,7 @@ final class NodeDiscovery {
             configuredResponds |= query(node, views);
         }
         if (!configuredResponds) {
-            for (URI node : coordinators.inOrder(Coordinators.ANY_GROUP)) {
+            for (URI node : coordinators.inOrder(CoordinatorDirectory.ANY_GROUP)) {
                 if (!coordinators.configured().contains(node) && query(node, views)) {
                     break;
                 }

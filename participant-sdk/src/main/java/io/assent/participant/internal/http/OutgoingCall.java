@@ -137,7 +137,7 @@ final class OutgoingCall implements AutoCloseable {
         if (lines.isEmpty() && proven && success) {
             onMissingHeader();
         }
-        return Conflict.isPossible(status, headers);
+        return ConflictResponse.isPossible(status, headers);
     }
 
     /**
@@ -147,7 +147,7 @@ final class OutgoingCall implements AutoCloseable {
      * @return whether to send the request again, to {@link #uri}
      */
     boolean onConflict(byte[] body) {
-        Conflict conflict = Conflict.read(body, uri);
+        ConflictResponse conflict = ConflictResponse.read(body, uri);
         if (conflict.type() == ProblemType.BRANCH_LOST) {
             abort(
                     AbortReason.Code.BRANCH_MISMATCH,

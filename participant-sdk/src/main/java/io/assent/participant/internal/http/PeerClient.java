@@ -1,6 +1,6 @@
 package io.assent.participant.internal.http;
 
-import io.assent.participant.internal.branch.Peers;
+import io.assent.participant.internal.branch.PeerInquirer;
 import io.assent.protocol.Member;
 import io.assent.protocol.message.Message;
 import io.assent.protocol.message.MessageBatch;
@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  * Sends inquiries to the endpoints of peers, each on a virtual thread. An inquiry that exceeds the concurrency limit is
  * dropped, and is sent again later.
  */
-public final class PeerClient implements Peers, AutoCloseable {
+public final class PeerClient implements PeerInquirer, AutoCloseable {
 
     private static final int MAX_CONCURRENT_INQUIRIES = 16;
     private static final Logger LOG = LoggerFactory.getLogger(PeerClient.class);

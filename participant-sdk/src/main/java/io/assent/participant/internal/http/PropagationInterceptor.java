@@ -78,7 +78,7 @@ public final class PropagationInterceptor implements ClientHttpRequestIntercepto
             call.onFailure(e);
             throw e;
         }
-        byte[] problem = response.getBody().readNBytes(Conflict.MAX_BODY_BYTES);
+        byte[] problem = response.getBody().readNBytes(ConflictResponse.MAX_BODY_BYTES);
         if (!call.onConflict(problem)) {
             return new BufferedResponse(response, problem);
         }

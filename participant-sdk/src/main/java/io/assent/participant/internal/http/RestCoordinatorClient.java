@@ -66,7 +66,7 @@ public final class RestCoordinatorClient implements CoordinatorClient {
 
     private static final Logger LOG = LoggerFactory.getLogger(RestCoordinatorClient.class);
 
-    private final Coordinators coordinators;
+    private final CoordinatorDirectory coordinators;
     private final CoordinatorHttp http;
     private final CoordinatorHttp enlistHttp;
     private final BatchSender batches;
@@ -105,7 +105,7 @@ public final class RestCoordinatorClient implements CoordinatorClient {
         if (coordinators.isEmpty()) {
             throw new IllegalArgumentException("At least one coordinator URL is required");
         }
-        this.coordinators = new Coordinators(coordinators);
+        this.coordinators = new CoordinatorDirectory(coordinators);
         this.http = http;
         this.enlistHttp = http.withTimeout(enlistTimeout);
         this.batches = new BatchSender(http);
@@ -140,7 +140,7 @@ public final class RestCoordinatorClient implements CoordinatorClient {
         }
         TransactionView begun = callOrThrowUnavailable(
                 "begin a transaction",
-                Coordinators.ANY_GROUP,
+                CoordinatorDirectory.ANY_GROUP,
                 new Limits(until, UNREACHABLE_TIMEOUT),
                 node -> batches.send(node, new BatchRequest.Item(null, null, request, null, null)));
         return TransactionId.parse(begun.id());
@@ -150,7 +150,7 @@ public final class RestCoordinatorClient implements CoordinatorClient {
     public KeyedBegin begin(BeginRequest request, String key, Deadline until) {
         AtomicBoolean responseLost = new AtomicBoolean();
         KeyedBegin begun = callOrThrowUnavailable(
-                "begin a transaction", Coordinators.KEYED, new Limits(until, UNREACHABLE_TIMEOUT), node -> {
+                "begin a transaction", CoordinatorDirectory.KEYED, new Limits(until, UNREACHABLE_TIMEOUT), node -> {
                     try {
                         return http.begin(URI.create(node + "/v1/transactions"), request, key);
                     } catch (NoResponseException e) {
@@ -169,7 +169,7 @@ public final class RestCoordinatorClient implements CoordinatorClient {
 
     @Override
     public BranchView enlist(TransactionId transaction, Member branch, Deadline until) {
-        BranchRequest request = MemberForms.enlistment(branch);
+        BranchRequest request = MemberConverter.enlistment(branch);
         return callOrThrowUnavailable(
                 "enlist a branch",
                 transaction.group(),
@@ -183,7 +183,7 @@ public final class RestCoordinatorClient implements CoordinatorClient {
 
     @Override
     public TransactionView commit(TransactionId transaction, List<Member> branches, Deadline until) {
-        List<@Nullable CommitBranch> commitBranches = MemberForms.commitBranches(branches);
+        List<@Nullable CommitBranch> commitBranches = MemberConverter.commitBranches(branches);
         return callOrThrowUnknown(transaction, until, node -> {
             CommitRequest request =
                     new CommitRequest(commitBranches, null, commitWait(until).toString());
@@ -271,7 +271,8 @@ public final class RestCoordinatorClient implements CoordinatorClient {
     @Override
     public Outcome abort(TransactionId transaction, @Nullable String message, List<Member> branches, Deadline until) {
         try {
-            return abort(transaction, new AbortRequest(shorten(message), MemberForms.commitBranches(branches)), until);
+            return abort(
+                    transaction, new AbortRequest(shorten(message), MemberConverter.commitBranches(branches)), until);
         } catch (CoordinatorRefusedException e) {
             // An older coordinator does not accept branches here, or one of them may be invalid. Abort without them.
             return abort(transaction, message, until);
@@ -283,7 +284,9 @@ public final class RestCoordinatorClient implements CoordinatorClient {
             TransactionId transaction, @Nullable String message, List<Member> branches, Deadline until) {
         try {
             return abort(
-                    transaction, new AbortRequest(shorten(message), MemberForms.commitBranches(branches), true), until);
+                    transaction,
+                    new AbortRequest(shorten(message), MemberConverter.commitBranches(branches), true),
+                    until);
         } catch (CoordinatorRefusedException e) {
             return abort(transaction, message, branches, until);
         }
@@ -347,7 +350,7 @@ public final class RestCoordinatorClient implements CoordinatorClient {
         LookupRequest request = new LookupRequest(List.copyOf(branches));
         return callOrThrowUnavailable(
                 "look up outcomes",
-                Coordinators.ANY_GROUP,
+                CoordinatorDirectory.ANY_GROUP,
                 Limits.until(until),
                 node -> http.send(
                         HttpMethod.POST, URI.create(node + "/v1/outcomes/lookup"), request, LookupAnswer.class));
@@ -356,14 +359,14 @@ public final class RestCoordinatorClient implements CoordinatorClient {
     @Override
     public ClusterView cluster(Deadline until) {
         return callOrThrowUnavailable(
-                "read the cluster status", Coordinators.ANY_GROUP, Limits.until(until), this::clusterAt);
+                "read the cluster status", CoordinatorDirectory.ANY_GROUP, Limits.until(until), this::clusterAt);
     }
 
     @Override
     public KeysView keys(Deadline until) {
         return callOrThrowUnavailable(
                 "provide the signing keys",
-                Coordinators.ANY_GROUP,
+                CoordinatorDirectory.ANY_GROUP,
                 Limits.until(until),
                 node -> get(node, "/v1/keys", KeysView.class));
     }
@@ -393,7 +396,10 @@ public final class RestCoordinatorClient implements CoordinatorClient {
      */
     public void requireLeaders(Deadline until) {
         callOrThrowUnavailable(
-                "report a leader for every group", Coordinators.ANY_GROUP, new Limits(until, Duration.ZERO), node -> {
+                "report a leader for every group",
+                CoordinatorDirectory.ANY_GROUP,
+                new Limits(until, Duration.ZERO),
+                node -> {
                     Response<ClusterView> response = clusterAt(node);
                     if (response.body().groups().stream().anyMatch(group -> group.leader() == null)) {
                         throw new NoResponseException(node + ": a group has no leader", Duration.ZERO, null);
@@ -472,7 +478,7 @@ public final class RestCoordinatorClient implements CoordinatorClient {
 
         @Override
         public List<TransactionId> lease(LeaseRequest request, Deadline until) {
-            LeasedIds leased = post(Coordinators.ANY_GROUP, "/v1/leases", request, until);
+            LeasedIds leased = post(CoordinatorDirectory.ANY_GROUP, "/v1/leases", request, until);
             return Objects.requireNonNull(leased.transactions()).stream()
                     .map(id -> TransactionId.parse(String.valueOf(id)))
                     .toList();

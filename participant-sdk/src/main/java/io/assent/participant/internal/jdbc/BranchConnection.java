@@ -37,7 +37,7 @@ final class BranchConnection {
     private boolean autoCommit;
 
     BranchConnection(BranchSession session) {
-        this.imitatesAutoCommit = session.hasConnection() && IsolatedWork.detectsTransactionsByAutoCommit();
+        this.imitatesAutoCommit = session.hasConnection() && IsolatedWorkDetector.detectsTransactionsByAutoCommit();
         this.autoCommit = imitatesAutoCommit;
         this.session = session;
         this.openedDuringCommit = session.isCommitting();

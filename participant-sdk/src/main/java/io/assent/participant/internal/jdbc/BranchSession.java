@@ -4,7 +4,7 @@ import io.assent.participant.ResourceBranch;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.WorkOutsideBranchException;
 import io.assent.participant.internal.advice.ThrowingCall;
-import io.assent.participant.internal.branch.BranchRead;
+import io.assent.participant.internal.branch.BranchReadLease;
 import io.assent.participant.internal.spring.BranchAccess;
 import io.assent.participant.internal.spring.OutsideWorkErrors;
 import io.assent.protocol.AbortReason;
@@ -40,7 +40,7 @@ final class BranchSession implements BranchAccess {
     private static final Logger LOG = LoggerFactory.getLogger(BranchSession.class);
 
     /** The lease under which queries run outside a unit, and the data source that rejects changes meanwhile. */
-    private record ReadContext(BranchRead lease, WatchedDataSource dataSource) {}
+    private record ReadContext(BranchReadLease lease, WatchedDataSource dataSource) {}
 
     /** Opens the branch on first use, if the unit has not done so. */
     private final Supplier<Connection> target;
@@ -65,7 +65,7 @@ final class BranchSession implements BranchAccess {
     private @Nullable Runnable onRelease;
     private @Nullable Savepoint attempt;
     private final SavepointSeal seal = new SavepointSeal();
-    private @Nullable ReadModifyWrite readModifyWrite;
+    private @Nullable ReadModifyWriteDetector readModifyWrite;
 
     private BranchSession(Supplier<Connection> target, DatabaseTraits traits, @Nullable ReadContext reading) {
         this.target = SingletonSupplier.of(target)::obtain;
@@ -77,7 +77,7 @@ final class BranchSession implements BranchAccess {
         return new BranchSession(() -> branch.get().connection(), traits, null);
     }
 
-    static BranchSession forReading(BranchRead lease, DatabaseTraits traits, WatchedDataSource dataSource) {
+    static BranchSession forReading(BranchReadLease lease, DatabaseTraits traits, WatchedDataSource dataSource) {
         BranchSession session = new BranchSession(lease::connection, traits, new ReadContext(lease, dataSource));
         lease.onClose(session::end);
         return session;
@@ -432,7 +432,7 @@ final class BranchSession implements BranchAccess {
         try {
             Isolation safe = session().engine().isolationAgainstLostUpdates();
             if (target.get().getTransactionIsolation() < safe.value()) {
-                readModifyWrite = new ReadModifyWrite(() -> action.accept(safe));
+                readModifyWrite = new ReadModifyWriteDetector(() -> action.accept(safe));
             }
         } catch (SQLException e) {
             record(e);

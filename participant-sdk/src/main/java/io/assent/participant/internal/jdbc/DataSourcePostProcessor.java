@@ -1,6 +1,6 @@
 package io.assent.participant.internal.jdbc;
 
-import io.assent.participant.internal.spring.UnitsOfWork;
+import io.assent.participant.internal.spring.UnitOfWorkTracker;
 import java.util.Objects;
 import javax.sql.DataSource;
 import org.springframework.aop.scope.ScopedObject;
@@ -19,10 +19,10 @@ public final class DataSourcePostProcessor implements BeanPostProcessor, Priorit
     private static final boolean SPRING_JDBC = ClassUtils.isPresent(
             "org.springframework.jdbc.datasource.DelegatingDataSource", DataSourcePostProcessor.class.getClassLoader());
 
-    private final UnitsOfWork units;
+    private final UnitOfWorkTracker units;
 
     /** Creates the post-processor for one application. */
-    public DataSourcePostProcessor(UnitsOfWork units) {
+    public DataSourcePostProcessor(UnitOfWorkTracker units) {
         this.units = units;
     }
 

@@ -41,7 +41,7 @@ final class DatabaseJournal implements ActionJournal {
     private static final String BY_KEY = " WHERE transaction_id = ? AND action_id = ?";
 
     private final Dialect dialect;
-    private final FactStore facts;
+    private final BranchRecordStore records;
     private final DatabaseLedger ledger;
     private final LocalTransactions transactions;
     private final String intents;
@@ -54,9 +54,13 @@ final class DatabaseJournal implements ActionJournal {
      * @param dataSource provides connections that belong to no branch
      */
     DatabaseJournal(
-            DataSource dataSource, Dialect dialect, DatabaseTraits traits, FactStore facts, DatabaseLedger ledger) {
+            DataSource dataSource,
+            Dialect dialect,
+            DatabaseTraits traits,
+            BranchRecordStore records,
+            DatabaseLedger ledger) {
         this.dialect = dialect;
-        this.facts = facts;
+        this.records = records;
         this.ledger = ledger;
         this.transactions = new LocalTransactions(dataSource, dialect);
         this.intents = traits.tablePrefix() + "assent_action";
@@ -131,7 +135,7 @@ final class DatabaseJournal implements ActionJournal {
     @Override
     public boolean hasBranchEnded(TransactionId transaction) {
         try {
-            return facts.hasEnded(transaction);
+            return records.hasEnded(transaction);
         } catch (SQLException e) {
             throw failure("check whether a branch has ended", e);
         }

@@ -75,7 +75,7 @@ public final class ParticipantDatabase implements AutoCloseable {
         PoolSettings poolSettings = PoolSettings.of(dataSource.target());
         int connections = Objects.requireNonNullElse(settings.connections(), poolSettings.size());
         try (Connection connection = dataSource.target().getConnection()) {
-            this.dialect = Dialects.of(connection);
+            this.dialect = DialectSelector.of(connection);
             dialect.makeReady(connection, connections);
         }
         dataSource.guardWith(dialect.guard());
@@ -85,7 +85,7 @@ public final class ParticipantDatabase implements AutoCloseable {
         this.pool = new XaPool(
                 xaDataSource != null
                         ? () -> xaDataSource
-                        : XaDataSources.forPool(poolSettings, name, settings.timeout()),
+                        : XaDataSourceFactory.forPool(poolSettings, name, settings.timeout()),
                 dialect,
                 "assent-" + participant,
                 connections,
@@ -148,8 +148,8 @@ public final class ParticipantDatabase implements AutoCloseable {
         try (Connection connection = pool.spares().getConnection()) {
             traits = DatabaseTraits.of(dialect, connection);
         }
-        XaDatabase resource =
-                new XaDatabase(participant, pool, new FactStore(participant, pool.spares(), dialect, traits), dialect);
+        XaDatabase resource = new XaDatabase(
+                participant, pool, new BranchRecordStore(participant, pool.spares(), dialect, traits), dialect);
         resource.requireRecovery();
         DatabaseLedger ledger = new DatabaseLedger(participant, pool.spares(), dialect, traits);
         ledger.open();
@@ -158,7 +158,7 @@ public final class ParticipantDatabase implements AutoCloseable {
                 resource,
                 ledger,
                 branch -> BranchSession.forUnit(branch, traits),
-                new DatabaseJournal(pool.spares(), dialect, traits, resource.facts(), ledger),
+                new DatabaseJournal(pool.spares(), dialect, traits, resource.records(), ledger),
                 new DatabaseWaits(resource, traits));
     }
 

@@ -1,6 +1,6 @@
 package io.assent.participant.internal.jdbc;
 
-import io.assent.participant.internal.spring.UnitsOfWork;
+import io.assent.participant.internal.spring.UnitOfWorkTracker;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Objects;
@@ -16,16 +16,16 @@ import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 final class ReadReplica extends DelegatingDataSource {
 
     private final LazyConnectionDataSourceProxy proxy;
-    private final UnitsOfWork units;
+    private final UnitOfWorkTracker units;
 
-    private ReadReplica(DataSource replica, LazyConnectionDataSourceProxy proxy, UnitsOfWork units) {
+    private ReadReplica(DataSource replica, LazyConnectionDataSourceProxy proxy, UnitOfWorkTracker units) {
         super(replica);
         this.proxy = proxy;
         this.units = units;
     }
 
     /** Intercepts the replica of the lazy proxy that the bean is or wraps, if there is one. */
-    static void install(DataSource bean, String name, UnitsOfWork units) {
+    static void install(DataSource bean, String name, UnitOfWorkTracker units) {
         LazyConnectionDataSourceProxy proxy = DataSourceChain.unwrap(bean, LazyConnectionDataSourceProxy.class);
         // Spring has no getter for this property.
         if (proxy != null

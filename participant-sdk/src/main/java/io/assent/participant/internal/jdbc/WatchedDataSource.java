@@ -3,10 +3,10 @@ package io.assent.participant.internal.jdbc;
 import io.assent.participant.DatabaseGuard;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.WorkOutsideBranchException;
-import io.assent.participant.internal.branch.BranchRead;
+import io.assent.participant.internal.branch.BranchReadLease;
 import io.assent.participant.internal.spring.InterceptedDataSource;
 import io.assent.participant.internal.spring.OutsideWorkErrors;
-import io.assent.participant.internal.spring.UnitsOfWork;
+import io.assent.participant.internal.spring.UnitOfWorkTracker;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
@@ -36,7 +36,7 @@ final class WatchedDataSource {
 
     private final DataSource target;
     private final String name;
-    private final UnitsOfWork units;
+    private final UnitOfWorkTracker units;
     private final OutsideWorkErrors outsideWork;
     private volatile DatabaseGuard guard = DatabaseGuard.NONE;
     private volatile @Nullable Owner owner;
@@ -44,7 +44,7 @@ final class WatchedDataSource {
     /** The participant whose data source this is. */
     private record Owner(String participant, DatabaseTraits traits) {}
 
-    private WatchedDataSource(DataSource target, String name, UnitsOfWork units) {
+    private WatchedDataSource(DataSource target, String name, UnitOfWorkTracker units) {
         this.target = target;
         this.name = name;
         this.units = units;
@@ -52,7 +52,7 @@ final class WatchedDataSource {
     }
 
     /** Returns a proxy of the data source. It has the same class, if that class can be extended. */
-    static DataSource watch(DataSource target, String name, UnitsOfWork units) {
+    static DataSource watch(DataSource target, String name, UnitOfWorkTracker units) {
         if (target instanceof InterceptedDataSource) {
             return target;
         }
@@ -104,7 +104,7 @@ final class WatchedDataSource {
 
     /** Returns whether a change made now, outside a unit of work, is meant to be independent of the transaction. */
     boolean mayChange() {
-        return units.mayCommitIndependently() || IsolatedWork.isInProgress();
+        return units.mayCommitIndependently() || IsolatedWorkDetector.isInProgress();
     }
 
     /** Rejects a statement that changes data, unless it is meant to be independent of the transaction. */
@@ -155,14 +155,14 @@ final class WatchedDataSource {
             throw outsideWork.ofOtherParticipant(name, own.participant());
         }
         if (session == null) {
-            BranchRead read = units.beginRead(own.participant()).orElse(null);
+            BranchReadLease read = units.beginRead(own.participant()).orElse(null);
             session = read == null ? null : BranchSession.forReading(read, own.traits(), this);
         }
         if (session == null) {
             return outside(pool);
         }
         // The first connection of a unit belongs to the transaction manager, which spares most units the stack walk.
-        if ((session.isReading() || session.hasConnection()) && IsolatedWork.isInProgress()) {
+        if ((session.isReading() || session.hasConnection()) && IsolatedWorkDetector.isInProgress()) {
             session.endIfReading();
             return outside(pool);
         }

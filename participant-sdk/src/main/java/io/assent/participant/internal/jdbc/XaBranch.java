@@ -31,8 +31,8 @@ import org.springframework.transaction.annotation.Isolation;
  * <p>It holds a session from its opening until it is prepared, or until it is decided if the engine requires that. A
  * branch that was prepared elsewhere or before a restart is completed on a spare session.
  *
- * <p>If prepared branches outlive their connection, a session that has failed is closed before the facts are read. It
- * can then have no further effect, and another session can complete the branch.
+ * <p>If prepared branches outlive their connection, a session that has failed is closed before the stored state is
+ * read. It can then have no further effect, and another session can complete the branch.
  */
 final class XaBranch implements ResourceBranch {
 
@@ -81,7 +81,7 @@ final class XaBranch implements ResourceBranch {
         if (!needsRow || rowInserted) {
             return Optional.empty();
         }
-        Optional<Obstacle> obstacle = database.facts().insertInBranch(connection(), xid.transaction());
+        Optional<Obstacle> obstacle = database.records().insertInBranch(connection(), xid.transaction());
         rowInserted = obstacle.isEmpty();
         if (obstacle.isPresent() && opening.open()) {
             rollBackLive();
@@ -148,7 +148,7 @@ final class XaBranch implements ResourceBranch {
     public boolean isIntact() {
         limitOwnCalls();
         try {
-            return !rowInserted || database.facts().isVisibleInBranch(connection(), xid.transaction());
+            return !rowInserted || database.records().isVisibleInBranch(connection(), xid.transaction());
         } catch (SQLException e) {
             LOG.info("A branch failed its integrity check: transaction={} cause={}", xid.transaction(), e.getMessage());
             failureReason = e.getMessage();
@@ -170,7 +170,7 @@ final class XaBranch implements ResourceBranch {
             throw new CannotCreateTransactionException(problem, e);
         }
         if (rowInserted
-                && database.facts()
+                && database.records()
                         .insertInBranch(connection(), xid.transaction())
                         .isPresent()) {
             throw new CannotCreateTransactionException(problem);
@@ -213,7 +213,7 @@ final class XaBranch implements ResourceBranch {
         try {
             XAResource resource = open.session().resource();
             int result = resource instanceof PostgresXaResource postgres
-                    ? postgres.prepareIf(database.facts().intactQuery(xid.transaction()), xid)
+                    ? postgres.prepareIf(database.records().intactQuery(xid.transaction()), xid)
                     : resource.prepare(xid);
             if (result != XAResource.XA_OK) {
                 failPrepare("XA prepare returned " + result);
@@ -324,19 +324,19 @@ final class XaBranch implements ResourceBranch {
 
     @Override
     public TombstoneResult writeTombstone() {
-        return database.facts().writeTombstone(xid.transaction());
+        return database.records().writeTombstone(xid.transaction());
     }
 
     @Override
     public boolean writeKnown(List<Member> members) {
-        return database.facts().writeKnown(xid.transaction(), members);
+        return database.records().writeKnown(xid.transaction(), members);
     }
 
     /**
-     * Reads the facts. A session is still held at this point only after a failed prepare or commit.
+     * Reads the branch's stored state. A session is still held at this point only after a failed prepare or commit.
      *
      * <p>That session is closed first if closing it cannot harm a prepared branch. On H2, it is closed only if the
-     * facts show nothing or the connection is broken. The facts are then read again, when the session can no longer
+     * database shows nothing or the connection is broken. The state is then read again, when the session can no longer
      * change them.
      */
     @Override
@@ -360,26 +360,27 @@ final class XaBranch implements ResourceBranch {
         try {
             boolean prepared = database.isPrepared(xid.transaction());
             Optional<List<Member>> known = xid.transaction().protocol().preCommits()
-                    ? database.facts().known(xid.transaction())
+                    ? database.records().known(xid.transaction())
                     : Optional.empty();
             if (prepared) {
-                return facts(known.isPresent() ? Facts.PRE_COMMITTED : Facts.PREPARED, known);
+                return storedState(known.isPresent() ? Facts.PRE_COMMITTED : Facts.PREPARED, known);
             }
-            Optional<FactStore.Row> row = database.facts().row(xid.transaction());
+            Optional<BranchRecordStore.Row> row = database.records().row(xid.transaction());
             if (row.isPresent()) {
-                return facts(row.get() == FactStore.Row.COMMITTED ? Facts.COMMITTED : Facts.ABORTED, known);
+                return storedState(
+                        row.get() == BranchRecordStore.Row.COMMITTED ? Facts.COMMITTED : Facts.ABORTED, known);
             }
             // Last, because the horizon is stored before the rows below it are deleted.
-            return facts(
-                    database.facts().isForgotten(xid.transaction()) ? Facts.FORGOTTEN : Facts.NONE, Optional.empty());
+            return storedState(
+                    database.records().isForgotten(xid.transaction()) ? Facts.FORGOTTEN : Facts.NONE, Optional.empty());
         } catch (SQLException | RuntimeException e) {
             LOG.warn("Failed to read the stored state of a branch: transaction={}", xid.transaction(), e);
             return FactsRead.of(Facts.UNREADABLE);
         }
     }
 
-    private static FactsRead facts(Facts facts, Optional<List<Member>> known) {
-        return new FactsRead(facts, null, null, known.orElse(List.of()));
+    private static FactsRead storedState(Facts state, Optional<List<Member>> known) {
+        return new FactsRead(state, null, null, known.orElse(List.of()));
     }
 
     /** Completes the branch on its own session, and releases the session if the resource confirms the completion. */

@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
 import org.springframework.dao.DataAccessException;
 import org.springframework.dao.DataAccessResourceFailureException;
 
-/** A {@link BranchResource} for a database that runs branches through XA and stores their facts in its own tables. */
+/** A {@link BranchResource} for a database that runs branches through XA and stores their records in its own tables. */
 final class XaDatabase implements BranchResource {
 
     /** How long a server may take to notice that the connection of a prepared branch has closed. */
@@ -34,14 +34,14 @@ final class XaDatabase implements BranchResource {
 
     private final String participant;
     private final XaPool pool;
-    private final FactStore facts;
+    private final BranchRecordStore records;
     private final Dialect dialect;
 
     /** Creates the resource for the given participant. */
-    XaDatabase(String participant, XaPool pool, FactStore facts, Dialect dialect) {
+    XaDatabase(String participant, XaPool pool, BranchRecordStore records, Dialect dialect) {
         this.participant = participant;
         this.pool = pool;
-        this.facts = facts;
+        this.records = records;
         this.dialect = dialect;
     }
 
@@ -136,7 +136,7 @@ final class XaDatabase implements BranchResource {
             connection.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
         }
         try {
-            return facts.row(connection, TransactionId.ofBytes(xid.getGlobalTransactionId()))
+            return records.row(connection, TransactionId.ofBytes(xid.getGlobalTransactionId()))
                     .isPresent();
         } finally {
             if (dirty) {
@@ -207,7 +207,7 @@ final class XaDatabase implements BranchResource {
     @Override
     public void forget(String horizon) {
         try {
-            int rows = facts.forget(horizon);
+            int rows = records.forget(horizon);
             LOG.debug("Deleted expired branch records: horizon={} rows={}", horizon, rows);
         } catch (SQLException e) {
             throw new DataAccessResourceFailureException("Failed to delete expired branch records", e);
@@ -218,8 +218,8 @@ final class XaDatabase implements BranchResource {
         return pool;
     }
 
-    FactStore facts() {
-        return facts;
+    BranchRecordStore records() {
+        return records;
     }
 
     Dialect dialect() {

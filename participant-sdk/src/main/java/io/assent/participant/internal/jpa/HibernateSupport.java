@@ -3,7 +3,7 @@ package io.assent.participant.internal.jpa;
 import io.assent.participant.ContextState;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.spring.OrmSupport;
-import io.assent.participant.internal.spring.UnitsOfWork;
+import io.assent.participant.internal.spring.UnitOfWorkTracker;
 import io.assent.protocol.AbortReason;
 import java.util.Optional;
 import org.hibernate.Hibernate;
@@ -27,11 +27,11 @@ import org.springframework.transaction.support.TransactionSynchronization;
 public final class HibernateSupport implements OrmSupport {
 
     private static final ThreadLocal<@Nullable EntitySnapshots> WATCHED = new ThreadLocal<>();
-    private final UnitsOfWork units;
+    private final UnitOfWorkTracker units;
     private volatile boolean listening;
 
     /** Creates the support for one application. */
-    public HibernateSupport(UnitsOfWork units) {
+    public HibernateSupport(UnitOfWorkTracker units) {
         this.units = units;
     }
 

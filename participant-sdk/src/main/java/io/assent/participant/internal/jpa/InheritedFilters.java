@@ -1,7 +1,7 @@
 package io.assent.participant.internal.jpa;
 
 import io.assent.participant.TransactionContext;
-import io.assent.participant.internal.spring.UnitsOfWork;
+import io.assent.participant.internal.spring.UnitOfWorkTracker;
 import jakarta.persistence.EntityManager;
 import java.util.Collection;
 import java.util.function.Consumer;
@@ -21,10 +21,10 @@ public final class InheritedFilters implements BeanPostProcessor {
 
     private static final ThreadLocal<@Nullable SessionImplementor> SET_ASIDE = new ThreadLocal<>();
 
-    private final UnitsOfWork units;
+    private final UnitOfWorkTracker units;
 
     /** Creates the post-processor for one application. */
-    public InheritedFilters(UnitsOfWork units) {
+    public InheritedFilters(UnitOfWorkTracker units) {
         this.units = units;
     }
 

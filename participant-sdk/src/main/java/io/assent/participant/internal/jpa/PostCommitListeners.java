@@ -1,6 +1,6 @@
 package io.assent.participant.internal.jpa;
 
-import io.assent.participant.internal.spring.UnitsOfWork;
+import io.assent.participant.internal.spring.UnitOfWorkTracker;
 import java.util.ArrayList;
 import java.util.List;
 import org.hibernate.engine.spi.SessionFactoryImplementor;
@@ -26,17 +26,17 @@ import org.springframework.transaction.support.TransactionSynchronization;
 public final class PostCommitListeners
         implements PostCommitInsertEventListener, PostCommitUpdateEventListener, PostCommitDeleteEventListener {
 
-    private final UnitsOfWork units;
+    private final UnitOfWorkTracker units;
     private final List<PostInsertEventListener> inserts = new ArrayList<>();
     private final List<PostUpdateEventListener> updates = new ArrayList<>();
     private final List<PostDeleteEventListener> deletes = new ArrayList<>();
 
-    private PostCommitListeners(UnitsOfWork units) {
+    private PostCommitListeners(UnitOfWorkTracker units) {
         this.units = units;
     }
 
     /** Takes over the post-commit listeners that the application has registered so far. */
-    public static void install(SessionFactoryImplementor factory, UnitsOfWork units) {
+    public static void install(SessionFactoryImplementor factory, UnitOfWorkTracker units) {
         EventListenerRegistry registry = factory.getEventListenerRegistry();
         PostCommitListeners insert = new PostCommitListeners(units);
         PostCommitListeners update = new PostCommitListeners(units);

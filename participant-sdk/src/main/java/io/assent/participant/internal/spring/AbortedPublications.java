@@ -32,10 +32,10 @@ public final class AbortedPublications extends StaticMethodMatcherPointcut imple
 
     private final SimpleAsyncTaskExecutor threads = new SimpleAsyncTaskExecutor("assent-publications-");
     private final Supplier<EventPublicationRegistry> registry;
-    private final UnitsOfWork units;
+    private final UnitOfWorkTracker units;
 
     /** Creates the advice, which is also its own pointcut. */
-    public AbortedPublications(Supplier<EventPublicationRegistry> registry, UnitsOfWork units) {
+    public AbortedPublications(Supplier<EventPublicationRegistry> registry, UnitOfWorkTracker units) {
         this.units = units;
         this.registry = registry;
         threads.setVirtualThreads(true);

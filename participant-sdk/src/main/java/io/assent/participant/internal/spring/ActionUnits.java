@@ -20,11 +20,11 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 /** Provides the unit of work in which an action runs, and rejects callers whose work is not part of a branch. */
 public final class ActionUnits {
 
-    private final UnitsOfWork units;
+    private final UnitOfWorkTracker units;
     private final OrmSupport orm;
 
     /** Creates an instance for one service. */
-    public ActionUnits(UnitsOfWork units, OrmSupport orm) {
+    public ActionUnits(UnitOfWorkTracker units, OrmSupport orm) {
         this.units = units;
         this.orm = orm;
     }

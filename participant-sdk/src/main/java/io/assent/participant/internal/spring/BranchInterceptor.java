@@ -26,7 +26,7 @@ import org.springframework.web.context.request.ServletRequestAttributes;
  */
 public final class BranchInterceptor implements MethodInterceptor {
 
-    private final @Nullable UnitsOfWork units;
+    private final @Nullable UnitOfWorkTracker units;
     private final Supplier<OrmSupport> orm;
     private final MethodCache<BranchMethod> methods;
 
@@ -35,7 +35,7 @@ public final class BranchInterceptor implements MethodInterceptor {
      *
      * @param units the units of work, or null if the SDK is disabled and every method is a local transaction
      */
-    public BranchInterceptor(@Nullable UnitsOfWork units, SpringTransactions spring, Supplier<OrmSupport> orm) {
+    public BranchInterceptor(@Nullable UnitOfWorkTracker units, SpringTransactions spring, Supplier<OrmSupport> orm) {
         this.units = units;
         this.methods = new MethodCache<>(invocation -> BranchMethod.of(invocation, spring));
         this.orm = orm;
@@ -97,7 +97,7 @@ public final class BranchInterceptor implements MethodInterceptor {
     }
 
     private static void checkCallSite(
-            UnitsOfWork units, TransactionContext context, BranchMethod method, BranchWork branchWork) {
+            UnitOfWorkTracker units, TransactionContext context, BranchMethod method, BranchWork branchWork) {
         if (!units.mayWork(context)) {
             throw new WorkOutsideBranchException(method.name()
                     + " was called on another thread. The transaction is propagated to other threads, but its"

@@ -26,14 +26,14 @@ public final class BranchListener implements TransactionExecutionListener {
 
     private final String name;
     private final PlatformTransactionManager manager;
-    private final UnitsOfWork units;
+    private final UnitOfWorkTracker units;
 
     /**
      * Creates a listener for the given transaction manager.
      *
      * @param name the bean name of the transaction manager
      */
-    public BranchListener(String name, PlatformTransactionManager manager, UnitsOfWork units) {
+    public BranchListener(String name, PlatformTransactionManager manager, UnitOfWorkTracker units) {
         this.name = name;
         this.manager = manager;
         this.units = units;

@@ -8,9 +8,9 @@ import io.assent.participant.ReceivedCall;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.WorkOutsideBranchException;
 import io.assent.participant.internal.branch.BranchDrain;
-import io.assent.participant.internal.branch.BranchRead;
-import io.assent.participant.internal.branch.Branches;
-import io.assent.participant.internal.branch.Incarnations;
+import io.assent.participant.internal.branch.BranchReadLease;
+import io.assent.participant.internal.branch.BranchRegistry;
+import io.assent.participant.internal.branch.IncarnationTracker;
 import io.assent.participant.internal.branch.LiveBranch;
 import io.assent.participant.internal.branch.ParticipantIdentity;
 import io.assent.participant.internal.branch.Rejections;
@@ -39,11 +39,11 @@ import org.springframework.transaction.support.TransactionSynchronization;
  */
 public final class BranchWork {
 
-    private final Branches branches;
+    private final BranchRegistry branches;
     private final BranchDrain drain;
-    private final UnitsOfWork units;
+    private final UnitOfWorkTracker units;
     private final ParticipantIdentity identity;
-    private final Incarnations incarnations;
+    private final IncarnationTracker incarnations;
     private final ResourceBinding binding;
 
     /** The failed attempt of each request that may still retry it. An entry is removed before the response is sent. */
@@ -53,11 +53,11 @@ public final class BranchWork {
 
     /** Creates an instance for one participant. */
     public BranchWork(
-            Branches branches,
+            BranchRegistry branches,
             BranchDrain drain,
-            UnitsOfWork units,
+            UnitOfWorkTracker units,
             ParticipantIdentity identity,
-            Incarnations incarnations,
+            IncarnationTracker incarnations,
             ResourceBinding binding) {
         this.branches = branches;
         this.drain = drain;
@@ -93,7 +93,7 @@ public final class BranchWork {
     }
 
     /** Takes a lease for reading the work that this transaction has done here, if there is any. */
-    Optional<BranchRead> beginRead(TransactionContext context) {
+    Optional<BranchReadLease> beginRead(TransactionContext context) {
         TransactionId transaction = context.idIfBegun().orElse(null);
         // A caller that waits inside the branch holds its connection, and has not finished its work.
         if (transaction == null || isCallerWaitingInBranch(context)) {

@@ -14,11 +14,11 @@ public final class ExternalizedEvents extends TransactionalEventListenerFactory 
 
     private static final int ORDER_OF_MODULITH = 25;
 
-    private final UnitsOfWork units;
+    private final UnitOfWorkTracker units;
     private final Predicate<Object> isExternalized;
 
     /** Creates a factory whose listeners store publications only for the events that the predicate accepts. */
-    public ExternalizedEvents(UnitsOfWork units, Predicate<Object> isExternalized) {
+    public ExternalizedEvents(UnitOfWorkTracker units, Predicate<Object> isExternalized) {
         this.units = units;
         this.isExternalized = isExternalized;
         setOrder(ORDER_OF_MODULITH - 1);

@@ -26,12 +26,12 @@ public final class InitiatorSessionInterceptor implements MethodInterceptor {
             TransactionDefinition.PROPAGATION_REQUIRES_NEW,
             TransactionDefinition.PROPAGATION_NESTED);
 
-    private final UnitsOfWork units;
+    private final UnitOfWorkTracker units;
     private final Supplier<OrmSupport> orm;
     private final MethodCache<Optional<PlatformTransactionManager>> managers;
 
     /** Creates the advice. */
-    public InitiatorSessionInterceptor(UnitsOfWork units, SpringTransactions spring, Supplier<OrmSupport> orm) {
+    public InitiatorSessionInterceptor(UnitOfWorkTracker units, SpringTransactions spring, Supplier<OrmSupport> orm) {
         this.units = units;
         this.orm = orm;
         this.managers = new MethodCache<>(invocation -> Optional.ofNullable(spring.annotated(invocation))

@@ -31,13 +31,13 @@ public final class LocalTransactionInterceptor extends StaticMethodMatcherPointc
     // Spring's own source is not used: pointcuts are matched while that bean is still being created.
     private final TransactionAttributeSource attributes = new AnnotationTransactionAttributeSource(false);
 
-    private final UnitsOfWork units;
+    private final UnitOfWorkTracker units;
     private final ObjectProvider<PlatformTransactionManager> manager;
     private final Supplier<OrmSupport> orm;
 
     /** Creates the advice, which is also its own pointcut. */
     public LocalTransactionInterceptor(
-            UnitsOfWork units, ObjectProvider<PlatformTransactionManager> manager, Supplier<OrmSupport> orm) {
+            UnitOfWorkTracker units, ObjectProvider<PlatformTransactionManager> manager, Supplier<OrmSupport> orm) {
         this.units = units;
         this.manager = manager;
         this.orm = orm;

@@ -18,10 +18,10 @@ public final class OutsideWorkErrors {
     private static final String ROUTING_HINT =
             "make the router choose the primary database while TransactionContext.current() is not null.";
 
-    private final UnitsOfWork units;
+    private final UnitOfWorkTracker units;
 
     /** Creates the errors for one application. */
-    public OutsideWorkErrors(UnitsOfWork units) {
+    public OutsideWorkErrors(UnitOfWorkTracker units) {
         this.units = units;
     }
 

@@ -20,7 +20,7 @@ public final class OwnBranches implements LocalBranches {
 
     private static final Logger LOG = LoggerFactory.getLogger(OwnBranches.class);
 
-    private final UnitsOfWork units;
+    private final UnitOfWorkTracker units;
     private final ObjectProvider<PlatformTransactionManager> manager;
     private final OrmSupport orm;
     private final Function<Duration, Scope> admission;
@@ -32,7 +32,7 @@ public final class OwnBranches implements LocalBranches {
      * @param admission implements {@link #admitInitiator}
      */
     public OwnBranches(
-            UnitsOfWork units,
+            UnitOfWorkTracker units,
             ObjectProvider<PlatformTransactionManager> manager,
             OrmSupport orm,
             Function<Duration, Scope> admission) {

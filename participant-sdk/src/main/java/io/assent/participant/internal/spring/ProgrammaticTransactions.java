@@ -32,19 +32,19 @@ public final class ProgrammaticTransactions implements TransactionExecutionListe
     private static final Logger LOG = LoggerFactory.getLogger(ProgrammaticTransactions.class);
 
     private final BranchListener listener;
-    private final UnitsOfWork units;
+    private final UnitOfWorkTracker units;
 
     /** Has one entry for each open independent transaction, keyed by the manager's transaction object. */
     private final Map<Object, Scope> independent = new ConcurrentHashMap<>();
 
-    private ProgrammaticTransactions(BranchListener listener, UnitsOfWork units) {
+    private ProgrammaticTransactions(BranchListener listener, UnitOfWorkTracker units) {
         this.listener = listener;
         this.units = units;
     }
 
     /** Ties the manager's transactions to the branch, and returns the object that replaces the bean. */
     public static AbstractPlatformTransactionManager observe(
-            String name, AbstractPlatformTransactionManager manager, UnitsOfWork units) {
+            String name, AbstractPlatformTransactionManager manager, UnitOfWorkTracker units) {
         if (!ManagerSubclass.supports(manager)) {
             LOG.warn(
                     "The transaction manager \"{}\" is final or a proxy, so the SDK cannot see the propagation of a"

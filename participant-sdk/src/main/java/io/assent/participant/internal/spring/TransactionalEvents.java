@@ -19,10 +19,10 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  */
 public final class TransactionalEvents extends RestrictedTransactionalEventListenerFactory {
 
-    private final UnitsOfWork units;
+    private final UnitOfWorkTracker units;
 
     /** Creates a factory that takes precedence over Spring's own. */
-    public TransactionalEvents(UnitsOfWork units) {
+    public TransactionalEvents(UnitOfWorkTracker units) {
         this.units = units;
         setOrder(getOrder() - 1);
     }
@@ -35,9 +35,9 @@ public final class TransactionalEvents extends RestrictedTransactionalEventListe
 
     static class Listener extends TransactionalApplicationListenerMethodAdapter {
 
-        private final UnitsOfWork units;
+        private final UnitOfWorkTracker units;
 
-        Listener(String beanName, Class<?> type, Method method, UnitsOfWork units) {
+        Listener(String beanName, Class<?> type, Method method, UnitOfWorkTracker units) {
             super(beanName, type, method);
             this.units = units;
         }

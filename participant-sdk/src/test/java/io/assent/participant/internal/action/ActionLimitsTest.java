@@ -7,7 +7,7 @@ import static org.mockito.Mockito.mock;
 import static org.mockito.Mockito.when;
 
 import io.assent.participant.internal.action.ActionJournal.Backlog;
-import io.assent.participant.internal.branch.Branches;
+import io.assent.participant.internal.branch.BranchRegistry;
 import io.assent.protocol.TransactionId;
 import java.time.Duration;
 import java.time.Instant;
@@ -29,7 +29,10 @@ class ActionLimitsTest {
     private final ActionSettings settings = new ActionSettings(Duration.ofMillis(10), Duration.ofMillis(50), 1, false);
     private final ActionJournal journal = mock(ActionJournal.class);
     private final ActionWorker worker = new ActionWorker(
-            journal, new ActionHandlers(new DefaultListableBeanFactory(), List.of()), mock(Branches.class), settings);
+            journal,
+            new ActionHandlers(new DefaultListableBeanFactory(), List.of()),
+            mock(BranchRegistry.class),
+            settings);
 
     @Test
     void retryDelayDoublesUpToItsMaximum() {

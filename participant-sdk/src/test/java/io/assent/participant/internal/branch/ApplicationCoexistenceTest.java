@@ -47,11 +47,11 @@ class ApplicationCoexistenceTest {
     /** An application that defines its own pool, and beans with common names and types. */
     @SpringBootConfiguration
     @EnableAutoConfiguration
-    @Import({BankApplication.AccountController.class, Host.Branches.class})
+    @Import({BankApplication.AccountController.class, Host.BranchRegistry.class})
     static class Host {
 
         @Repository("branches")
-        static class Branches {}
+        static class BranchRegistry {}
 
         @Bean
         List<String> peers() {

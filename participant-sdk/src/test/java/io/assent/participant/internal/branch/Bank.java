@@ -117,8 +117,8 @@ final class Bank implements AutoCloseable {
         return bean(BankApplication.Accounts.class);
     }
 
-    Branches branches() {
-        return bean(Branches.class);
+    BranchRegistry branches() {
+        return bean(BranchRegistry.class);
     }
 
     String url() {
@@ -219,8 +219,8 @@ final class Bank implements AutoCloseable {
     }
 
     /** Returns whether the branch has a record with this state: C for committed, or A for aborted. */
-    boolean hasRecord(TransactionId transaction, String fact) {
-        return count("assent_branch WHERE transaction_id = '" + transaction + "' AND fact = '" + fact + "'") == 1;
+    boolean hasRecord(TransactionId transaction, String outcome) {
+        return count("assent_branch WHERE transaction_id = '" + transaction + "' AND fact = '" + outcome + "'") == 1;
     }
 
     long inDoubt() {

@@ -9,7 +9,7 @@ import io.assent.participant.ContextState;
 import io.assent.participant.TransactionAbortedException;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.WorkOutsideBranchException;
-import io.assent.participant.internal.spring.UnitsOfWork;
+import io.assent.participant.internal.spring.UnitOfWorkTracker;
 import io.assent.protocol.Member;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.ProblemType;
@@ -153,7 +153,7 @@ class InitiatorBranchTest {
                         .distributed(() -> bank.work().required(() -> {
                             TransactionContext other = ContextState.initiated(
                                     transaction.protocol(), Duration.ofSeconds(5), false, coordinator::transaction);
-                            bank.bean(UnitsOfWork.class).enterMethod(other);
+                            bank.bean(UnitOfWorkTracker.class).enterMethod(other);
                             return 0;
                         })))
                 .hasMessageContaining("inside a local transaction of another");

@@ -54,7 +54,8 @@ class OrphanedBranchTest {
         try (Bank patient = Bank.start(
                 coordinator, folder, "assent.participant.lookup.after=1h", "assent.participant.lookup.longest=1h")) {
             TransactionId abandoned = coordinator.transaction();
-            await().atMost(TIMEOUT).until(() -> patient.bean(Incarnations.class).isKnown(abandoned));
+            await().atMost(TIMEOUT)
+                    .until(() -> patient.bean(IncarnationTracker.class).isKnown(abandoned));
             Bank.Response response = patient.call(
                     abandoned,
                     () -> patient.work().branch(() -> patient.accounts().insert(account)),

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.assent.participant.internal.spring.BranchListener;
 import io.assent.participant.internal.spring.OwnParticipants;
 import io.assent.participant.internal.spring.ProgrammaticTransactions;
-import io.assent.participant.internal.spring.UnitsOfWork;
+import io.assent.participant.internal.spring.UnitOfWorkTracker;
 import java.util.List;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
@@ -27,7 +27,7 @@ class ProgrammaticTransactionsTest {
     }
 
     private static AbstractPlatformTransactionManager observe(AbstractPlatformTransactionManager manager) {
-        return ProgrammaticTransactions.observe("manager", manager, new UnitsOfWork(() -> OwnParticipants.NONE));
+        return ProgrammaticTransactions.observe("manager", manager, new UnitOfWorkTracker(() -> OwnParticipants.NONE));
     }
 
     @Test

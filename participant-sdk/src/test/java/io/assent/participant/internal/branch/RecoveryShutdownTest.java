@@ -45,12 +45,12 @@ class RecoveryShutdownTest {
             throw new CoordinatorUnavailableException("no coordinator responds", null);
         });
         NoticeCounters notices = new NoticeCounters("bank-a");
-        Branches branches =
-                new Branches(resource, ledger, notices, Peers.NONE, Duration.ofSeconds(2), Duration.ofSeconds(30));
+        BranchRegistry branches = new BranchRegistry(
+                resource, ledger, notices, PeerInquirer.NONE, Duration.ofSeconds(2), Duration.ofSeconds(30));
         BranchRecovery recovery = new BranchRecovery(
                 branches,
                 new HorizonTracker(branches, resource, ledger, coordinators),
-                new Incarnations(ledger, coordinators),
+                new IncarnationTracker(ledger, coordinators),
                 coordinators,
                 notices,
                 Duration.ofSeconds(30));

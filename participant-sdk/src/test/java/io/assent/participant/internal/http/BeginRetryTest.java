@@ -51,7 +51,7 @@ class BeginRetryTest extends TwoCoordinatorsFixture {
 
     @Test
     void doesNotFailOverWhenTheLeaderIsOverloaded() {
-        Coordinators known = new Coordinators(List.of(second.url(), coordinator.url()));
+        CoordinatorDirectory known = new CoordinatorDirectory(List.of(second.url(), coordinator.url()));
         known.recordLeader(0, coordinator.url());
         coordinator.onBegin(problem(ProblemType.OVERLOADED));
         CoordinatorHttp http =
@@ -108,7 +108,8 @@ class BeginRetryTest extends TwoCoordinatorsFixture {
 
     @Test
     void keepsRetryingWhileAReachableCoordinatorHasNoLeader() {
-        Coordinators known = new Coordinators(List.of(URI.create("http://gone"), URI.create("http://electing")));
+        CoordinatorDirectory known =
+                new CoordinatorDirectory(List.of(URI.create("http://gone"), URI.create("http://electing")));
         int[] rounds = new int[1];
 
         String answer = CoordinatorRetry.call(

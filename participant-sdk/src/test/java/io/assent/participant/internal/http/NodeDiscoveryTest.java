@@ -113,7 +113,7 @@ class NodeDiscoveryTest extends TwoCoordinatorsFixture {
 
     @Test
     void aLeaderIsTriedFirstAlthoughItWasUnreachableBefore() {
-        Coordinators known = new Coordinators(List.of(coordinator.url(), second.url()));
+        CoordinatorDirectory known = new CoordinatorDirectory(List.of(coordinator.url(), second.url()));
         known.recordReachable(second.url(), false);
         known.recordLeader(0, second.url());
 

@@ -142,7 +142,7 @@ abstract class BranchContract {
         }
     }
 
-    private Facts facts(TransactionId transaction) {
+    private Facts storedState(TransactionId transaction) {
         return elsewhere(transaction).readFacts().facts();
     }
 
@@ -163,10 +163,10 @@ abstract class BranchContract {
         ResourceBranch branch = prepared(transaction);
         assertThat(committed(transaction)).isFalse();
         assertThat(engine.database().prepared()).contains(transaction);
-        assertThat(facts(transaction)).isEqualTo(Facts.PREPARED);
+        assertThat(storedState(transaction)).isEqualTo(Facts.PREPARED);
         assertThat(branch.commitPrepared()).isTrue();
         assertThat(committed(transaction)).isTrue();
-        assertThat(facts(transaction)).isEqualTo(Facts.COMMITTED);
+        assertThat(storedState(transaction)).isEqualTo(Facts.COMMITTED);
         assertThat(engine.database().prepared()).doesNotContain(transaction);
     }
 
@@ -177,7 +177,7 @@ abstract class BranchContract {
         insert(branch, transaction);
         assertThat(branch.commitOnePhase()).isTrue();
         assertThat(committed(transaction)).isTrue();
-        assertThat(facts(transaction)).isEqualTo(Facts.COMMITTED);
+        assertThat(storedState(transaction)).isEqualTo(Facts.COMMITTED);
         assertThat(elsewhere(transaction).begin(writing())).contains(Obstacle.COMMITTED);
         assertThat(elsewhere(transaction).writeTombstone()).isEqualTo(TombstoneResult.COMMITTED);
     }
@@ -190,7 +190,7 @@ abstract class BranchContract {
             branch.rollBack();
             assertThat(branch.writeTombstone()).isEqualTo(TombstoneResult.STANDS);
             assertThat(committed(transaction)).isFalse();
-            assertThat(facts(transaction)).isEqualTo(Facts.ABORTED);
+            assertThat(storedState(transaction)).isEqualTo(Facts.ABORTED);
             assertThat(elsewhere(transaction).begin(writing())).contains(Obstacle.TOMBSTONE);
         }
     }
@@ -215,7 +215,7 @@ abstract class BranchContract {
         assertThat(elsewhere(transaction).begin(writing())).contains(Obstacle.KEY_HELD);
         assertThat(elsewhere(transaction).writeTombstone()).isEqualTo(TombstoneResult.KEY_HELD);
         assertThat(branch.commitPrepared()).isTrue();
-        assertThat(facts(transaction)).isEqualTo(Facts.COMMITTED);
+        assertThat(storedState(transaction)).isEqualTo(Facts.COMMITTED);
     }
 
     @Test
@@ -227,7 +227,7 @@ abstract class BranchContract {
         ResourceBranch branch = prepared(transaction);
         boolean anyConnection = engine.dialect().prepared() == Prepared.FREE;
         assertThat(elsewhere(transaction).commitPrepared()).isEqualTo(anyConnection);
-        assertThat(facts(transaction)).isEqualTo(anyConnection ? Facts.COMMITTED : Facts.PREPARED);
+        assertThat(storedState(transaction)).isEqualTo(anyConnection ? Facts.COMMITTED : Facts.PREPARED);
         assertThat(branch.commitPrepared()).isEqualTo(!anyConnection);
         assertThat(committed(transaction)).isTrue();
     }
@@ -313,7 +313,7 @@ abstract class BranchContract {
         balance(branch.connection(), "x");
         boolean knows = engine.dialect().knowsUncommittedChanges();
         assertThat(branch.prepare()).isEqualTo(knows ? PrepareResult.READ_ONLY : PrepareResult.PREPARED);
-        assertThat(facts(transaction)).isEqualTo(knows ? Facts.NONE : Facts.PREPARED);
+        assertThat(storedState(transaction)).isEqualTo(knows ? Facts.NONE : Facts.PREPARED);
         branch.rollBack();
         assertThat(engine.database().prepared()).doesNotContain(transaction);
     }
@@ -349,7 +349,7 @@ abstract class BranchContract {
         String horizon = TransactionId.upperBound(birth(sequence));
         assertThat(ledger.advance(horizon)).isTrue();
         engine.database().forget(horizon);
-        assertThat(engine.facts().row(transaction)).isEmpty();
+        assertThat(engine.records().row(transaction)).isEmpty();
     }
 
     @ParameterizedTest
@@ -375,7 +375,7 @@ abstract class BranchContract {
         }
         assertThat(elsewhere(transaction).begin(opening(true, true, isolation))).contains(Obstacle.FORGOTTEN);
         assertThat(elsewhere(transaction).writeTombstone()).isEqualTo(TombstoneResult.UNKNOWN);
-        assertThat(facts(transaction)).isEqualTo(Facts.FORGOTTEN);
+        assertThat(storedState(transaction)).isEqualTo(Facts.FORGOTTEN);
     }
 
     @Test
@@ -415,7 +415,7 @@ abstract class BranchContract {
         if (engine.dialect().prepared() != Prepared.FREE) {
             session.connection().close(); // Otherwise it has already returned to the pool.
         }
-        assertThat(facts(transaction)).isEqualTo(Facts.PREPARED);
+        assertThat(storedState(transaction)).isEqualTo(Facts.PREPARED);
         await().atMost(TIMEOUT)
                 .until(() -> branch.commitPrepared() || branch.readFacts().facts() == Facts.COMMITTED);
         assertThat(committed(transaction)).isTrue();
@@ -434,7 +434,7 @@ abstract class BranchContract {
 
         server().crash();
 
-        await().atMost(TIMEOUT).until(() -> facts(toCommit) == Facts.PREPARED);
+        await().atMost(TIMEOUT).until(() -> storedState(toCommit) == Facts.PREPARED);
         assertThat(engine.database().prepared())
                 .contains(toCommit, toAbort, known)
                 .doesNotContain(live);
@@ -450,7 +450,7 @@ abstract class BranchContract {
             await().atMost(TIMEOUT).until(() -> elsewhere(toCommit).commitPrepared());
             assertThat(balance(reader, toCommit)).as("a repeated query").isNotNegative();
         }
-        assertThat(facts(toCommit)).isEqualTo(Facts.COMMITTED);
+        assertThat(storedState(toCommit)).isEqualTo(Facts.COMMITTED);
         await().atMost(TIMEOUT)
                 .until(() ->
                         remembered.commitPrepared() || remembered.readFacts().facts() == Facts.COMMITTED);

@@ -18,7 +18,7 @@ final class Engine implements AutoCloseable {
     private final HikariDataSource pool = new HikariDataSource();
     private final Dialect dialect;
     private final DataSource dataSource;
-    private final FactStore facts;
+    private final BranchRecordStore records;
     private final XaPool branches;
     private final XaDatabase database;
 
@@ -38,7 +38,7 @@ final class Engine implements AutoCloseable {
         pool.setPassword(DatabaseServer.PASSWORD);
         pool.setMaximumPoolSize(4);
         try (Connection connection = pool.getConnection()) {
-            dialect = Dialects.of(connection);
+            dialect = DialectSelector.of(connection);
             dialect.makeReady(connection, connections);
         }
         dataSource = new DelegatingDataSource(pool) {
@@ -50,12 +50,18 @@ final class Engine implements AutoCloseable {
         PoolSettings settings = PoolSettings.of(pool);
         Duration timeout = Duration.ofSeconds(60);
         branches = new XaPool(
-                XaDataSources.forPool(settings, "bank", timeout), dialect, "branches", connections, settings, timeout);
+                XaDataSourceFactory.forPool(settings, "bank", timeout),
+                dialect,
+                "branches",
+                connections,
+                settings,
+                timeout);
         Schema.CREATE.apply(branches.spares(), dialect);
         try (Connection connection = branches.spares().getConnection()) {
-            facts = new FactStore(PARTICIPANT, branches.spares(), dialect, DatabaseTraits.of(dialect, connection));
+            records = new BranchRecordStore(
+                    PARTICIPANT, branches.spares(), dialect, DatabaseTraits.of(dialect, connection));
         }
-        database = new XaDatabase(PARTICIPANT, branches, facts, dialect);
+        database = new XaDatabase(PARTICIPANT, branches, records, dialect);
         database.requireRecovery();
     }
 
@@ -67,8 +73,8 @@ final class Engine implements AutoCloseable {
         return dataSource;
     }
 
-    FactStore facts() {
-        return facts;
+    BranchRecordStore records() {
+        return records;
     }
 
     XaDatabase database() {

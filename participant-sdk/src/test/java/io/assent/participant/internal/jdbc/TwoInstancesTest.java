@@ -31,10 +31,12 @@ class TwoInstancesTest {
     private final H2Dialect dialect = new H2Dialect();
     private final DatabaseLedger firstLedger =
             new DatabaseLedger(PARTICIPANT, database, dialect, DatabaseTraits.standard(""));
-    private final FactStore firstStore = new FactStore(PARTICIPANT, database, dialect, DatabaseTraits.standard(""));
+    private final BranchRecordStore firstStore =
+            new BranchRecordStore(PARTICIPANT, database, dialect, DatabaseTraits.standard(""));
     private final DatabaseLedger secondLedger =
             new DatabaseLedger(PARTICIPANT, database, dialect, DatabaseTraits.standard(""));
-    private final FactStore secondStore = new FactStore(PARTICIPANT, database, dialect, DatabaseTraits.standard(""));
+    private final BranchRecordStore secondStore =
+            new BranchRecordStore(PARTICIPANT, database, dialect, DatabaseTraits.standard(""));
 
     private Connection open;
 
@@ -108,7 +110,7 @@ class TwoInstancesTest {
 
         assertThat(secondStore.writeTombstone(above)).isEqualTo(TombstoneResult.STANDS);
 
-        assertThat(secondStore.row(above)).contains(FactStore.Row.ABORTED);
+        assertThat(secondStore.row(above)).contains(BranchRecordStore.Row.ABORTED);
         assertThat(secondStore.isForgotten(above)).isFalse();
     }
 

@@ -7,7 +7,7 @@ import java.util.Set;
  * generators are the main example: they keep a reserved block of IDs in memory, and would hand it out twice if the
  * reservation were rolled back with the branch. Locks in a table must likewise be visible to other instances at once.
  */
-final class IsolatedWork {
+final class IsolatedWorkDetector {
 
     private static final Set<String> CALLERS = Set.of(
             "net.javacrumbs.shedlock.provider.jdbc.JdbcStorageAccessor",
@@ -18,7 +18,7 @@ final class IsolatedWork {
     /** Enough for the wrappers of a data source and the library's own frames. */
     private static final int MAX_FRAMES = 64;
 
-    private IsolatedWork() {}
+    private IsolatedWorkDetector() {}
 
     /** Returns whether such code is running on this thread. */
     static boolean isInProgress() {

@@ -14,7 +14,7 @@ import javax.sql.XAConnection;
 import org.junit.jupiter.api.Test;
 
 /** Tests that an XA connection uses the URL, the driver properties and the credentials of the application's pool. */
-class XaDataSourcesTest {
+class XaDataSourceFactoryTest {
 
     private static String queryOverXa(String url, String property, String value, String query) throws SQLException {
         try (HikariDataSource pool = new HikariDataSource()) {
@@ -22,7 +22,7 @@ class XaDataSourcesTest {
             pool.setUsername(DatabaseServer.USER);
             pool.setPassword(DatabaseServer.PASSWORD);
             pool.addDataSourceProperty(property, value);
-            XAConnection opened = XaDataSources.forPool(PoolSettings.of(pool), "bank", Duration.ofSeconds(60))
+            XAConnection opened = XaDataSourceFactory.forPool(PoolSettings.of(pool), "bank", Duration.ofSeconds(60))
                     .get()
                     .getXAConnection();
             try (Connection connection = opened.getConnection();

@@ -21,11 +21,11 @@ import org.springframework.boot.jdbc.DatabaseDriver;
 import org.springframework.util.ClassUtils;
 
 /** Builds the XA data source of the database behind the application's pool. */
-final class XaDataSources {
+final class XaDataSourceFactory {
 
-    private static final Logger LOG = LoggerFactory.getLogger(XaDataSources.class);
+    private static final Logger LOG = LoggerFactory.getLogger(XaDataSourceFactory.class);
 
-    private XaDataSources() {}
+    private XaDataSourceFactory() {}
 
     /**
      * Returns a supplier of XA data sources that connect like the pool, with its credentials at the time of the call.

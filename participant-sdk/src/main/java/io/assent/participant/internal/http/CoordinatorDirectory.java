@@ -21,7 +21,7 @@ import java.util.stream.Collectors;
  * <p>Only configured coordinators, and the cluster nodes that they report, are ever contacted. A URL in a header is
  * only a hint that selects among them.
  */
-final class Coordinators {
+final class CoordinatorDirectory {
 
     /** The key of the leader that begins transactions without an idempotency key. Group numbers start at 0. */
     static final int ANY_GROUP = -1;
@@ -40,8 +40,9 @@ final class Coordinators {
     private volatile Deadline nextRefresh = Deadline.in(Duration.ZERO);
     private volatile ContactStatus contact = ContactStatus.NONE;
 
-    Coordinators(List<URI> configured) {
-        this.configured = configured.stream().map(Coordinators::base).distinct().toList();
+    CoordinatorDirectory(List<URI> configured) {
+        this.configured =
+                configured.stream().map(CoordinatorDirectory::base).distinct().toList();
     }
 
     /** Returns the URL without trailing slashes, so that equivalent URLs compare equal. */
@@ -62,7 +63,8 @@ final class Coordinators {
 
     /**
      * Returns all coordinators: the group's last known leader, the configured ones in round-robin order, and the
-     * discovered ones. Unreachable ones other than the leader come last, because their connect timeouts could use up a request's deadline.
+     * discovered ones. Unreachable ones other than the leader come last, because their connect timeouts could use up a
+     * request's deadline.
      */
     List<URI> inOrder(int group) {
         Set<URI> order = new LinkedHashSet<>();
@@ -153,7 +155,7 @@ final class Coordinators {
                 .flatMap(node -> CoordinatorHttp.url(node.url()).stream())
                 .filter(url -> url.getHost() != null
                         && HTTP.matcher(String.valueOf(url.getScheme())).matches())
-                .map(Coordinators::base)
+                .map(CoordinatorDirectory::base)
                 .collect(Collectors.toCollection(LinkedHashSet::new));
         configured.forEach(others::remove);
         published = Set.copyOf(others);

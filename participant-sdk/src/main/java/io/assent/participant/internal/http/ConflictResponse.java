@@ -17,7 +17,8 @@ import tools.jackson.databind.json.JsonMapper;
  * @param type the problem's type, or null if it is not one of Assent's
  * @param instanceUrl the URI of the same call at another instance, or null if the problem names no usable one
  */
-record Conflict(@Nullable ProblemType type, @Nullable URI instanceUrl) {
+record ConflictResponse(
+        @Nullable ProblemType type, @Nullable URI instanceUrl) {
 
     /** The maximum number of bytes to read from the body. */
     static final int MAX_BODY_BYTES = 64 * 1024;
@@ -34,9 +35,9 @@ record Conflict(@Nullable ProblemType type, @Nullable URI instanceUrl) {
     }
 
     /** Parses the body of the response to a request for this URI. */
-    static Conflict read(byte[] body, URI requested) {
+    static ConflictResponse read(byte[] body, URI requested) {
         JsonNode problem = problem(body);
-        return new Conflict(
+        return new ConflictResponse(
                 ProblemType.ofUrn(problem.path("type").asString("")).orElse(null),
                 resolveHolderUrl(problem, requested));
     }
@@ -58,7 +59,9 @@ record Conflict(@Nullable ProblemType type, @Nullable URI instanceUrl) {
                     ? received
                     : requested.getRawPath();
             String query = requested.getRawQuery() == null ? "" : "?" + requested.getRawQuery();
-            return isSafeTarget(holder, requested) ? URI.create(Coordinators.base(holder) + path + query) : null;
+            return isSafeTarget(holder, requested)
+                    ? URI.create(CoordinatorDirectory.base(holder) + path + query)
+                    : null;
         } catch (IllegalArgumentException e) {
             return null;
         }

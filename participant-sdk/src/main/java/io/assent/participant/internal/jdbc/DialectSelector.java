@@ -10,9 +10,9 @@ import java.util.stream.Collectors;
 import org.springframework.core.io.support.SpringFactoriesLoader;
 
 /** Selects a dialect from the built-in ones and those that third parties have registered. */
-final class Dialects {
+final class DialectSelector {
 
-    private Dialects() {}
+    private DialectSelector() {}
 
     /**
      * Returns a new dialect for the connection's database. The whole service must share this instance and its guard.

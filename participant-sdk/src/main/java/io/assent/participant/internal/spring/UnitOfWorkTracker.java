@@ -3,7 +3,7 @@ package io.assent.participant.internal.spring;
 import io.assent.participant.ContextState;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.TransactionContext.Scope;
-import io.assent.participant.internal.branch.BranchRead;
+import io.assent.participant.internal.branch.BranchReadLease;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Deque;
@@ -29,14 +29,14 @@ import org.springframework.transaction.support.TransactionSynchronizationUtils;
  * <p>A transaction's context may be propagated to other threads, but its branch is not. Only the thread on which the
  * request or the initiating method entered the transaction may work in the branch.
  */
-public final class UnitsOfWork {
+public final class UnitOfWorkTracker {
 
     /** The state of a thread that may work in a transaction's branch. */
     private static final class ThreadScope {
         private final TransactionContext context;
         private final boolean implicit;
         private final BooleanSupplier responseCommitted;
-        private final Map<BranchRead, BranchWork> reads = new LinkedHashMap<>();
+        private final Map<BranchReadLease, BranchWork> reads = new LinkedHashMap<>();
         private final OpenTransactions transactions = new OpenTransactions();
 
         /** The units that have begun, innermost first. Each belongs to a different participant. */
@@ -74,7 +74,7 @@ public final class UnitsOfWork {
     private final Supplier<OwnParticipants> participants;
 
     /** Creates an instance for one service. */
-    public UnitsOfWork(Supplier<OwnParticipants> participants) {
+    public UnitOfWorkTracker(Supplier<OwnParticipants> participants) {
         this.participants = participants;
     }
 
@@ -137,7 +137,7 @@ public final class UnitsOfWork {
             try {
                 scope.transactions.rollBackAll(scope.context);
                 endCompletedUnit();
-                List.copyOf(scope.reads.keySet()).forEach(BranchRead::close);
+                List.copyOf(scope.reads.keySet()).forEach(BranchReadLease::close);
             } finally {
                 restore(before);
             }
@@ -191,7 +191,9 @@ public final class UnitsOfWork {
         return unit.isPresent();
     }
 
-    /** Returns the access of the participant's unit, if work on this thread belongs to that unit or to one inside it. */
+    /**
+     * Returns the access of the participant's unit, if work on this thread belongs to that unit or to one inside it.
+     */
     public Optional<BranchAccess> activeAccess(String participant) {
         return isInUnit()
                 ? participants().named(participant).flatMap(this::activeUnitOf).map(UnitOfWork::access)
@@ -204,7 +206,7 @@ public final class UnitsOfWork {
      *
      * @throws io.assent.participant.BranchRefusedException if there is such work and this instance cannot read it
      */
-    public Optional<BranchRead> beginRead(String participant) {
+    public Optional<BranchReadLease> beginRead(String participant) {
         ThreadScope scope = THREAD_SCOPE.get();
         if (scope == null
                 || !scope.units.isEmpty()
@@ -213,7 +215,8 @@ public final class UnitsOfWork {
             return Optional.empty();
         }
         BranchWork work = participants().named(participant).orElse(null);
-        BranchRead read = work == null ? null : work.beginRead(scope.context).orElse(null);
+        BranchReadLease read =
+                work == null ? null : work.beginRead(scope.context).orElse(null);
         if (work == null || read == null) {
             return Optional.empty();
         }

@@ -19,7 +19,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores the facts about a participant's branches in its own database (section 1.7 of the protocol rules).
+ * Stores the records of a participant's branches in its own database (section 1.7 of the protocol rules).
  *
  * <p>F2 is a row inserted inside the branch, so it is visible if and only if the branch has committed. F3 is the
  * tombstone. They share a primary key, so a database holds at most one of them. F4, in a separate table, records that
@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>This class is thread-safe.
  */
-final class FactStore {
+final class BranchRecordStore {
 
     /** The lock timeout for a row's key. If it expires, another connection of the branch holds the key. */
     private static final Duration LOCK_TIMEOUT = Duration.ofSeconds(1);
@@ -38,9 +38,9 @@ final class FactStore {
 
     private static final String BY_KEY = " WHERE transaction_id = ? AND participant = ?";
 
-    private static final Logger LOG = LoggerFactory.getLogger(FactStore.class);
+    private static final Logger LOG = LoggerFactory.getLogger(BranchRecordStore.class);
 
-    /** The fact that a branch's row records. */
+    /** The outcome that a branch's row records. */
     enum Row {
         /** F2: the branch committed. */
         COMMITTED,
@@ -63,7 +63,7 @@ final class FactStore {
      *
      * @param dataSource provides connections that belong to no branch
      */
-    FactStore(String participant, DataSource dataSource, Dialect dialect, DatabaseTraits traits) {
+    BranchRecordStore(String participant, DataSource dataSource, Dialect dialect, DatabaseTraits traits) {
         this.traits = traits;
         this.branchTable = traits.tablePrefix() + "assent_branch";
         this.knownTable = traits.tablePrefix() + "assent_known";
@@ -96,9 +96,9 @@ final class FactStore {
     }
 
     /**
-     * Inserts the row F2, and returns whether the transaction is at or below the horizon afterwards. If the key was free
-     * only because another instance deleted the row, the horizon that it stored beforehand is visible by then. Uses
-     * another connection for the check if this one may read an older snapshot.
+     * Inserts the row F2, and returns whether the transaction is at or below the horizon afterwards. If the key was
+     * free only because another instance deleted the row, the horizon that it stored beforehand is visible by then.
+     * Uses another connection for the check if this one may read an older snapshot.
      */
     private boolean insertAndCheckHorizon(Connection branch, TransactionId transaction) throws SQLException {
         if (dialect instanceof PipelinedInsert pipeline) {
@@ -189,8 +189,8 @@ final class FactStore {
     /**
      * Returns true only if every writing branch that the transaction opened before this call has ended (rule R3).
      *
-     * <p>Such a branch holds its row's key until it ends. A committed row or a free key is therefore proof. The test for
-     * a free key is an insert that is rolled back, so it is also valid below the horizon and aborts nothing.
+     * <p>Such a branch holds its row's key until it ends. A committed row or a free key is therefore proof. The test
+     * for a free key is an insert that is rolled back, so it is also valid below the horizon and aborts nothing.
      *
      * @throws SQLException if the database cannot be queried at the moment
      */
@@ -229,7 +229,7 @@ final class FactStore {
     boolean writeKnown(TransactionId transaction, List<Member> members) {
         try {
             return transactions.run(connection -> {
-                String known = KnownMembers.write(members);
+                String known = MemberListCodec.write(members);
                 dialect.insert(
                         connection,
                         LOCK_TIMEOUT,
@@ -241,7 +241,7 @@ final class FactStore {
             });
         } catch (SQLException e) {
             if (dialect.isDuplicateKey(e)) {
-                return completeKnown(transaction, KnownMembers.write(members));
+                return completeKnown(transaction, MemberListCodec.write(members));
             }
             warn("Failed to persist a pre-commit", transaction, e);
             return false;
@@ -273,7 +273,7 @@ final class FactStore {
     Optional<List<Member>> known(TransactionId transaction) throws SQLException {
         return transactions.read(connection -> Sql.text(
                         connection, "SELECT members FROM " + knownTable + BY_KEY, transaction.toString(), participant)
-                .map(KnownMembers::read));
+                .map(MemberListCodec::read));
     }
 
     /**
@@ -335,22 +335,22 @@ final class FactStore {
         }
     }
 
-    private void insert(Connection connection, TransactionId transaction, String fact, Duration lockTimeout)
+    private void insert(Connection connection, TransactionId transaction, String outcome, Duration lockTimeout)
             throws SQLException {
-        Sql.Bound insert = insertStatement(transaction, fact);
+        Sql.Bound insert = insertStatement(transaction, outcome);
         dialect.insert(connection, lockTimeout, insert.text(), insert.valueArray());
     }
 
-    private Sql.Bound insertStatement(TransactionId transaction, String fact) {
+    private Sql.Bound insertStatement(TransactionId transaction, String outcome) {
         return new Sql.Bound(
                 "INSERT INTO " + branchTable + " (transaction_id, participant, fact) VALUES (?, ?, ?)",
-                List.of(transaction.toString(), participant, fact));
+                List.of(transaction.toString(), participant, outcome));
     }
 
     /** Returns the row of the branch as this connection sees it. */
     Optional<Row> row(Connection connection, TransactionId transaction) throws SQLException {
         return Sql.text(connection, "SELECT fact FROM " + branchTable + BY_KEY, transaction.toString(), participant)
-                .map(fact -> "C".equals(fact) ? Row.COMMITTED : Row.ABORTED);
+                .map(outcome -> "C".equals(outcome) ? Row.COMMITTED : Row.ABORTED);
     }
 
     private void warn(String message, TransactionId transaction, SQLException e) {

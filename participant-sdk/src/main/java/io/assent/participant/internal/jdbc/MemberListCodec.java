@@ -5,9 +5,9 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /** Encodes the members of a decision as text, one per line: the participant id, a space, and the endpoint. */
-final class KnownMembers {
+final class MemberListCodec {
 
-    private KnownMembers() {}
+    private MemberListCodec() {}
 
     static String write(List<Member> members) {
         return members.stream()

@@ -31,14 +31,14 @@ import org.slf4j.LoggerFactory;
  * size is bounded by the resource's capacity, the number of prepared branches in the resource, and the messages in
  * progress. This class is thread-safe.
  */
-public final class Branches implements AutoCloseable {
+public final class BranchRegistry implements AutoCloseable {
 
-    private static final Logger LOG = LoggerFactory.getLogger(Branches.class);
+    private static final Logger LOG = LoggerFactory.getLogger(BranchRegistry.class);
 
     private final BranchResource resource;
     private final Ledger ledger;
     private final NoticeCounters notices;
-    private final Peers peers;
+    private final PeerInquirer peers;
     private final Duration initialLookupDelay;
     private final Duration maxLookupDelay;
     private final Map<TransactionId, LiveBranch> live = new ConcurrentHashMap<>();
@@ -59,11 +59,11 @@ public final class Branches implements AutoCloseable {
      * @param initialLookupDelay the delay before a prepared branch first looks up its outcome
      * @param maxLookupDelay the maximum delay between lookups
      */
-    public Branches(
+    public BranchRegistry(
             BranchResource resource,
             Ledger ledger,
             NoticeCounters notices,
-            Peers peers,
+            PeerInquirer peers,
             Duration initialLookupDelay,
             Duration maxLookupDelay) {
         this.resource = resource;

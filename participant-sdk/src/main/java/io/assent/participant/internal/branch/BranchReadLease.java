@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * keeps other requests out of the branch. It does not count as a call, and a coordinator's message waits only for the
  * statement that is running.
  */
-public final class BranchRead implements AutoCloseable {
+public final class BranchReadLease implements AutoCloseable {
 
     private final LiveBranch branch;
     private final Connection connection;
@@ -20,7 +20,7 @@ public final class BranchRead implements AutoCloseable {
     private final Deque<Runnable> onClose = new ArrayDeque<>();
     private boolean closed;
 
-    BranchRead(LiveBranch branch, Connection connection, @Nullable String token) {
+    BranchReadLease(LiveBranch branch, Connection connection, @Nullable String token) {
         this.branch = branch;
         this.connection = connection;
         this.token = token;

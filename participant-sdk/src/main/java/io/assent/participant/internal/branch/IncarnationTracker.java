@@ -18,19 +18,19 @@ import org.slf4j.LoggerFactory;
  * <p>A branch is prepared ahead of PREPARE only for those incarnations, so that headers from an unknown sender cannot
  * hold locks forever.
  */
-public final class Incarnations {
+public final class IncarnationTracker {
 
     private static final Duration REFRESH_TIMEOUT = Duration.ofSeconds(2);
     private static final Duration MIN_REFRESH_INTERVAL = Duration.ofSeconds(10);
 
-    private static final Logger LOG = LoggerFactory.getLogger(Incarnations.class);
+    private static final Logger LOG = LoggerFactory.getLogger(IncarnationTracker.class);
 
     private final Ledger ledger;
     private final CoordinatorClient coordinators;
     private final AtomicLong lastRefreshNanos = new AtomicLong(System.nanoTime() - MIN_REFRESH_INTERVAL.toNanos());
 
     /** Creates an instance that consults the ledger first and then the coordinators. */
-    public Incarnations(Ledger ledger, CoordinatorClient coordinators) {
+    public IncarnationTracker(Ledger ledger, CoordinatorClient coordinators) {
         this.ledger = ledger;
         this.coordinators = coordinators;
     }

@@ -9,9 +9,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Converts branches to their form in requests to a coordinator. */
-final class MemberForms {
+final class MemberConverter {
 
-    private MemberForms() {}
+    private MemberConverter() {}
 
     static BranchRequest enlistment(Member branch) {
         return new BranchRequest(
@@ -27,7 +27,7 @@ final class MemberForms {
 
     static List<@Nullable CommitBranch> commitBranches(List<Member> members) {
         return members.stream()
-                .<@Nullable CommitBranch>map(MemberForms::commitBranch)
+                .<@Nullable CommitBranch>map(MemberConverter::commitBranch)
                 .toList();
     }
 

@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
  * Recognizes a unit of work that reads a table without a lock and then updates it unconditionally. Such a unit can
  * overwrite a concurrent change, unless something outside the database prevents that.
  */
-final class ReadModifyWrite {
+final class ReadModifyWriteDetector {
 
     private static final int MAX_QUERIES = 100;
     private static final Pattern UPDATE = Pattern.compile("\\s*update\\s+(\\S+)");
@@ -25,7 +25,7 @@ final class ReadModifyWrite {
     private final Runnable onDetection;
     private boolean lockedRows;
 
-    ReadModifyWrite(Runnable onDetection) {
+    ReadModifyWriteDetector(Runnable onDetection) {
         this.onDetection = onDetection;
     }
 

@@ -7,7 +7,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests which pairs of a query and an update can overwrite a concurrent change. */
-class ReadModifyWriteTest {
+class ReadModifyWriteDetectorTest {
 
     @ParameterizedTest
     @CsvSource({
@@ -20,7 +20,7 @@ class ReadModifyWriteTest {
     })
     void detectsOnlyAnUnconditionalOverwriteOfATableThatWasRead(String query, String update, boolean expected) {
         AtomicBoolean detected = new AtomicBoolean();
-        ReadModifyWrite watcher = new ReadModifyWrite(() -> detected.set(true));
+        ReadModifyWriteDetector watcher = new ReadModifyWriteDetector(() -> detected.set(true));
 
         watcher.observe(SqlText.of(query));
         watcher.observe(SqlText.of(update));

@@ -13,10 +13,10 @@ import java.util.function.Consumer;
  * cluster's secret.
  */
 @FunctionalInterface
-public interface Peers {
+public interface PeerInquirer {
 
     /** Sends no inquiries. */
-    Peers NONE = (peer, inquiry, onReply) -> {};
+    PeerInquirer NONE = (peer, inquiry, onReply) -> {};
 
     /**
      * Sends an inquiry to one peer without blocking.
