@@ -13,7 +13,7 @@ import io.assent.launcher.Polling;
 import io.assent.launcher.Server;
 import io.assent.participant.DistributedDeadlockException;
 import io.assent.participant.TransactionAbortedException;
-import io.assent.participant.internal.http.RestCoordinatorClient;
+import io.assent.participant.internal.http.coordinator.RestCoordinatorClient;
 import io.assent.protocol.Protocol;
 import java.math.BigDecimal;
 import java.net.URI;

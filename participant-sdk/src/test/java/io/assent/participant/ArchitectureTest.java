@@ -1,7 +1,9 @@
 package io.assent.participant;
 
 import static com.tngtech.archunit.base.DescribedPredicate.not;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.equivalentTo;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.lang.conditions.ArchPredicates.are;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
@@ -10,6 +12,7 @@ import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.junit.ArchTests;
 import com.tngtech.archunit.lang.ArchRule;
 import io.assent.protocol.HouseRules;
+import java.sql.Connection;
 
 /** Tests that the SDK's packages depend on each other only in the permitted directions. */
 @AnalyzeClasses(packages = "io.assent.participant")
@@ -28,7 +31,8 @@ class ArchitectureTest {
     private static final String SPRING = "io.assent.participant.internal.spring";
     private static final String ACTION_API = "io.assent.participant.action";
     private static final String ACTION = "io.assent.participant.internal.action";
-    private static final String JDBC = "io.assent.participant.internal.jdbc";
+    private static final String JDBC = "io.assent.participant.internal.jdbc..";
+    private static final String HTTP = "io.assent.participant.internal.http";
 
     @ArchTest
     static final ArchTests HOUSE_RULES = ArchTests.in(HouseRules.class);
@@ -52,6 +56,34 @@ class ArchitectureTest {
             API,
             ROLE,
             WAITS);
+
+    @ArchTest
+    static final ArchRule BRANCHES_USE_NO_JDBC_TYPE_EXCEPT_CONNECTION = noClasses()
+            .that(are(HouseRules.MAIN_CODE))
+            .and(resideInAPackage(BRANCH))
+            .should()
+            .dependOnClassesThat(resideInAnyPackage(
+                            "java.sql..", "javax.sql..", "javax.transaction.xa..", "org.springframework.jdbc..")
+                    .and(not(equivalentTo(Connection.class))))
+            .orShould()
+            .accessClassesThat(equivalentTo(Connection.class))
+            .because("the branch life cycle passes a connection on without using it");
+
+    @ArchTest
+    static final ArchRule SHARED_CODE_DOES_NOT_DEPEND_ON_AN_ENGINE = noClasses()
+            .that(are(HouseRules.MAIN_CODE))
+            .and(not(resideInAPackage(ROOT + ".internal.jdbc.dialect.*")))
+            .should()
+            .dependOnClassesThat(resideInAPackage(ROOT + ".internal.jdbc.dialect.*"))
+            .because("an engine is reached only through the dialect interfaces");
+
+    @ArchTest
+    static final ArchRule PROPAGATION_DOES_NOT_DEPEND_ON_OTHER_HTTP_JOBS = noClasses()
+            .that(are(HouseRules.MAIN_CODE))
+            .and(resideInAPackage(HTTP + ".propagation"))
+            .should()
+            .dependOnClassesThat(resideInAnyPackage(HTTP + ".coordinator", HTTP + ".endpoint", HTTP + ".peer"))
+            .because("propagation reaches the coordinators only through CoordinatorClient");
 
     @ArchTest
     static final ArchRule SPRING_INTEGRATION_DOES_NOT_DEPEND_ON_JDBC_OR_HTTP = HouseRules.arrow(

@@ -9,7 +9,7 @@ import io.assent.participant.LocalBranches;
 import io.assent.participant.TransactionAbortedException;
 import io.assent.participant.initiator.DistributedTransactionTemplate;
 import io.assent.participant.initiator.DistributedTransactions;
-import io.assent.participant.internal.http.RestCoordinatorClient;
+import io.assent.participant.internal.http.coordinator.RestCoordinatorClient;
 import io.assent.protocol.Member;
 import java.net.URI;
 import java.time.Duration;

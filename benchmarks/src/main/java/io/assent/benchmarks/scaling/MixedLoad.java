@@ -5,7 +5,7 @@ import io.assent.benchmarks.load.Timeline;
 import io.assent.participant.CoordinatorClient;
 import io.assent.participant.Deadline;
 import io.assent.participant.TransactionAbortedException;
-import io.assent.participant.internal.http.RestCoordinatorClient;
+import io.assent.participant.internal.http.coordinator.RestCoordinatorClient;
 import io.assent.protocol.Member;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.Protocol;

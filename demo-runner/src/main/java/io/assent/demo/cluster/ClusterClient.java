@@ -1,7 +1,7 @@
 package io.assent.demo.cluster;
 
 import io.assent.launcher.Server;
-import io.assent.participant.internal.http.PropagationInterceptor;
+import io.assent.participant.internal.http.propagation.PropagationInterceptor;
 import io.assent.protocol.api.ClusterView;
 import io.assent.protocol.api.LookupAnswer;
 import io.assent.protocol.api.LookupRequest;

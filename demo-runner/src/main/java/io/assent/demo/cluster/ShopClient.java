@@ -3,7 +3,7 @@ package io.assent.demo.cluster;
 import io.assent.launcher.Server;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.initiator.LastCall;
-import io.assent.participant.internal.http.RestCoordinatorClient;
+import io.assent.participant.internal.http.coordinator.RestCoordinatorClient;
 import io.assent.protocol.Protocol;
 import java.net.URI;
 import java.time.Duration;

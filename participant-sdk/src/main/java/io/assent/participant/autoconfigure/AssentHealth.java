@@ -1,8 +1,8 @@
 package io.assent.participant.autoconfigure;
 
 import io.assent.participant.Deadline;
-import io.assent.participant.internal.http.ContactStatus;
-import io.assent.participant.internal.http.RestCoordinatorClient;
+import io.assent.participant.internal.http.coordinator.ContactStatus;
+import io.assent.participant.internal.http.coordinator.RestCoordinatorClient;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;

@@ -4,7 +4,7 @@ import io.assent.participant.initiator.DistributedTransactions;
 import io.assent.participant.internal.advice.AnnotationPointcuts;
 import io.assent.participant.internal.advice.SpringTransactions;
 import io.assent.participant.internal.advice.TransactionalPositionAdvisor;
-import io.assent.participant.internal.http.DisabledFilter;
+import io.assent.participant.internal.http.propagation.DisabledFilter;
 import io.assent.participant.internal.spring.BranchInterceptor;
 import io.assent.participant.internal.spring.OrmSupport;
 import java.time.Duration;

@@ -1,6 +1,6 @@
 package io.assent.participant.autoconfigure;
 
-import io.assent.participant.internal.http.RetriesOutsideTransactions;
+import io.assent.participant.internal.http.propagation.RetriesOutsideTransactions;
 import io.assent.protocol.api.Headers;
 import java.util.function.BiPredicate;
 import org.apache.hc.client5.http.config.RequestConfig;

@@ -1,10 +1,10 @@
 package io.assent.participant.autoconfigure;
 
 import feign.Capability;
-import io.assent.participant.internal.http.FeignPropagation;
-import io.assent.participant.internal.http.PropagationInterceptor;
-import io.assent.participant.internal.http.Propagator;
-import io.assent.participant.internal.http.WebClientPropagation;
+import io.assent.participant.internal.http.propagation.FeignPropagation;
+import io.assent.participant.internal.http.propagation.PropagationInterceptor;
+import io.assent.participant.internal.http.propagation.Propagator;
+import io.assent.participant.internal.http.propagation.WebClientPropagation;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.restclient.RestClientCustomizer;
 import org.springframework.boot.restclient.RestTemplateCustomizer;

@@ -1,10 +1,10 @@
 package io.assent.participant.autoconfigure;
 
-import io.assent.participant.internal.http.AcceptorClient;
 import io.assent.participant.internal.http.ClientSecurity;
-import io.assent.participant.internal.http.CoordinatorKeys;
-import io.assent.participant.internal.http.EndpointAccess;
-import io.assent.participant.internal.http.PeerSecret;
+import io.assent.participant.internal.http.endpoint.CoordinatorKeys;
+import io.assent.participant.internal.http.endpoint.EndpointAccess;
+import io.assent.participant.internal.http.peer.AcceptorClient;
+import io.assent.participant.internal.http.peer.PeerSecret;
 import io.assent.transport.RotatingSecret;
 import io.assent.transport.Tls;
 import java.nio.file.Path;

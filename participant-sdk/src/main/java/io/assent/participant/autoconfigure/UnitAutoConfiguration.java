@@ -3,7 +3,7 @@ package io.assent.participant.autoconfigure;
 import io.assent.participant.internal.advice.AnnotationPointcuts;
 import io.assent.participant.internal.advice.SpringTransactions;
 import io.assent.participant.internal.advice.TransactionalPositionAdvisor;
-import io.assent.participant.internal.jdbc.DataSourcePostProcessor;
+import io.assent.participant.internal.jdbc.connection.DataSourcePostProcessor;
 import io.assent.participant.internal.spring.BranchInterceptor;
 import io.assent.participant.internal.spring.BranchListener;
 import io.assent.participant.internal.spring.InitiatorSessionInterceptor;

@@ -15,7 +15,7 @@ import io.assent.participant.CoordinatorClient;
 import io.assent.participant.CoordinatorUnavailableException;
 import io.assent.participant.Deadline;
 import io.assent.participant.OutcomeUnknownException;
-import io.assent.participant.internal.http.RestCoordinatorClient;
+import io.assent.participant.internal.http.coordinator.RestCoordinatorClient;
 import io.assent.protocol.IncarnationKey;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.TransactionId;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.assent.participant.Branch;
+import io.assent.participant.ContextState;
 import io.assent.participant.CoordinatorClient;
 import io.assent.participant.TransactionAbortedException;
 import io.assent.participant.TransactionContext;
@@ -57,7 +58,7 @@ class StartupTest {
         @CachePut("results")
         @DistributedTransactional
         public String aborts() {
-            Objects.requireNonNull(TransactionContext.current())
+            ContextState.of(Objects.requireNonNull(TransactionContext.current()))
                     .setRollbackOnly(new AbortReason(AbortReason.Code.VOTE_NO, null, null));
             return "result";
         }

@@ -9,7 +9,7 @@ import io.assent.launcher.ChildProcess;
 import io.assent.launcher.Jvm;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Server;
-import io.assent.participant.internal.http.RestCoordinatorClient;
+import io.assent.participant.internal.http.coordinator.RestCoordinatorClient;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.SystemTest;
 import io.assent.system.BankRequests;

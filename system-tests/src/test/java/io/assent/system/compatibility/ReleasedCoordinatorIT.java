@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Server;
 import io.assent.participant.Deadline;
-import io.assent.participant.internal.http.RestCoordinatorClient;
+import io.assent.participant.internal.http.coordinator.RestCoordinatorClient;
 import io.assent.protocol.FullTierTest;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.BeginRequest;

@@ -9,7 +9,7 @@ import io.assent.launcher.Polling;
 import io.assent.launcher.Server;
 import io.assent.participant.CoordinatorUnavailableException;
 import io.assent.participant.Deadline;
-import io.assent.participant.internal.http.RestCoordinatorClient;
+import io.assent.participant.internal.http.coordinator.RestCoordinatorClient;
 import io.assent.protocol.FullTierTest;
 import io.assent.protocol.SystemTest;
 import io.assent.protocol.api.BeginRequest;

@@ -11,7 +11,7 @@ import io.assent.demo.cluster.TransferLoad;
 import io.assent.launcher.ChildProcess;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Server;
-import io.assent.participant.internal.http.RestCoordinatorClient;
+import io.assent.participant.internal.http.coordinator.RestCoordinatorClient;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.TransactionId;
 import io.assent.system.BankRequests;

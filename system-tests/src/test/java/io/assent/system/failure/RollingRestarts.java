@@ -8,7 +8,7 @@ import io.assent.demo.cluster.ScriptedTransfers;
 import io.assent.demo.cluster.TransferLoad;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Server;
-import io.assent.participant.internal.http.RestCoordinatorClient;
+import io.assent.participant.internal.http.coordinator.RestCoordinatorClient;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.ClusterView;

@@ -9,7 +9,7 @@ import io.assent.launcher.Server;
 import io.assent.participant.CoordinatorRefusedException;
 import io.assent.participant.Deadline;
 import io.assent.participant.internal.http.ClientSecurity;
-import io.assent.participant.internal.http.RestCoordinatorClient;
+import io.assent.participant.internal.http.coordinator.RestCoordinatorClient;
 import io.assent.protocol.Member;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.SystemTest;

@@ -16,12 +16,12 @@ public record ClientSecurity(@Nullable RotatingSecret secret, Tls tls) {
     public static final String SSL_BUNDLE = "assent.security.ssl-bundle";
 
     /** Returns the settings for a secret that never changes, with the JVM's default TLS configuration. */
-    static ClientSecurity of(@Nullable String secret) {
+    public static ClientSecurity of(@Nullable String secret) {
         return new ClientSecurity(secret == null ? null : RotatingSecret.fixed(secret), Tls.jvmDefault(SSL_BUNDLE));
     }
 
     /** Returns the headers that authenticate a request now. */
-    Map<String, String> headers() {
+    public Map<String, String> headers() {
         return secret == null
                 ? Map.of()
                 : Map.of(HttpHeaders.AUTHORIZATION, secret.primary().authorization());

@@ -8,12 +8,12 @@ import java.nio.channels.UnresolvedAddressException;
 import org.jspecify.annotations.Nullable;
 
 /** Distinguishes a request that was never sent from one that may have reached the server. */
-final class ConnectFailures {
+public final class ConnectFailures {
 
     private ConnectFailures() {}
 
     /** Returns whether the failure occurred while connecting, so that the request cannot have been executed. */
-    static boolean isConnectFailure(@Nullable Throwable failure) {
+    public static boolean isConnectFailure(@Nullable Throwable failure) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             if (cause instanceof ConnectException
                     || cause instanceof HttpConnectTimeoutException

@@ -22,13 +22,13 @@ import tools.jackson.databind.json.JsonMapper;
  * @param transaction the affected transaction, or null
  * @param holder the base URL of the instance that would accept the request, or null
  */
-record ProblemResponse(
+public record ProblemResponse(
         ProblemType type,
         @Nullable String detail,
         @Nullable TransactionId transaction,
         @Nullable URI holder) {
 
-    private static final JsonMapper JSON = CoordinatorHttp.mapper();
+    private static final JsonMapper JSON = WireJson.apiMapper();
 
     /** Creates a problem that names no other instance. */
     public ProblemResponse(ProblemType type, @Nullable String detail, @Nullable TransactionId transaction) {
@@ -36,7 +36,7 @@ record ProblemResponse(
     }
 
     /** Returns the problem that corresponds to the exception. */
-    static ProblemResponse of(BranchRefusedException rejection) {
+    public static ProblemResponse of(BranchRefusedException rejection) {
         return new ProblemResponse(
                 rejection.type(),
                 rejection.getMessage(),

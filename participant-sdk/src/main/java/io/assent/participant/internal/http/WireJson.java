@@ -4,14 +4,25 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Holds the JSON mapper for the participant protocol, independent of the application's JSON configuration. */
-final class WireJson {
+/**
+ * Provides the JSON mappers for the participant protocol and the coordinators' API, independent of the application's
+ * JSON configuration.
+ */
+public final class WireJson {
 
     /** Ignores unknown fields and omits null ones. */
-    static final JsonMapper MAPPER = JsonMapper.builder()
+    public static final JsonMapper MAPPER = JsonMapper.builder()
             .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
             .changeDefaultPropertyInclusion(inclusion -> inclusion.withValueInclusion(JsonInclude.Include.NON_NULL))
             .build();
 
     private WireJson() {}
+
+    /** Creates a mapper for the API's JSON, which omits null fields. */
+    public static JsonMapper apiMapper() {
+        return JsonMapper.builder()
+                .changeDefaultPropertyInclusion(all -> all.withValueInclusion(JsonInclude.Include.NON_NULL))
+                .disable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
+                .build();
+    }
 }

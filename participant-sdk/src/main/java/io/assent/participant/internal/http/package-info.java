@@ -1,4 +1,4 @@
-/** Internal: HTTP clients, the participant endpoint, and the propagation of transactions in headers. */
+/** Internal: the security settings, JSON mappers and other support that the HTTP packages share. */
 @NullMarked
 package io.assent.participant.internal.http;
 

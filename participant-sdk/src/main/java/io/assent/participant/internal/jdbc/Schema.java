@@ -2,6 +2,7 @@ package io.assent.participant.internal.jdbc;
 
 import io.assent.participant.StartupRefusedException;
 import io.assent.participant.facts.Dialect;
+import io.assent.participant.internal.jdbc.sql.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
@@ -38,7 +39,7 @@ public enum Schema {
      *
      * @throws StartupRefusedException if the tables cannot be created or are missing
      */
-    void apply(DataSource dataSource, Dialect dialect) throws SQLException {
+    public void apply(DataSource dataSource, Dialect dialect) throws SQLException {
         apply(dataSource, dialect, BRANCH_TABLES);
     }
 

@@ -1,4 +1,4 @@
-/** Internal: branches in a relational database, the participant tables, and the built-in dialects. */
+/** Internal: the assembly of a participant's database, with its schema and its action journal. */
 @NullMarked
 package io.assent.participant.internal.jdbc;
 

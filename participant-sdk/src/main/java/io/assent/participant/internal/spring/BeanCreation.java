@@ -9,7 +9,7 @@ import java.util.Set;
  */
 final class BeanCreation {
 
-    static final String REQUEST_ENTRY = "io.assent.participant.internal.http.TransactionFilter";
+    static final String REQUEST_ENTRY = "io.assent.participant.internal.http.propagation.TransactionFilter";
 
     private static final String SINGLETON_REGISTRY =
             "org.springframework.beans.factory.support.DefaultSingletonBeanRegistry";

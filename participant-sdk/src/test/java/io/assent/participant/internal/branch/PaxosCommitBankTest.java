@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.assent.participant.initiator.DistributedTransactionTemplate;
-import io.assent.participant.internal.http.FakeAcceptor;
+import io.assent.participant.internal.http.peer.FakeAcceptor;
 import io.assent.protocol.AcceptorList;
 import io.assent.protocol.Member;
 import io.assent.protocol.Protocol;

@@ -39,10 +39,10 @@ public final class Gateway implements AutoCloseable {
     private final AtomicInteger calls = new AtomicInteger();
 
     /** Whether the {@code Assent-*} headers of responses are dropped. */
-    volatile boolean dropsAssentHeaders;
+    public volatile boolean dropsAssentHeaders;
 
     /** The status that replaces the service's response, or 0 to forward the response. */
-    volatile int errorStatus;
+    public volatile int errorStatus;
 
     /** Starts a gateway that forwards requests to these base URLs in turn. */
     public Gateway(String... targets) {

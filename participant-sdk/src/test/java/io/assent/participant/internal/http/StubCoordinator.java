@@ -32,10 +32,10 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /** An HTTP server that acts as a coordinator. It records requests and sends stubbed responses. */
-final class StubCoordinator implements AutoCloseable {
+public final class StubCoordinator implements AutoCloseable {
 
-    static final JsonMapper JSON = CoordinatorHttp.mapper();
-    static final TransactionId TRANSACTION = transaction(0);
+    public static final JsonMapper JSON = WireJson.apiMapper();
+    public static final TransactionId TRANSACTION = transaction(0);
 
     private static final String BEGIN = "/v1/transactions";
     private static final String ENLIST = "/v1/transactions/[0-9a-v]{40}/branches";
@@ -46,7 +46,7 @@ final class StubCoordinator implements AutoCloseable {
             wireMockConfig().dynamicPort().bindAddress("127.0.0.1").http2PlainDisabled(true));
     private final int port;
 
-    StubCoordinator() {
+    public StubCoordinator() {
         server.start();
         port = server.port();
     }
@@ -60,14 +60,14 @@ final class StubCoordinator implements AutoCloseable {
     }
 
     /** Starts a coordinator at which begin, enlist, commit and abort succeed. */
-    static StubCoordinator succeeding() {
+    public static StubCoordinator succeeding() {
         StubCoordinator coordinator = new StubCoordinator();
         coordinator.resetToSucceed();
         return coordinator;
     }
 
     /** Clears the recorded requests, and makes begin, enlist, commit and abort succeed. */
-    void resetToSucceed() {
+    public void resetToSucceed() {
         server.resetAll();
         onBegin(json(201, view("ACTIVE", null)));
         onEnlist(json(201, branch("any")));
@@ -76,11 +76,11 @@ final class StubCoordinator implements AutoCloseable {
     }
 
     /** An aborted transaction in which this participant is enlisted. */
-    static TransactionView aborted(String enlisted) {
+    public static TransactionView aborted(String enlisted) {
         return view("ABORTED", "ABORTED", List.of(), List.of(branch(enlisted)));
     }
 
-    static TransactionView view(String state, @Nullable String outcome, HeuristicView... heuristics) {
+    public static TransactionView view(String state, @Nullable String outcome, HeuristicView... heuristics) {
         return view(state, outcome, List.of(heuristics), List.of());
     }
 
@@ -89,7 +89,7 @@ final class StubCoordinator implements AutoCloseable {
     }
 
     /** The transaction, committed with the branches of these participants. */
-    static TransactionView committedWith(String... participants) {
+    public static TransactionView committedWith(String... participants) {
         return view(
                 "COMMITTED",
                 "COMMITTED",
@@ -118,58 +118,58 @@ final class StubCoordinator implements AutoCloseable {
                 null);
     }
 
-    static ResponseDefinitionBuilder json(int status, Object body) {
+    public static ResponseDefinitionBuilder json(int status, Object body) {
         return aResponse()
                 .withStatus(status)
                 .withHeader("Content-Type", "application/json")
                 .withBody(JSON.writeValueAsString(body));
     }
 
-    static ResponseDefinitionBuilder problem(ProblemType type) {
+    public static ResponseDefinitionBuilder problem(ProblemType type) {
         return problem(type, null, null);
     }
 
-    static ResponseDefinitionBuilder problem(
+    public static ResponseDefinitionBuilder problem(
             ProblemType type, @Nullable ReasonView reason, @Nullable TransactionView current) {
         ProblemView body = new ProblemView(
                 type.urn(), type.title(), type.status(), "do this next", null, null, reason, null, current, null);
         return json(type.status(), body).withHeader("Content-Type", "application/problem+json");
     }
 
-    URI url() {
+    public URI url() {
         return URI.create("http://127.0.0.1:" + port);
     }
 
-    WireMockServer server() {
+    public WireMockServer server() {
         return server;
     }
 
-    void onBegin(ResponseDefinitionBuilder response) {
+    public void onBegin(ResponseDefinitionBuilder response) {
         server.stubFor(post(urlEqualTo(BEGIN)).willReturn(response));
     }
 
-    void onEnlist(ResponseDefinitionBuilder response) {
+    public void onEnlist(ResponseDefinitionBuilder response) {
         server.stubFor(post(urlPathMatching(ENLIST)).willReturn(response));
     }
 
-    void onGet(ResponseDefinitionBuilder response) {
+    public void onGet(ResponseDefinitionBuilder response) {
         server.stubFor(get(urlPathMatching("/v1/transactions/[0-9a-v]{40}")).willReturn(response));
     }
 
-    void onCommit(ResponseDefinitionBuilder response) {
+    public void onCommit(ResponseDefinitionBuilder response) {
         server.stubFor(post(urlPathMatching(COMMIT)).willReturn(response));
     }
 
-    void onAbort(ResponseDefinitionBuilder response) {
+    public void onAbort(ResponseDefinitionBuilder response) {
         server.stubFor(post(urlPathMatching(ABORT)).willReturn(response));
     }
 
-    void onAnything(ResponseDefinitionBuilder response) {
+    public void onAnything(ResponseDefinitionBuilder response) {
         server.stubFor(any(anyUrl()).atPriority(1).willReturn(response));
     }
 
     /** Every request so far, as {@code begin}, {@code branches}, {@code commit}, {@code abort} or method and path. */
-    List<String> requests() {
+    public List<String> requests() {
         return server.getAllServeEvents().stream()
                 .map(ServeEvent::getRequest)
                 .sorted(Comparator.comparing(LoggedRequest::getLoggedDate))
@@ -185,20 +185,20 @@ final class StubCoordinator implements AutoCloseable {
         return url.equals(BEGIN) ? "begin" : url.substring(url.lastIndexOf('/') + 1);
     }
 
-    JsonNode beginBody() {
+    public JsonNode beginBody() {
         return body(BEGIN);
     }
 
     /** The bodies of all enlistments so far, the latest one first. */
-    List<JsonNode> enlisted() {
+    public List<JsonNode> enlisted() {
         return bodies(ENLIST);
     }
 
-    JsonNode commitBody() {
+    public JsonNode commitBody() {
         return body(COMMIT);
     }
 
-    JsonNode abortBody() {
+    public JsonNode abortBody() {
         return body(ABORT);
     }
 

@@ -14,23 +14,23 @@ import java.util.Comparator;
 import java.util.List;
 
 /** An HTTP server that acts as a called service. It records requests and sends stubbed responses. */
-final class StubService implements AutoCloseable {
+public final class StubService implements AutoCloseable {
 
     private final WireMockServer server = new WireMockServer(
             wireMockConfig().dynamicPort().bindAddress("127.0.0.1").http2PlainDisabled(true));
     private final int port;
 
-    StubService() {
+    public StubService() {
         server.start();
         port = server.port();
     }
 
-    String url() {
+    public String url() {
         return "http://127.0.0.1:" + port;
     }
 
     /** Clears the recorded calls, and sends these responses in order. The last response repeats. */
-    void respond(ResponseDefinitionBuilder... responses) {
+    public void respond(ResponseDefinitionBuilder... responses) {
         server.resetAll();
         for (int i = 0; i < responses.length; i++) {
             String state = i == 0 ? Scenario.STARTED : "after " + i;
@@ -44,7 +44,7 @@ final class StubService implements AutoCloseable {
     }
 
     /** Responds to each call with 200 and the next of these {@code Assent-Branch} fields. */
-    void respondWithBranches(String... fields) {
+    public void respondWithBranches(String... fields) {
         ResponseDefinitionBuilder[] responses = new ResponseDefinitionBuilder[fields.length];
         for (int i = 0; i < fields.length; i++) {
             responses[i] = ok(fields[i]);
@@ -53,15 +53,15 @@ final class StubService implements AutoCloseable {
     }
 
     /** Responds to each call with 200 and no {@code Assent-Branch} field. */
-    void respondWithoutBranches() {
+    public void respondWithoutBranches() {
         respond(aResponse().withStatus(200));
     }
 
-    static ResponseDefinitionBuilder ok(String... branchLines) {
+    public static ResponseDefinitionBuilder ok(String... branchLines) {
         return aResponse().withStatus(200).withBody("done").withHeader("Assent-Branch", branchLines);
     }
 
-    List<LoggedRequest> calls() {
+    public List<LoggedRequest> calls() {
         return server.getAllServeEvents().stream()
                 .map(ServeEvent::getRequest)
                 .sorted(Comparator.comparing(LoggedRequest::getLoggedDate))

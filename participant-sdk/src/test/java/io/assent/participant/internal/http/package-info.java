@@ -1,4 +1,4 @@
-/** Tests of the HTTP clients, the participant endpoint and propagation. */
+/** Stub servers for the tests of the HTTP packages. */
 @NullMarked
 package io.assent.participant.internal.http;
 

@@ -3,6 +3,7 @@ package io.assent.participant.internal.jdbc;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.assent.participant.internal.jdbc.sql.Sql;
 import io.assent.participant.server.DatabaseServer;
 import io.assent.protocol.SystemTest;
 import java.sql.Connection;
@@ -32,7 +33,7 @@ class SchemaTest {
             other.setAutoCommit(false);
             create.execute("CREATE TABLE assent_branch (fact VARCHAR(1))");
             Future<?> instance = threads.submit(() -> {
-                Schema.CREATE.apply(database, new PostgresDialect());
+                Schema.CREATE.apply(database, RegisteredDialects.create("PostgresDialect"));
                 return null;
             });
             await().atMost(Duration.ofMinutes(1)).until(this::isASessionWaitingForALock);

@@ -1,4 +1,4 @@
-/** Tests of branches and participant tables on each database engine. */
+/** Tests of the schema, and support for the tests of the JDBC packages. */
 @NullMarked
 package io.assent.participant.internal.jdbc;
 

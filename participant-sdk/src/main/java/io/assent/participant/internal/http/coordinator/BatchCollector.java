@@ -1,0 +1,135 @@
+package io.assent.participant.internal.http.coordinator;
+
+import io.assent.protocol.api.BatchAnswer;
+import io.assent.protocol.api.BatchRequest;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
+
+/**
+ * Queues the requests for one coordinator and decides when they form a batch. Each calling thread has at most one
+ * request queued. Many callers may add requests, and one sender at a time takes them.
+ *
+ * <p>A batch is sent once it holds the requests of half the callers, so that one half is processed while the other
+ * accumulates. The sender lingers no longer than recent batches took to arrive. That time is short for an idle
+ * coordinator and longer for a busy one, which benefits most from batching.
+ */
+final class BatchCollector {
+
+    /** Up to this many concurrent requests are sent individually. */
+    private static final int BATCHING_THRESHOLD = 4;
+
+    /** The maximum batch size that a coordinator accepts. */
+    private static final int MAX_BATCH_SIZE = 256;
+
+    private static final long MAX_LINGER_NANOS = Duration.ofMillis(10).toNanos();
+
+    private final AtomicInteger callers = new AtomicInteger();
+
+    /** The peak number of concurrent callers since the last batch. Callers that were just served will return. */
+    private final AtomicInteger peak = new AtomicInteger();
+
+    private final ReentrantLock lock = new ReentrantLock();
+    private final Condition filled = lock.newCondition();
+    private final Queue<PendingRequest> completions = new ArrayDeque<>();
+    private final Queue<PendingRequest> begins = new ArrayDeque<>();
+    private boolean sending;
+
+    /** Accessed only by the sender. */
+    private long lingerNanos;
+
+    /** A request that awaits its response. An empty response means that it must be resent individually. */
+    record PendingRequest(BatchRequest.Item item, CompletableFuture<Optional<BatchAnswer>> response) {}
+
+    /** Counts a caller until it {@linkplain #leave leaves}, and returns whether there are enough for batching. */
+    boolean enter() {
+        return peak.accumulateAndGet(callers.incrementAndGet(), Math::max) > BATCHING_THRESHOLD;
+    }
+
+    void leave() {
+        callers.decrementAndGet();
+    }
+
+    /** Queues a request. Returns true if no sender is running, in which case the caller must start one. */
+    boolean add(PendingRequest request) {
+        lock.lock();
+        try {
+            queueOf(request).add(request);
+            if (isFilled()) {
+                filled.signal();
+            }
+            boolean first = !sending;
+            sending = true;
+            return first;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Removes the request of a caller that has given up, unless it has already been sent. */
+    void withdraw(PendingRequest request) {
+        lock.lock();
+        try {
+            queueOf(request).remove(request);
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /**
+     * Returns the next batch, with commits and aborts first because they hold locks. The sender must stop after an
+     * empty batch.
+     */
+    List<PendingRequest> next() {
+        lock.lock();
+        try {
+            linger();
+            List<PendingRequest> batch = new ArrayList<>();
+            while (batch.size() < MAX_BATCH_SIZE && size() > 0) {
+                batch.add(completions.isEmpty() ? begins.remove() : completions.remove());
+            }
+            sending = !batch.isEmpty();
+            if (sending) {
+                peak.set(callers.get());
+            }
+            return batch;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Records how long a batch took to reach the coordinator. */
+    void recordLatency(long nanos) {
+        lingerNanos += (Math.min(nanos, MAX_LINGER_NANOS) - lingerNanos) / 8;
+    }
+
+    private void linger() {
+        try {
+            long left = lingerNanos;
+            while (left > 0 && size() > 0 && !isFilled()) {
+                left = filled.awaitNanos(left);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private boolean isFilled() {
+        return size() >= Math.min(MAX_BATCH_SIZE, peak.get() / 2);
+    }
+
+    private int size() {
+        return completions.size() + begins.size();
+    }
+
+    private Queue<PendingRequest> queueOf(PendingRequest request) {
+        return request.item().begin() == null ? completions : begins;
+    }
+}

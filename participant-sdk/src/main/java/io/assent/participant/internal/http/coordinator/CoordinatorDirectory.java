@@ -1,0 +1,175 @@
+package io.assent.participant.internal.http.coordinator;
+
+import io.assent.participant.Deadline;
+import io.assent.protocol.api.ClusterView;
+import java.net.URI;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/**
+ * Tracks the known coordinators and the order in which to try them.
+ *
+ * <p>Only configured coordinators, and the cluster nodes that they report, are ever contacted. A URL in a header is
+ * only a hint that selects among them.
+ */
+final class CoordinatorDirectory {
+
+    /** The key of the leader that begins transactions without an idempotency key. Group numbers start at 0. */
+    static final int ANY_GROUP = -1;
+
+    /** The key of the leader that last began a transaction with an idempotency key. */
+    static final int KEYED = -2;
+
+    private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(30);
+    private static final Pattern HTTP = Pattern.compile("(?i)https?");
+
+    private final List<URI> configured;
+    private final Map<Integer, URI> leaders = new ConcurrentHashMap<>();
+    private final Set<URI> unreachable = ConcurrentHashMap.newKeySet();
+    private final AtomicInteger rotation = new AtomicInteger();
+    private volatile Set<URI> published = Set.of();
+    private volatile Deadline nextRefresh = Deadline.in(Duration.ZERO);
+    private volatile ContactStatus contact = ContactStatus.NONE;
+
+    CoordinatorDirectory(List<URI> configured) {
+        this.configured =
+                configured.stream().map(CoordinatorDirectory::base).distinct().toList();
+    }
+
+    /** Returns the URL without trailing slashes, so that equivalent URLs compare equal. */
+    static URI base(URI url) {
+        return URI.create(url.toString().replaceAll("/+$", ""));
+    }
+
+    List<URI> configured() {
+        return configured;
+    }
+
+    /** Returns the configured coordinators and the nodes that they have reported. */
+    List<URI> known() {
+        List<URI> all = new ArrayList<>(configured);
+        all.addAll(published);
+        return all;
+    }
+
+    /**
+     * Returns all coordinators: the group's last known leader, the configured ones in round-robin order, and the
+     * discovered ones. Unreachable ones other than the leader come last, because their connect timeouts could use up a
+     * request's deadline.
+     */
+    List<URI> inOrder(int group) {
+        Set<URI> order = new LinkedHashSet<>();
+        URI leader = leaders.get(group);
+        if (leader != null) {
+            order.add(leader);
+        }
+        int first = Math.floorMod(rotation.getAndIncrement(), configured.size());
+        order.addAll(configured.subList(first, configured.size()));
+        order.addAll(configured.subList(0, first));
+        order.addAll(published);
+        for (URI coordinator : unreachable) {
+            if (!coordinator.equals(leader) && order.remove(coordinator)) {
+                order.add(coordinator);
+            }
+        }
+        return new ArrayList<>(order);
+    }
+
+    /** Records a group's leader if it is a known coordinator, and returns whether it is. */
+    boolean recordLeader(int group, URI coordinator) {
+        URI base = base(coordinator);
+        boolean known = isKnown(base);
+        if (known) {
+            leaders.put(group, base);
+        }
+        return known;
+    }
+
+    /** Records that a coordinator has served a request as the leader, unless another has been selected meanwhile. */
+    void confirmLeader(int group, URI coordinator) {
+        leaders.putIfAbsent(group, coordinator);
+    }
+
+    /**
+     * Selects the leader of a random group for transactions without a key. A leader begins them in its own groups, so
+     * the load would otherwise never reach new groups. One node at a time keeps this service's batches full.
+     */
+    void selectRandomLeader(ClusterView cluster) {
+        if (cluster.groups().size() > 1) {
+            String leader = cluster.groups()
+                    .get(ThreadLocalRandom.current().nextInt(cluster.groups().size()))
+                    .leader();
+            cluster.nodes().stream()
+                    .filter(node -> node.id().equals(leader))
+                    .flatMap(node -> CoordinatorHttp.url(node.url()).stream())
+                    .filter(url -> !unreachable.contains(base(url)))
+                    .forEach(url -> recordLeader(ANY_GROUP, url));
+        }
+    }
+
+    private boolean isKnown(URI coordinator) {
+        return configured.contains(coordinator) || published.contains(coordinator);
+    }
+
+    /** Records whether the last attempt to connect to a coordinator succeeded. */
+    void recordReachable(URI coordinator, boolean reachable) {
+        if (reachable) {
+            unreachable.remove(coordinator);
+        } else {
+            unreachable.add(coordinator);
+        }
+    }
+
+    /** Records that a coordinator failed to respond for the group, so that it is no longer tried first as leader. */
+    void forgetLeader(int group, URI coordinator) {
+        leaders.remove(group, base(coordinator));
+    }
+
+    /** Returns the availability observed across all requests. */
+    ContactStatus contact() {
+        return contact;
+    }
+
+    /** Records that a coordinator has served a request or rejected it permanently. */
+    void recordSuccess() {
+        contact = ContactStatus.succeeded();
+    }
+
+    /** Records that no coordinator could serve a request. */
+    void recordFailure(String error) {
+        contact = contact.failed(error);
+    }
+
+    /** Replaces the discovered nodes with those that the cluster has reported, and forgets all others. */
+    void updatePublished(List<ClusterView.Node> nodes) {
+        Set<URI> others = nodes.stream()
+                .flatMap(node -> CoordinatorHttp.url(node.url()).stream())
+                .filter(url -> url.getHost() != null
+                        && HTTP.matcher(String.valueOf(url.getScheme())).matches())
+                .map(CoordinatorDirectory::base)
+                .collect(Collectors.toCollection(LinkedHashSet::new));
+        configured.forEach(others::remove);
+        published = Set.copyOf(others);
+        leaders.values().removeIf(leader -> !isKnown(leader));
+        unreachable.removeIf(coordinator -> !isKnown(coordinator));
+        nextRefresh = Deadline.in(REFRESH_INTERVAL);
+    }
+
+    /** Returns whether the node list is due for a refresh, and if so starts the next refresh interval. */
+    boolean mayRefresh() {
+        boolean due = nextRefresh.isOver();
+        if (due) {
+            nextRefresh = Deadline.in(REFRESH_INTERVAL);
+        }
+        return due;
+    }
+}

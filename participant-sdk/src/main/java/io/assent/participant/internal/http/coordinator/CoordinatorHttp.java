@@ -1,0 +1,277 @@
+package io.assent.participant.internal.http.coordinator;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.assent.participant.CoordinatorClient;
+import io.assent.participant.CoordinatorRefusedException;
+import io.assent.participant.Deadline;
+import io.assent.participant.internal.http.ClientSecurity;
+import io.assent.participant.internal.http.WireJson;
+import io.assent.protocol.api.BeginRequest;
+import io.assent.protocol.api.Headers;
+import io.assent.protocol.api.ProblemType;
+import io.assent.protocol.api.ProblemView;
+import io.assent.protocol.api.TransactionView;
+import io.assent.transport.Tls;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+import org.springframework.http.HttpHeaders;
+import org.springframework.http.HttpMethod;
+import org.springframework.http.HttpStatus;
+import org.springframework.http.HttpStatusCode;
+import org.springframework.http.MediaType;
+import org.springframework.util.StringUtils;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.json.JsonMapper;
+
+/** Sends a single request to one coordinator and interprets the response. Never retries. */
+final class CoordinatorHttp {
+
+    private static final JsonMapper JSON = WireJson.apiMapper();
+
+    /** The additional time allowed for the body of a response, beyond the request timeout. */
+    private static final Duration BODY_GRACE_PERIOD = Duration.ofMillis(500);
+
+    private final HttpClient plain;
+    private final HttpClient secure;
+    private final ClientSecurity security;
+    private final Duration requestTimeout;
+
+    /**
+     * Creates a client with its own connections.
+     *
+     * @param connectTimeout the timeout for establishing a connection
+     * @param requestTimeout the timeout for receiving the response headers
+     */
+    CoordinatorHttp(ClientSecurity security, Duration connectTimeout, Duration requestTimeout) {
+        // Response handlers never block, and a thread handoff costs more than reading the response. Only TLS benefits
+        // from several threads.
+        this(
+                builder(security.tls(), connectTimeout).executor(Runnable::run).build(),
+                builder(security.tls(), connectTimeout).build(),
+                security,
+                requestTimeout);
+    }
+
+    private CoordinatorHttp(HttpClient plain, HttpClient secure, ClientSecurity security, Duration requestTimeout) {
+        this.plain = plain;
+        this.secure = secure;
+        this.security = security;
+        this.requestTimeout = requestTimeout;
+    }
+
+    private static HttpClient.Builder builder(Tls tls, Duration connectTimeout) {
+        // No h2c upgrade: it costs a round trip on clear text and buys nothing here.
+        return tls.httpClient().version(HttpClient.Version.HTTP_1_1).connectTimeout(connectTimeout);
+    }
+
+    private HttpClient client(URI url) {
+        return "https".equalsIgnoreCase(url.getScheme()) ? secure : plain;
+    }
+
+    /** Returns a client that shares these connections but uses the given request timeout. */
+    CoordinatorHttp withTimeout(Duration requestTimeout) {
+        return new CoordinatorHttp(plain, secure, security, requestTimeout);
+    }
+
+    /**
+     * Posts a JSON body asynchronously.
+     *
+     * @param response handles the response as it arrives
+     */
+    <T> CompletableFuture<HttpResponse<T>> post(URI url, byte[] json, HttpResponse.BodyHandler<T> response) {
+        CompletableFuture<HttpResponse<T>> exchange =
+                client(url).sendAsync(request(HttpMethod.POST, url, json), response);
+        CompletableFuture<?> unused =
+                exchange.whenComplete((result, failure) -> security.tls().logIfHandshakeFailed(url, failure));
+        return exchange;
+    }
+
+    private HttpRequest request(HttpMethod method, URI url, byte @Nullable [] json) {
+        HttpRequest.Builder request =
+                HttpRequest.newBuilder(url).timeout(requestTimeout).header(HttpHeaders.ACCEPT, MediaType.ALL_VALUE);
+        if (json != null) {
+            request.header(HttpHeaders.CONTENT_TYPE, MediaType.APPLICATION_JSON_VALUE);
+        }
+        security.headers().forEach(request::header);
+        return request.method(method.name(), json == null ? BodyPublishers.noBody() : BodyPublishers.ofByteArray(json))
+                .build();
+    }
+
+    /** Returns the timeout for receiving the response headers. */
+    Duration requestTimeout() {
+        return requestTimeout;
+    }
+
+    /**
+     * A final response.
+     *
+     * @param body the parsed body
+     * @param leader the group's leader, if the response names it
+     */
+    record Response<T>(T body, Optional<URI> leader) {
+
+        static <T> Response<T> of(T body) {
+            return new Response<>(body, Optional.empty());
+        }
+
+        /** Returns a copy with another body. */
+        <U> Response<U> as(U other) {
+            return new Response<>(other, leader);
+        }
+    }
+
+    /**
+     * Sends a request once.
+     *
+     * @param body the object to send as JSON, or null
+     * @throws NoResponseException if there is no response, or a retry may give a different one
+     * @throws CoordinatorRefusedException if the coordinator rejects the request permanently
+     */
+    <T> Response<T> send(HttpMethod method, URI url, @Nullable Object body, Class<T> type) {
+        HttpRequest request = request(method, url, body == null ? null : JSON.writeValueAsBytes(body));
+        return read(exchange(request), type);
+    }
+
+    /** Sends a begin request with an idempotency key once. */
+    Response<CoordinatorClient.KeyedBegin> begin(URI url, BeginRequest body, String key) {
+        HttpRequest request = HttpRequest.newBuilder(
+                        request(HttpMethod.POST, url, JSON.writeValueAsBytes(body)), (name, value) -> true)
+                .header(Headers.IDEMPOTENCY_KEY, key)
+                .build();
+        Received received = exchange(request);
+        Response<TransactionView> begun = read(received, TransactionView.class);
+        return begun.as(new CoordinatorClient.KeyedBegin(
+                begun.body(), received.head().statusCode() == HttpStatus.CREATED.value()));
+    }
+
+    private record Received(HttpResponse<?> head, String body) {}
+
+    /** Blocks, because an asynchronous request completes on the common pool, which the application may keep busy. */
+    private Received exchange(HttpRequest request) {
+        URI url = request.uri();
+        Deadline until = Deadline.in(requestTimeout.plus(BODY_GRACE_PERIOD));
+        try {
+            HttpResponse<CompletableFuture<byte[]>> response = client(url).send(request, head -> new PendingBody());
+            try {
+                return new Received(response, new String(await(response.body(), until.left(), url.toString()), UTF_8));
+            } finally {
+                response.body().cancel(false);
+            }
+        } catch (IOException | IllegalArgumentException e) {
+            security.tls().logIfHandshakeFailed(url, e);
+            throw new NoResponseException(url + ": " + e, Duration.ZERO, e);
+        } catch (InterruptedException e) {
+            throw interrupted(url.toString(), e);
+        }
+    }
+
+    /**
+     * Waits for the response from the given URL.
+     *
+     * @throws NoResponseException if the request fails or times out
+     */
+    static <T> T await(CompletableFuture<T> response, Duration timeout, String url) {
+        try {
+            return response.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+        } catch (TimeoutException e) {
+            throw new NoResponseException(url + ": the request timed out", Duration.ZERO, e);
+        } catch (ExecutionException e) {
+            throw new NoResponseException(url + ": " + e.getCause(), Duration.ZERO, e.getCause());
+        } catch (InterruptedException e) {
+            throw interrupted(url, e);
+        }
+    }
+
+    private static NoResponseException interrupted(String url, InterruptedException cause) {
+        Thread.currentThread().interrupt();
+        return new NoResponseException(url + ": the thread was interrupted", Duration.ZERO, cause);
+    }
+
+    private static <T> Response<T> read(Received received, Class<T> type) {
+        HttpResponse<?> response = received.head();
+        if (!HttpStatusCode.valueOf(response.statusCode()).is2xxSuccessful()) {
+            throw toException(
+                    HttpMethod.valueOf(response.request().method()),
+                    response.uri(),
+                    problem(received),
+                    header(response, HttpHeaders.RETRY_AFTER));
+        }
+        T body = body(received, type);
+        if (body == null) {
+            throw new NoResponseException(response.uri() + ": empty response", Duration.ZERO, null);
+        }
+        return new Response<>(body, url(header(response, Headers.LEADER)));
+    }
+
+    private static <T> @Nullable T body(Received received, Class<T> type) {
+        try {
+            return received.body().isEmpty() ? null : JSON.readValue(received.body(), type);
+        } catch (JacksonException e) {
+            throw new NoResponseException(received.head().uri() + ": unreadable response", Duration.ZERO, e);
+        }
+    }
+
+    private static @Nullable String header(HttpResponse<?> response, String name) {
+        return response.headers().firstValue(name).orElse(null);
+    }
+
+    /**
+     * Translates a problem response into an exception.
+     *
+     * @param retryAfter the response's retry delay in seconds, or null
+     * @return a {@link CoordinatorRefusedException} if the rejection is permanent, otherwise a
+     *     {@link NoResponseException}
+     */
+    static RuntimeException toException(HttpMethod method, URI url, ProblemView problem, @Nullable String retryAfter) {
+        ProblemType type = ProblemType.ofUrn(problem.type()).orElse(null);
+        String message = url + ": status " + problem.status() + ", " + problem.detail();
+        if (type == ProblemType.OVERLOADED) {
+            return NoResponseException.overloaded(message, duration(retryAfter));
+        }
+        return type != null && HttpStatusCode.valueOf(problem.status()).is4xxClientError()
+                ? new CoordinatorRefusedException(method + " " + url.getPath(), problem.status(), problem)
+                : new NoResponseException(message, duration(retryAfter), null);
+    }
+
+    private static ProblemView problem(Received received) {
+        HttpResponse<?> response = received.head();
+        if (StringUtils.startsWithIgnoreCase(
+                header(response, HttpHeaders.CONTENT_TYPE), MediaType.APPLICATION_PROBLEM_JSON_VALUE)) {
+            ProblemView problem = body(received, ProblemView.class);
+            if (problem != null && problem.type() != null) {
+                return problem;
+            }
+        }
+        String detail = "the response is not from Assent. Check that this is the base URL of a coordinator";
+        return ProblemView.blank(response.statusCode(), "Status " + response.statusCode(), detail, null);
+    }
+
+    /** Parses a URL reported by a coordinator. Returns empty if it is absent or malformed. */
+    static Optional<URI> url(@Nullable String text) {
+        try {
+            return text == null ? Optional.empty() : Optional.of(URI.create(text.trim()));
+        } catch (IllegalArgumentException e) {
+            return Optional.empty();
+        }
+    }
+
+    private static Duration duration(@Nullable String seconds) {
+        try {
+            return seconds == null ? Duration.ZERO : Duration.ofSeconds(Integer.parseUnsignedInt(seconds.trim()));
+        } catch (NumberFormatException e) {
+            return Duration.ZERO;
+        }
+    }
+}

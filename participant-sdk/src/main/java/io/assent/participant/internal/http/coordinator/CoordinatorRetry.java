@@ -1,0 +1,150 @@
+package io.assent.participant.internal.http.coordinator;
+
+import io.assent.participant.Deadline;
+import java.net.URI;
+import java.time.Duration;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.springframework.core.retry.RetryException;
+import org.springframework.core.retry.RetryPolicy;
+import org.springframework.core.retry.RetryTemplate;
+import org.springframework.core.retry.Retryable;
+import org.springframework.transaction.TransactionException;
+import org.springframework.util.backoff.BackOff;
+import org.springframework.util.backoff.BackOffExecution;
+import org.springframework.util.backoff.ExponentialBackOff;
+
+/**
+ * Tries a request at each coordinator in turn, and retries with exponential backoff until one responds or the deadline
+ * expires. Use it only for requests that are safe to retry.
+ */
+final class CoordinatorRetry<T> implements Retryable<T> {
+
+    private static final Duration INITIAL_BACKOFF = Duration.ofMillis(50);
+    private static final Duration MAX_BACKOFF = Duration.ofSeconds(1);
+    private static final Duration JITTER = Duration.ofMillis(25);
+
+    private final CoordinatorDirectory coordinators;
+    private final int group;
+    private final Limits limits;
+    private final Function<URI, T> request;
+    private Duration retryAfter = Duration.ZERO;
+
+    /** The deadline that applies while no coordinator accepts connections, or null while one does. */
+    private @Nullable Deadline unreachableDeadline;
+
+    /**
+     * The limits on retrying.
+     *
+     * @param until the overall deadline
+     * @param unreachableTimeout how long to keep retrying while no coordinator accepts a connection
+     */
+    record Limits(Deadline until, Duration unreachableTimeout) {
+
+        /** Returns limits that retry until the deadline in all cases, for requests whose result is essential. */
+        static Limits until(Deadline until) {
+            return new Limits(until, until.left());
+        }
+    }
+
+    private CoordinatorRetry(CoordinatorDirectory coordinators, int group, Limits limits, Function<URI, T> request) {
+        this.coordinators = coordinators;
+        this.group = group;
+        this.limits = limits;
+        this.request = request;
+    }
+
+    /**
+     * Executes the request at least once.
+     *
+     * @param request sends the request to one coordinator. It throws {@link NoResponseException} to be retried.
+     *     Any other exception is final
+     * @throws NoResponseException the last failure, if no coordinator responded in time
+     */
+    static <T> T call(CoordinatorDirectory coordinators, int group, Limits limits, Function<URI, T> request) {
+        CoordinatorRetry<T> round = new CoordinatorRetry<>(coordinators, group, limits, request);
+        RetryPolicy policy = RetryPolicy.builder()
+                .includes(NoResponseException.class)
+                .backOff(round.backOff())
+                .build();
+        try {
+            return new RetryTemplate(policy).execute(round);
+        } catch (RetryException e) {
+            if (e.getLastException() instanceof RuntimeException last) {
+                throw last;
+            }
+            throw new NoResponseException("the thread was interrupted", Duration.ZERO, e);
+        }
+    }
+
+    /** Runs one round, which tries each coordinator once without pausing. */
+    @Override
+    public T execute() {
+        Deadline deadlineIfUnreachable = Deadline.in(limits.unreachableTimeout());
+        boolean anyReachable = false;
+        boolean pending = false;
+        NoResponseException last = null;
+        for (URI coordinator : coordinators.inOrder(group)) {
+            if (last != null && limits.until().isOver()) {
+                break;
+            }
+            try {
+                T response = request.apply(coordinator);
+                coordinators.recordReachable(coordinator, true);
+                coordinators.recordSuccess();
+                return response;
+            } catch (NoResponseException e) {
+                coordinators.recordReachable(coordinator, !e.isUnreachable());
+                anyReachable |= !e.isUnreachable();
+                pending |= e.isPending();
+                last = e;
+                if (e.isOverloaded()) {
+                    break; // The others would forward it to the same leader and add to its load.
+                }
+                coordinators.forgetLeader(group, coordinator);
+            } catch (TransactionException e) {
+                coordinators.recordSuccess();
+                throw e;
+            }
+        }
+        if (last == null) {
+            throw new IllegalStateException("The list of coordinators is empty");
+        }
+        recordContact(last, pending);
+        if (anyReachable) {
+            unreachableDeadline = null;
+        } else if (unreachableDeadline == null) {
+            unreachableDeadline = deadlineIfUnreachable;
+        }
+        retryAfter = last.retryAfter();
+        throw last;
+    }
+
+    /** Records the result of a failed round. An interrupted round says nothing about the coordinators. */
+    private void recordContact(NoResponseException last, boolean pending) {
+        if (pending) {
+            coordinators.recordSuccess();
+        } else if (!Thread.currentThread().isInterrupted()) {
+            coordinators.recordFailure(String.valueOf(last.getMessage()));
+        }
+    }
+
+    private BackOff backOff() {
+        ExponentialBackOff exponential = new ExponentialBackOff(INITIAL_BACKOFF.toMillis(), 2);
+        exponential.setMaxInterval(MAX_BACKOFF.toMillis());
+        exponential.setJitter(JITTER.toMillis());
+        return () -> {
+            BackOffExecution execution = exponential.start();
+            return () -> {
+                long millis = Math.max(execution.nextBackOff(), retryAfter.toMillis());
+                return isExhausted()
+                        ? BackOffExecution.STOP
+                        : Math.min(millis, limits.until().left().toMillis() + 1);
+            };
+        };
+    }
+
+    private boolean isExhausted() {
+        return limits.until().isOver() || unreachableDeadline != null && unreachableDeadline.isOver();
+    }
+}

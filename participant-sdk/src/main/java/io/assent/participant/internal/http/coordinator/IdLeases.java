@@ -1,0 +1,170 @@
+package io.assent.participant.internal.http.coordinator;
+
+import io.assent.participant.CoordinatorRefusedException;
+import io.assent.participant.Deadline;
+import io.assent.protocol.Protocol;
+import io.assent.protocol.TransactionId;
+import io.assent.protocol.api.BeginRequest;
+import io.assent.protocol.api.LeaseRequest;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Leases transaction IDs in the background while the service begins many transactions, so that a begin needs no
+ * request.
+ *
+ * <p>A caller never waits for a lease. If no ID is at hand, for example because the coordinators are of a release
+ * without leases, it sends an ordinary begin request. This class is thread-safe.
+ */
+final class IdLeases {
+
+    /** The number of distinct combinations of name, protocol and timeout for which IDs are leased. */
+    private static final int MAX_KINDS = 64;
+
+    private static final Duration EXPIRY_CHECK_INTERVAL = Duration.ofMillis(100);
+    private static final Duration PAUSE_AFTER_FAILURE = Duration.ofSeconds(1);
+    private static final Duration PAUSE_AFTER_REJECTION = Duration.ofMinutes(1);
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
+    private static final Logger LOG = LoggerFactory.getLogger(IdLeases.class);
+
+    /** The requests to the coordinators. */
+    interface Requests {
+        List<TransactionId> lease(LeaseRequest request, Deadline until);
+
+        void release(List<TransactionId> unused, Deadline until);
+    }
+
+    private final Requests requests;
+    private final LongSupplier clock;
+    private final Map<BeginRequest, Kind> kinds = new ConcurrentHashMap<>();
+    private volatile boolean closed;
+
+    /** Creates an instance whose clock returns nanoseconds. */
+    IdLeases(Requests requests, LongSupplier clock) {
+        this.requests = requests;
+        this.clock = clock;
+    }
+
+    /** Returns the ID of a transaction that has been begun with an equal request, if one is at hand. */
+    Optional<TransactionId> take(BeginRequest request) {
+        // A planned change of leader cannot pass on an active Paxos Commit transaction.
+        if (Protocol.PAXOS_COMMIT.name().equals(request.protocol())) {
+            return Optional.empty();
+        }
+        long now = clock.getAsLong();
+        Kind kind = kinds.get(request);
+        if (kind == null) {
+            kinds.values().removeIf(other -> other.pool.isIdle(now));
+            if (kinds.size() >= MAX_KINDS) {
+                return Optional.empty();
+            }
+            kind = kinds.computeIfAbsent(request, key -> new Kind(key, now));
+        }
+        return kind.take(now);
+    }
+
+    /** Stops leasing, and waits a limited time until the unused IDs have been released. */
+    void close() {
+        closed = true;
+        Deadline until = Deadline.in(CLOSE_TIMEOUT);
+        try {
+            for (Kind kind : kinds.values()) {
+                Thread thread = kind.thread;
+                if (thread != null) {
+                    thread.join(until.left());
+                }
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /**
+     * One pool, and the thread that refills it and releases its expired IDs. The thread ends when the pool is empty.
+     */
+    private final class Kind {
+        private final BeginRequest request;
+        private final LeasePool pool;
+        private final AtomicBoolean running = new AtomicBoolean();
+        private volatile @Nullable Thread thread;
+        private volatile long pausedUntil;
+
+        Kind(BeginRequest request, long now) {
+            this.request = request;
+            this.pool = new LeasePool(now);
+            this.pausedUntil = now;
+        }
+
+        Optional<TransactionId> take(long now) {
+            Optional<TransactionId> id = pool.take(now);
+            if (shortfall(now) > 0) {
+                if (running.compareAndSet(false, true)) {
+                    thread = Thread.ofVirtual()
+                            .name("assent-leases")
+                            .inheritInheritableThreadLocals(false)
+                            .start(this::maintain);
+                } else {
+                    LockSupport.unpark(thread);
+                }
+            }
+            return id;
+        }
+
+        private int shortfall(long now) {
+            return closed || now - pausedUntil < 0 ? 0 : pool.shortfall();
+        }
+
+        private void maintain() {
+            try {
+                do {
+                    refill();
+                    pool.removeExpired(clock.getAsLong() + (closed ? LeaseRequest.DURATION.toNanos() : 0))
+                            .forEach(this::release);
+                    LockSupport.parkNanos(EXPIRY_CHECK_INTERVAL.toNanos());
+                } while (!pool.isEmpty() || shortfall(clock.getAsLong()) > 0);
+            } finally {
+                running.set(false);
+            }
+        }
+
+        private void refill() {
+            long requestedAt = clock.getAsLong();
+            int count = shortfall(requestedAt);
+            if (count == 0) {
+                return;
+            }
+            try {
+                pool.add(
+                        requests.lease(new LeaseRequest(request, count), Deadline.in(LeaseRequest.DURATION)),
+                        requestedAt);
+                if (clock.getAsLong() - requestedAt > LeaseRequest.DURATION.toNanos() / 2) {
+                    pause(PAUSE_AFTER_FAILURE); // Most IDs would expire unused, which adds to the coordinator's load.
+                }
+            } catch (RuntimeException e) {
+                LOG.debug("Failed to lease transaction IDs. Transactions begin with a request each.", e);
+                pause(e instanceof CoordinatorRefusedException ? PAUSE_AFTER_REJECTION : PAUSE_AFTER_FAILURE);
+            }
+        }
+
+        private void pause(Duration duration) {
+            pausedUntil = clock.getAsLong() + duration.toNanos();
+        }
+
+        private void release(List<TransactionId> unused) {
+            try {
+                requests.release(unused, Deadline.in(PAUSE_AFTER_FAILURE));
+            } catch (RuntimeException e) {
+                LOG.debug("Failed to release {} leased transactions. They abort at their deadline.", unused.size(), e);
+            }
+        }
+    }
+}

@@ -1,0 +1,63 @@
+package io.assent.participant.internal.http.coordinator;
+
+import io.assent.participant.internal.http.ConnectFailures;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/** Signals that a coordinator did not respond or returned a transient error. Retry at the same or another node. */
+final class NoResponseException extends RuntimeException {
+
+    private final Duration retryAfter;
+    private final Kind kind;
+
+    private enum Kind {
+        FAILED,
+        PENDING,
+        OVERLOADED
+    }
+
+    /**
+     * Creates the exception.
+     *
+     * @param message which coordinator was contacted, and what happened
+     * @param retryAfter the delay that the coordinator requested, or zero if it requested none
+     * @param cause the underlying failure, or null
+     */
+    NoResponseException(String message, Duration retryAfter, @Nullable Throwable cause) {
+        this(message, retryAfter, cause, Kind.FAILED);
+    }
+
+    private NoResponseException(String message, Duration retryAfter, @Nullable Throwable cause, Kind kind) {
+        super(message, cause);
+        this.retryAfter = retryAfter;
+        this.kind = kind;
+    }
+
+    /** Creates an exception for a request that the coordinator is still processing. */
+    static NoResponseException pending(String message) {
+        return new NoResponseException(message, Duration.ZERO, null, Kind.PENDING);
+    }
+
+    /** Creates an exception for a request that an overloaded coordinator did not execute. */
+    static NoResponseException overloaded(String message, Duration retryAfter) {
+        return new NoResponseException(message, retryAfter, null, Kind.OVERLOADED);
+    }
+
+    boolean isOverloaded() {
+        return kind == Kind.OVERLOADED;
+    }
+
+    Duration retryAfter() {
+        return retryAfter;
+    }
+
+    /** Returns whether the coordinator is healthy and only needs more time. */
+    boolean isPending() {
+        return kind == Kind.PENDING;
+    }
+
+    /** Returns whether connecting failed. A coordinator that is starting or has no leader still accepts connections. */
+    boolean isUnreachable() {
+        return ConnectFailures.isConnectFailure(getCause());
+    }
+}

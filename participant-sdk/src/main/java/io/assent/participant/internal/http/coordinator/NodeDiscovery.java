@@ -1,0 +1,105 @@
+package io.assent.participant.internal.http.coordinator;
+
+import io.assent.participant.CoordinatorRefusedException;
+import io.assent.participant.Deadline;
+import io.assent.protocol.api.ClusterView;
+import java.net.URI;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.http.HttpMethod;
+
+/**
+ * Refreshes the list of the cluster's nodes, and detects that the configured addresses no longer lead to any of them.
+ * Discovered nodes are kept only in memory, so such a service works until it is restarted.
+ */
+final class NodeDiscovery {
+
+    private static final Duration LOG_INTERVAL = Duration.ofMinutes(10);
+    private static final int MAX_SUGGESTED_NODES = 5;
+    private static final Logger LOG = LoggerFactory.getLogger(NodeDiscovery.class);
+
+    private final CoordinatorDirectory coordinators;
+    private final CoordinatorHttp http;
+    private volatile @Nullable String warning;
+    private volatile Deadline nextWarning = Deadline.in(Duration.ZERO);
+
+    NodeDiscovery(CoordinatorDirectory coordinators, CoordinatorHttp http) {
+        this.coordinators = coordinators;
+        this.http = http;
+    }
+
+    /** Returns a warning if only discovered nodes responded to the last refresh. */
+    Optional<String> warning() {
+        return Optional.ofNullable(warning);
+    }
+
+    /**
+     * Queries every configured address, and the discovered nodes only if none responds. Keeps the known nodes if no
+     * node reports any.
+     *
+     * @return the view of one node, or empty if none sent its view
+     */
+    Optional<ClusterView> refresh() {
+        List<ClusterView> views = new ArrayList<>();
+        boolean configuredResponds = false;
+        for (URI node : coordinators.configured()) {
+            configuredResponds |= query(node, views);
+        }
+        if (!configuredResponds) {
+            for (URI node : coordinators.inOrder(CoordinatorDirectory.ANY_GROUP)) {
+                if (!coordinators.configured().contains(node) && query(node, views)) {
+                    break;
+                }
+            }
+        }
+        if (!views.isEmpty()) {
+            // The lists are merged, because a node that is joining or cut off may report an outdated one.
+            coordinators.updatePublished(
+                    views.stream().flatMap(view -> view.nodes().stream()).toList());
+        }
+        if (configuredResponds || views.isEmpty()) {
+            warning = null;
+        } else {
+            warn(views.getFirst());
+        }
+        return views.stream().findFirst();
+    }
+
+    /** Adds a node's view to the list, and returns whether a coordinator responded, if only with a rejection. */
+    private boolean query(URI node, List<ClusterView> views) {
+        try {
+            views.add(http.send(HttpMethod.GET, URI.create(node + "/v1/cluster"), null, ClusterView.class)
+                    .body());
+        } catch (CoordinatorRefusedException e) {
+            LOG.debug("A coordinator refused to list the cluster's nodes: url={}", node, e);
+        } catch (NoResponseException e) {
+            LOG.debug("A coordinator did not list the cluster's nodes: url={}", node, e);
+            coordinators.recordReachable(node, !e.isUnreachable());
+            return e.isOverloaded();
+        }
+        coordinators.recordReachable(node, true);
+        return true;
+    }
+
+    private void warn(ClusterView cluster) {
+        String running = cluster.nodes().stream()
+                .filter(node -> "UP".equals(node.state()))
+                .map(ClusterView.Node::url)
+                .limit(MAX_SUGGESTED_NODES)
+                .collect(Collectors.joining(","));
+        String message = "No address in assent.coordinators responds: " + coordinators.configured()
+                + ". This service uses nodes that it has discovered, and could not reach the cluster after a restart."
+                + " Start a configured node, or set assent.coordinators=" + running;
+        warning = message;
+        if (nextWarning.isOver()) {
+            nextWarning = Deadline.in(LOG_INTERVAL);
+            LOG.warn("{}", message);
+        }
+    }
+}

@@ -1,0 +1,142 @@
+package io.assent.participant.internal.http.propagation;
+
+import io.assent.participant.TransactionContext;
+import io.assent.protocol.api.Headers;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.util.List;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import org.springframework.core.Ordered;
+import org.springframework.http.HttpHeaders;
+import org.springframework.http.HttpRequest;
+import org.springframework.http.HttpStatusCode;
+import org.springframework.http.client.ClientHttpRequestExecution;
+import org.springframework.http.client.ClientHttpRequestInterceptor;
+import org.springframework.http.client.ClientHttpResponse;
+import org.springframework.http.client.support.HttpRequestWrapper;
+import org.springframework.web.client.RestClient;
+
+/**
+ * Propagates the current transaction in calls of a {@code RestClient} or {@code RestTemplate}. It is the last
+ * interceptor, so that it sees every attempt of those before it.
+ */
+public final class PropagationInterceptor implements ClientHttpRequestInterceptor, Ordered {
+
+    /** The request attribute in which {@link RestClient} keeps the URI template. */
+    private static final String TEMPLATE = RestClient.class.getName() + ".uriTemplate";
+
+    private final Propagator propagator;
+
+    /** Creates an interceptor with its own {@link Propagator}. */
+    public PropagationInterceptor(List<URI> coordinators, BooleanSupplier acceptsVotes) {
+        this(new Propagator(coordinators, acceptsVotes));
+    }
+
+    /** Creates the interceptor. */
+    public PropagationInterceptor(Propagator propagator) {
+        this.propagator = propagator;
+    }
+
+    @Override
+    public int getOrder() {
+        return Ordered.LOWEST_PRECEDENCE;
+    }
+
+    @Override
+    public ClientHttpResponse intercept(HttpRequest request, byte[] body, ClientHttpRequestExecution execution)
+            throws IOException {
+        TransactionContext context = TransactionContext.current();
+        if (context == null) {
+            if (propagator.isUnpropagated()) {
+                request.getHeaders().set(Headers.UNPROPAGATED, "?1");
+            }
+            return execution.execute(request, body);
+        }
+        String template = request.getAttributes().get(TEMPLATE) instanceof String text ? text : null;
+        try (OutgoingCall call = propagator.start(context, request.getMethod().name(), request.getURI(), template)) {
+            return send(call, request, body, execution);
+        }
+    }
+
+    private static ClientHttpResponse send(
+            OutgoingCall call, HttpRequest request, byte[] body, ClientHttpRequestExecution execution)
+            throws IOException {
+        call.beforeSend(request.getHeaders());
+        ClientHttpResponse response;
+        try {
+            response = execution.execute(request, body);
+            if (!call.onResponse(response.getStatusCode().value(), response.getHeaders())) {
+                return response;
+            }
+        } catch (IOException | RuntimeException e) {
+            if (call.failsOver(e)) {
+                return send(call, new RedirectedRequest(request, call.uri()), body, execution);
+            }
+            call.onFailure(e);
+            throw e;
+        }
+        byte[] problem = response.getBody().readNBytes(ConflictResponse.MAX_BODY_BYTES);
+        if (!call.onConflict(problem)) {
+            return new BufferedResponse(response, problem);
+        }
+        response.close();
+        LockSupport.parkNanos(call.pause().toNanos());
+        return send(call, new RedirectedRequest(request, call.uri()), body, execution);
+    }
+
+    /** A request redirected to another instance of the service. */
+    private static final class RedirectedRequest extends HttpRequestWrapper {
+
+        private final URI uri;
+
+        RedirectedRequest(HttpRequest request, URI uri) {
+            super(request);
+            this.uri = uri;
+        }
+
+        @Override
+        public URI getURI() {
+            return uri;
+        }
+    }
+
+    /** A response whose body has already been read into memory. */
+    private static final class BufferedResponse implements ClientHttpResponse {
+
+        private final ClientHttpResponse original;
+        private final byte[] body;
+
+        BufferedResponse(ClientHttpResponse original, byte[] body) {
+            this.original = original;
+            this.body = body;
+        }
+
+        @Override
+        public HttpStatusCode getStatusCode() throws IOException {
+            return original.getStatusCode();
+        }
+
+        @Override
+        public String getStatusText() throws IOException {
+            return original.getStatusText();
+        }
+
+        @Override
+        public HttpHeaders getHeaders() {
+            return original.getHeaders();
+        }
+
+        @Override
+        public InputStream getBody() {
+            return new ByteArrayInputStream(body);
+        }
+
+        @Override
+        public void close() {
+            original.close();
+        }
+    }
+}

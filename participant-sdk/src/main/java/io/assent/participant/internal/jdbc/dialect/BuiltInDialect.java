@@ -1,0 +1,54 @@
+package io.assent.participant.internal.jdbc.dialect;
+
+import io.assent.participant.facts.Dialect;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import javax.transaction.xa.XAResource;
+import org.jspecify.annotations.Nullable;
+import org.springframework.transaction.annotation.Isolation;
+
+/** The engine-specific behavior of the SDK's own dialects that is not part of the public {@link Dialect}. */
+public interface BuiltInDialect {
+
+    /** Returns the behavior of the dialect. A third-party dialect gets the defaults. */
+    static BuiltInDialect of(Dialect dialect) {
+        return dialect instanceof BuiltInDialect own ? own : new BuiltInDialect() {};
+    }
+
+    /** Inspects a new connection of the SDK's pool, after the tables have been created. */
+    default DatabaseTraits inspect(Connection connection) throws SQLException {
+        return DatabaseTraits.standard(DatabaseTraits.prefix(connection, connection.getSchema()));
+    }
+
+    /** Returns whether the driver can reconnect by itself, after which it would commit each statement separately. */
+    default boolean mayReconnect() {
+        return false;
+    }
+
+    /** Returns the weakest level at which a transaction cannot overwrite a change that it has not read. */
+    default Isolation isolationAgainstLostUpdates() {
+        return Isolation.SERIALIZABLE;
+    }
+
+    /** Returns the engine's view of its locks. Without one, only waits for files and connections are reported. */
+    default LockWaits lockWaits() {
+        return (connection, database, traits) -> List.of();
+    }
+
+    /** Returns the XA interface of a session. */
+    default XAResource resource(XAResource driver, Connection connection) {
+        return driver;
+    }
+
+    /** Replaces a misleading error of a statement in a branch. */
+    default SQLException explain(SQLException failure, @Nullable String firstError) {
+        return failure;
+    }
+
+    /** Prepares a connection for completing a branch that another connection has prepared. */
+    default void beforeRecovery(Connection connection) throws SQLException {}
+
+    /** Resets the driver's state once no branch is associated with the connection. */
+    default void afterBranch(Connection connection) {}
+}

@@ -1,0 +1,64 @@
+package io.assent.participant.internal.jdbc.dialect;
+
+import io.assent.participant.facts.Dialect;
+import io.assent.participant.internal.jdbc.sql.Sql;
+import io.assent.participant.internal.jdbc.sql.SqlText;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.springframework.util.StringUtils;
+
+/**
+ * The characteristics of the participant's database that the SDK detects at startup, in addition to its {@link
+ * Dialect}.
+ *
+ * @param tablePrefix the schema of the participant's tables followed by a dot, or empty. The SDK's statements use it,
+ *     so they are not affected by a schema that the application selects
+ * @param intactCondition an SQL condition that replaces {@link Dialect#hasUncommittedChanges}, or null
+ * @param sessionSettings creates the object that restores the settings of a connection
+ * @param commitsImplicitly tests whether one of the {@link SqlText#statements} may commit a branch although it is not
+ *     {@code COMMIT}
+ */
+public record DatabaseTraits(
+        String tablePrefix,
+        @Nullable String intactCondition,
+        Function<Connection, SessionSettings> sessionSettings,
+        Predicate<List<String>> commitsImplicitly) {
+
+    /** Returns the traits of a database that needs nothing beyond JDBC. */
+    public static DatabaseTraits standard(String tablePrefix) {
+        return new DatabaseTraits(tablePrefix, null, JdbcSessionSettings::new, statement -> false);
+    }
+
+    /** Inspects a new connection of the SDK's pool, after the tables have been created. */
+    public static DatabaseTraits of(Dialect dialect, Connection connection) throws SQLException {
+        return BuiltInDialect.of(dialect).inspect(connection);
+    }
+
+    /** Returns the table prefix for this schema, or an empty one if the participant's tables are not in it. */
+    public static String prefix(Connection connection, @Nullable String schema) throws SQLException {
+        if (!StringUtils.hasLength(schema)) {
+            return "";
+        }
+        String quote = connection.getMetaData().getIdentifierQuoteString().strip();
+        String prefix = quote + (quote.isEmpty() ? schema : schema.replace(quote, quote + quote)) + quote + ".";
+        try {
+            Sql.number(connection, "SELECT COUNT(*) FROM " + prefix + "assent_branch WHERE 1 = 0");
+            return prefix;
+        } catch (SQLException e) {
+            return ""; // The database finds the tables by a search path or a synonym.
+        }
+    }
+
+    /** Returns whether the database would commit a branch if it executed this text. */
+    public boolean commits(SqlText sql) {
+        List<List<String>> statements = sql.statements();
+        return !statements.isEmpty() && statements.getFirst().getFirst().equals("END")
+                || statements.stream()
+                        .anyMatch(statement ->
+                                statement.getFirst().equals("COMMIT") || commitsImplicitly.test(statement));
+    }
+}

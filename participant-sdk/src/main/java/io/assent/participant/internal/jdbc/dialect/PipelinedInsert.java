@@ -1,0 +1,20 @@
+package io.assent.participant.internal.jdbc.dialect;
+
+import io.assent.participant.facts.Dialect;
+import io.assent.participant.internal.jdbc.sql.Sql;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+
+/** Implemented by a dialect whose driver can send an INSERT and a query in one round trip. */
+public interface PipelinedInsert {
+
+    /**
+     * Executes an INSERT like {@link Dialect#insert}, and then a query. The query is a separate statement, so it sees
+     * what it would see if it were sent after the INSERT had finished.
+     *
+     * @return whether the query found a row
+     */
+    boolean insertAndFind(Connection connection, Duration lockTimeout, Sql.Bound insert, Sql.Bound query)
+            throws SQLException;
+}

@@ -1,0 +1,217 @@
+package io.assent.participant.internal.jdbc.dialect.h2;
+
+import io.assent.participant.DatabaseGuard;
+import io.assent.participant.StartupRefusedException;
+import io.assent.participant.facts.Dialect;
+import io.assent.participant.internal.jdbc.dialect.BuiltInDialect;
+import io.assent.participant.internal.jdbc.dialect.DatabaseTraits;
+import io.assent.participant.internal.jdbc.dialect.JdbcSessionSettings;
+import io.assent.participant.internal.jdbc.dialect.LockWaits;
+import io.assent.participant.internal.jdbc.sql.Sql;
+import java.sql.Connection;
+import java.sql.DatabaseMetaData;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import javax.transaction.xa.XAException;
+import javax.transaction.xa.XAResource;
+import javax.transaction.xa.Xid;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.transaction.annotation.Isolation;
+
+/** The dialect for H2, embedded or in server mode. It supports only one instance of the service. */
+final class H2Dialect implements Dialect, BuiltInDialect {
+
+    private static final Logger LOG = LoggerFactory.getLogger(H2Dialect.class);
+
+    private static final Pattern DELAYED =
+            Pattern.compile(";\\s*WRITE_DELAY\\s*=\\s*0*[1-9]", Pattern.CASE_INSENSITIVE);
+
+    private static final int DUPLICATE_KEY = 23505;
+    private static final int LOCK_TIMEOUT = 50200;
+    private static final int CONCURRENT_UPDATE = 90131;
+
+    private final DatabaseGuard guard = new H2Guard();
+
+    @Override
+    public String name() {
+        return "h2";
+    }
+
+    @Override
+    public String versions() {
+        return "H2 2.4";
+    }
+
+    @Override
+    public boolean isFor(DatabaseMetaData database) throws SQLException {
+        return "H2".equals(database.getDatabaseProductName());
+    }
+
+    /** Disables the write delay, with which a killed process can lose an acknowledged commit (section 1.8). */
+    @Override
+    public void makeReady(Connection connection, int branches) throws SQLException {
+        warnIfClosedOnExit(connection);
+        try (Statement statement = connection.createStatement()) {
+            statement.execute("SET WRITE_DELAY 0");
+        } catch (SQLException e) {
+            if (Sql.number(
+                            connection,
+                            "SELECT CAST(SETTING_VALUE AS INTEGER) FROM INFORMATION_SCHEMA.SETTINGS"
+                                    + " WHERE SETTING_NAME = 'WRITE_DELAY'")
+                    != 0) {
+                throw new StartupRefusedException(
+                        "H2 acknowledges commits before they are durable, and the database user is not"
+                                + " permitted to change that ("
+                                + e.getMessage() + ").",
+                        "Add ;WRITE_DELAY=0 to the database URL, or connect once as an administrator and run SET"
+                                + " WRITE_DELAY 0.");
+            }
+        }
+    }
+
+    /** Rejects a write delay in the URL, which H2 would reapply to the whole database with every new connection. */
+    @Override
+    public void checkUrl(String url) {
+        if (DELAYED.matcher(url).find()) {
+            throw new StartupRefusedException(
+                    "The database URL sets WRITE_DELAY, which makes H2 acknowledge commits before they are durable.",
+                    "Remove ;WRITE_DELAY=... from the URL, or set it to 0.");
+        }
+    }
+
+    private static void warnIfClosedOnExit(Connection connection) throws SQLException {
+        if (Sql.number(
+                        connection,
+                        "SELECT COUNT(*) FROM INFORMATION_SCHEMA.SETTINGS"
+                                + " WHERE SETTING_NAME = 'DB_CLOSE_ON_EXIT' AND SETTING_VALUE = 'TRUE'")
+                > 0) {
+            LOG.warn("H2 closes this database as soon as the JVM begins to shut down, so prepared branches stay in"
+                    + " doubt until the next startup. Add ;DB_CLOSE_ON_EXIT=FALSE to the database URL.");
+        }
+    }
+
+    /** Closing a connection with a prepared branch rolls the branch back silently (section 1.8). */
+    @Override
+    public Prepared prepared() {
+        return Prepared.LOST_WITH_CONNECTION;
+    }
+
+    @Override
+    public DatabaseGuard guard() {
+        return guard;
+    }
+
+    @Override
+    public void insert(Connection connection, Duration timeout, String insert, String... values) throws SQLException {
+        long previous = Sql.number(connection, "SELECT LOCK_TIMEOUT()");
+        Sql.execute(connection, "SET LOCK_TIMEOUT " + timeout.toMillis());
+        try {
+            Sql.execute(connection, insert, values);
+        } finally {
+            Sql.execute(
+                    connection, "SET LOCK_TIMEOUT " + previous); // The session goes back to its pool after an error.
+        }
+    }
+
+    @Override
+    public boolean isDuplicateKey(SQLException failure) {
+        return failure.getErrorCode() == DUPLICATE_KEY;
+    }
+
+    @Override
+    public boolean isLockTimeout(SQLException failure) {
+        return failure.getErrorCode() == LOCK_TIMEOUT || failure.getErrorCode() == CONCURRENT_UPDATE;
+    }
+
+    /** The table {@code SESSIONS} has the same information, but fails if another session commits while it is read. */
+    @Override
+    public boolean hasUncommittedChanges(Connection connection) throws SQLException {
+        return Sql.number(connection, "SELECT CAST(TRANSACTION_ID() IS NOT NULL AS INTEGER)") != 0;
+    }
+
+    /**
+     * Lists the prepared branches, and rolls back any entry that has the XID of a branch that has already ended.
+     *
+     * <p>A branch's row is not visible until the branch has ended, so an entry whose row is visible cannot be that
+     * branch. H2 retains the name of a branch that it completed after a restart. After the next crash, it lists under
+     * that name whichever transaction was in flight in the same slot, although that work never voted.
+     */
+    @Override
+    public List<Xid> listPrepared(XAResource resource, Predicate<Xid> wanted, Ended ended)
+            throws XAException, SQLException {
+        List<Xid> listed = Dialect.super.listPrepared(resource, wanted, ended);
+        List<Xid> completed = new ArrayList<>();
+        for (Xid branch : listed) {
+            if (ended.isSeen(branch)) {
+                completed.add(branch);
+            }
+        }
+        if (completed.isEmpty()) {
+            return listed;
+        }
+        // A branch may have ended between the listing and the check of its row.
+        List<Xid> stillListed = Dialect.super.listPrepared(resource, wanted, ended);
+        for (Xid branch : completed) {
+            listed.remove(branch);
+            if (stillListed.stream().anyMatch(still -> isSame(still, branch))) {
+                LOG.warn(
+                        "Rolling back unprepared changes that H2 lists under the XID of a completed branch: {}",
+                        branch);
+                resource.rollback(branch);
+                // H2 rolls back only what the connection has listed since its last rollback, so list again.
+                Dialect.super.listPrepared(resource, wanted, ended);
+            }
+        }
+        return listed;
+    }
+
+    private static boolean isSame(Xid one, Xid other) {
+        return one.getFormatId() == other.getFormatId()
+                && Arrays.equals(one.getGlobalTransactionId(), other.getGlobalTransactionId())
+                && Arrays.equals(one.getBranchQualifier(), other.getBranchQualifier());
+    }
+
+    /**
+     * Disables the reuse of query results until the database is closed. The commit of a recovered branch does not mark
+     * its tables as modified, so a connection that repeats a query would not see the branch's changes.
+     */
+    @Override
+    public void beforeRecovery(Connection connection) throws SQLException {
+        Sql.execute(connection, "SET OPTIMIZE_REUSE_RESULTS 0");
+    }
+
+    /** Lists the branch first, because on a new connection H2 ignores the rollback of a branch not listed there. */
+    @Override
+    public void rollBackPrepared(XAResource resource, Xid branch) throws XAException {
+        if (Arrays.stream(resource.recover(XAResource.TMSTARTRSCAN | XAResource.TMENDRSCAN))
+                .anyMatch(listed -> isSame(listed, branch))) {
+            resource.rollback(branch);
+        }
+    }
+
+    @Override
+    public DatabaseTraits inspect(Connection connection) throws SQLException {
+        return new DatabaseTraits(
+                DatabaseTraits.prefix(connection, connection.getSchema()),
+                null,
+                JdbcSessionSettings::new,
+                H2Statements::mayCommit);
+    }
+
+    @Override
+    public Isolation isolationAgainstLostUpdates() {
+        return Isolation.REPEATABLE_READ;
+    }
+
+    @Override
+    public LockWaits lockWaits() {
+        return new H2LockWaits();
+    }
+}

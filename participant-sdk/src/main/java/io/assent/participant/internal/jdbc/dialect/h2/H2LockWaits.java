@@ -1,0 +1,68 @@
+package io.assent.participant.internal.jdbc.dialect.h2;
+
+import io.assent.participant.BranchResource;
+import io.assent.participant.internal.jdbc.dialect.BlockedSession;
+import io.assent.participant.internal.jdbc.dialect.DatabaseTraits;
+import io.assent.participant.internal.jdbc.dialect.LockWaits;
+import io.assent.participant.internal.jdbc.sql.Sql;
+import java.lang.reflect.Field;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import org.h2.engine.SessionLocal;
+import org.h2.jdbc.JdbcConnection;
+import org.jspecify.annotations.Nullable;
+import org.springframework.util.ReflectionUtils;
+
+/** Reads H2's lock waits, which only an administrator can see. */
+final class H2LockWaits implements LockWaits {
+
+    private static final int GENERAL_ERROR = 50000;
+
+    @Override
+    public List<BlockedSession> read(Connection connection, BranchResource database, DatabaseTraits traits)
+            throws SQLException {
+        try {
+            return LockWaits.query(
+                    connection,
+                    "SELECT SESSION_ID, BLOCKER_ID FROM INFORMATION_SCHEMA.SESSIONS WHERE BLOCKER_ID IS NOT NULL");
+        } catch (SQLException e) {
+            if (e.getErrorCode() != GENERAL_ERROR) {
+                throw e;
+            }
+            return List.of(); // The query fails if another session commits while it is read.
+        }
+    }
+
+    @Override
+    public String sessionOf(Connection connection) throws SQLException {
+        return Long.toString(Sql.number(connection, "SELECT SESSION_ID()"));
+    }
+
+    /**
+     * Only an interrupt ends a wait for a row, and an interrupt during file access closes the database. The thread
+     * waits on the monitor of the blocking transaction, so it cannot leave that wait while this method holds the
+     * monitor.
+     */
+    @Override
+    public void wake(Connection connection, Thread thread) throws SQLException {
+        if (!(connection.unwrap(JdbcConnection.class).getSession() instanceof SessionLocal session)) {
+            return; // The session is in another process, and waits until its lock timeout.
+        }
+        Object waiter = field(session, "transaction");
+        Object blocker = field(waiter, "blockingTransaction");
+        if (blocker != null) {
+            synchronized (blocker) {
+                if (thread.getState() == Thread.State.TIMED_WAITING
+                        && field(waiter, "blockingTransaction") == blocker) {
+                    thread.interrupt();
+                }
+            }
+        }
+    }
+
+    private static @Nullable Object field(@Nullable Object owner, String name) {
+        Field field = owner == null ? null : ReflectionUtils.findField(owner.getClass(), name);
+        return field != null && field.trySetAccessible() ? ReflectionUtils.getField(field, owner) : null;
+    }
+}

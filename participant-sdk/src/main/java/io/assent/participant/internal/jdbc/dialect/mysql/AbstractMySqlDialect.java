@@ -1,0 +1,124 @@
+package io.assent.participant.internal.jdbc.dialect.mysql;
+
+import io.assent.participant.StartupRefusedException;
+import io.assent.participant.facts.Dialect;
+import io.assent.participant.internal.jdbc.dialect.BuiltInDialect;
+import io.assent.participant.internal.jdbc.dialect.DatabaseTraits;
+import io.assent.participant.internal.jdbc.sql.Sql;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The base class of the MariaDB and MySQL dialects, which share InnoDB and the XA statements. */
+abstract class AbstractMySqlDialect implements Dialect, BuiltInDialect {
+
+    private static final int DUPLICATE_KEY = 1062;
+    private static final int LOCK_TIMEOUT = 1205;
+    private static final int DEADLOCK = 1213;
+
+    /** MariaDB may prefix its version with "5.5.5-" for old clients. */
+    private static final Pattern VERSION = Pattern.compile("(?:5\\.5\\.5-)?(\\d+)\\.(\\d+)\\.(\\d+).*");
+
+    private static final Logger LOG = LoggerFactory.getLogger(AbstractMySqlDialect.class);
+
+    /** Fails startup on an older version. Queries the server, as each engine's driver misreads the other's version. */
+    final void requireVersion(Connection connection, int major, int minor, int patch) throws SQLException {
+        String version = Sql.text(connection, "SELECT VERSION()").orElse("");
+        if (!isAtLeast(version, major, minor, patch)) {
+            throw new StartupRefusedException(
+                    "The SDK does not support this database version: " + version + ".", "Use " + versions() + ".");
+        }
+    }
+
+    /** Returns whether the server's version string denotes the given version or a later one. */
+    static boolean isAtLeast(String version, int... minimum) {
+        Matcher numbers = VERSION.matcher(version);
+        if (!numbers.matches()) {
+            return false;
+        }
+        int[] actual = IntStream.rangeClosed(1, minimum.length)
+                .map(group -> Integer.parseInt(numbers.group(group)))
+                .toArray();
+        return Arrays.compare(actual, minimum) >= 0;
+    }
+
+    /** Warns about settings with which a crash of the database host can lose acknowledged prepares and commits. */
+    static void checkDurability(Connection connection) throws SQLException {
+        if (Sql.number(connection, "SELECT @@GLOBAL.innodb_flush_log_at_trx_commit") != 1) {
+            LOG.warn("The database acknowledges prepared branches and commits before they are durable. Set"
+                    + " innodb_flush_log_at_trx_commit=1.");
+        }
+        if (Sql.number(connection, "SELECT @@GLOBAL.log_bin") != 0
+                && Sql.number(connection, "SELECT @@GLOBAL.sync_binlog") != 1) {
+            LOG.warn("The database does not sync its binary log on every commit, so a crash may undo commits. Set"
+                    + " sync_binlog=1.");
+        }
+    }
+
+    static long wholeSeconds(Duration duration) {
+        return Math.max(1, duration.plusMillis(999).toSeconds());
+    }
+
+    @Override
+    public final boolean isDuplicateKey(SQLException failure) {
+        return failure.getErrorCode() == DUPLICATE_KEY;
+    }
+
+    @Override
+    public final boolean isLockTimeout(SQLException failure) {
+        return failure.getErrorCode() == LOCK_TIMEOUT || failure.getErrorCode() == DEADLOCK;
+    }
+
+    /**
+     * Returns false, because INNODB_TRX is refreshed only ten times per second. These engines reject a statement that
+     * would commit a branch implicitly.
+     */
+    @Override
+    public final boolean knowsUncommittedChanges() {
+        return false;
+    }
+
+    @Override
+    public final boolean hasUncommittedChanges(Connection connection) {
+        return true;
+    }
+
+    /** Also true for REPEATABLE READ, because the snapshot is taken by the first query, not by a preceding INSERT. */
+    @Override
+    public final boolean seesLatest(int isolation) {
+        return isolation <= Connection.TRANSACTION_REPEATABLE_READ;
+    }
+
+    @Override
+    public final DatabaseTraits inspect(Connection connection) throws SQLException {
+        String database =
+                Sql.text(connection, "SELECT COALESCE(DATABASE(), '')").orElse("");
+        return DatabaseTraits.standard(DatabaseTraits.prefix(connection, database));
+    }
+
+    @Override
+    public final boolean mayReconnect() {
+        return true;
+    }
+
+    /** These engines report a statement that does not fit the branch's state as a syntax error. */
+    @Override
+    public final SQLException explain(SQLException failure, @Nullable String firstError) {
+        if (!"XAE07".equals(failure.getSQLState())) {
+            return failure;
+        }
+        String problem = String.valueOf(failure.getMessage()).contains("ROLLBACK ONLY")
+                ? "The database has rolled the branch back. Retry the whole distributed transaction. First error: "
+                        + firstError
+                : "A stored procedure or statement cannot start or end a transaction inside a branch. Remove"
+                        + " its START TRANSACTION, COMMIT or DDL, or run it with propagation NOT_SUPPORTED.";
+        return new SQLException(problem, failure.getSQLState(), failure.getErrorCode(), failure);
+    }
+}

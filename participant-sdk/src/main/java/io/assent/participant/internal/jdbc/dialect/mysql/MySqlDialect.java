@@ -1,0 +1,97 @@
+package io.assent.participant.internal.jdbc.dialect.mysql;
+
+import io.assent.participant.StartupRefusedException;
+import io.assent.participant.internal.jdbc.dialect.LockWaits;
+import io.assent.participant.internal.jdbc.sql.Sql;
+import java.lang.reflect.Method;
+import java.sql.Connection;
+import java.sql.DatabaseMetaData;
+import java.sql.SQLException;
+import java.time.Duration;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
+
+/**
+ * The dialect for MySQL. It requires 8.0.30, the first version in which prepared transactions are consistent with the
+ * binary log after a crash.
+ */
+final class MySqlDialect extends AbstractMySqlDialect {
+
+    private volatile Prepared prepared = Prepared.BOUND_TO_CONNECTION;
+
+    @Override
+    public String name() {
+        return "mysql";
+    }
+
+    @Override
+    public String versions() {
+        return "MySQL 8.0.30 and later";
+    }
+
+    @Override
+    public boolean isFor(DatabaseMetaData database) throws SQLException {
+        return "MySQL".equals(database.getDatabaseProductName()) && !MariaDbDialect.isMariaDb(database);
+    }
+
+    @Override
+    public void makeReady(Connection connection, int branches) throws SQLException {
+        requireVersion(connection, 8, 0, 30);
+        checkDurability(connection);
+        try {
+            Sql.execute(connection, "XA RECOVER");
+        } catch (SQLException e) {
+            throw new StartupRefusedException(
+                    "The database user is not permitted to list prepared transactions (" + e.getMessage()
+                            + "), so branches could not be recovered after a crash.",
+                    "Run GRANT XA_RECOVER_ADMIN ON *.* TO <user> for the service's database user.");
+        }
+        if (Sql.number(connection, "SELECT @@xa_detach_on_prepare") != 0) {
+            prepared = Prepared.FREE;
+        }
+    }
+
+    /** Depends on xa_detach_on_prepare, which is on by default. */
+    @Override
+    public Prepared prepared() {
+        return prepared;
+    }
+
+    /** MySQL ignores an optimizer hint for this variable, so it is set for the session and then restored. */
+    @Override
+    public void insert(Connection connection, Duration timeout, String insert, String... values) throws SQLException {
+        String restore = "SET SESSION innodb_lock_wait_timeout = @assent_lock_wait_timeout";
+        Sql.execute(
+                connection,
+                "SET @assent_lock_wait_timeout = @@SESSION.innodb_lock_wait_timeout,"
+                        + " SESSION innodb_lock_wait_timeout = " + wholeSeconds(timeout));
+        try {
+            Sql.execute(connection, insert, values);
+        } catch (SQLException failure) {
+            try {
+                Sql.execute(connection, restore);
+            } catch (SQLException e) {
+                failure.addSuppressed(e);
+            }
+            throw failure;
+        }
+        Sql.execute(connection, restore);
+    }
+
+    /**
+     * MySQL detaches a branch at prepare, but Connector/J rejects local transactions until the same connection has
+     * committed or rolled one back.
+     */
+    @Override
+    public void afterBranch(Connection connection) {
+        Method setter = ClassUtils.getMethodIfAvailable(connection.getClass(), "setInGlobalTx", boolean.class);
+        if (setter != null) {
+            ReflectionUtils.invokeMethod(setter, connection, false);
+        }
+    }
+
+    @Override
+    public LockWaits lockWaits() {
+        return InnoDbLockWaits.MYSQL;
+    }
+}

@@ -1,0 +1,40 @@
+package io.assent.participant.internal.jdbc.dialect.postgresql;
+
+import io.assent.participant.BranchResource;
+import io.assent.participant.internal.jdbc.dialect.BlockedSession;
+import io.assent.participant.internal.jdbc.dialect.DatabaseTraits;
+import io.assent.participant.internal.jdbc.dialect.LockWaits;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Reads PostgreSQL's lock waits, which needs no privilege. A prepared transaction appears there as process 0. */
+final class PostgresLockWaits implements LockWaits {
+
+    private static final String SESSIONS = "SELECT pid, unnest(pg_blocking_pids(pid)) FROM pg_locks WHERE NOT granted";
+
+    private static final String PREPARED = """
+            WITH locks AS MATERIALIZED (
+                SELECT pid, granted, virtualtransaction, transactionid,
+                    (locktype, database, relation, page, tuple, transactionid, classid, objid, objsubid)::text AS target
+                FROM pg_locks WHERE pid IS NULL OR NOT granted)
+            SELECT DISTINCT waiter.pid, prepared.gid
+            FROM locks waiter
+            JOIN locks held ON held.granted AND held.target = waiter.target
+            JOIN locks own ON own.granted AND own.virtualtransaction = held.virtualtransaction
+            JOIN pg_prepared_xacts prepared ON prepared.transaction = own.transactionid
+            WHERE NOT waiter.granted AND 0 = ANY (pg_blocking_pids(waiter.pid))""";
+
+    @Override
+    public List<BlockedSession> read(Connection connection, BranchResource database, DatabaseTraits traits)
+            throws SQLException {
+        List<BlockedSession> pairs = new ArrayList<>(LockWaits.query(connection, SESSIONS));
+        if (pairs.removeIf(pair -> pair.blocker().equals("0"))) {
+            for (BlockedSession pair : LockWaits.query(connection, PREPARED)) {
+                pairs.add(new BlockedSession(pair.waiter(), "0", PostgresXaResource.transactionOf(pair.blocker())));
+            }
+        }
+        return pairs;
+    }
+}

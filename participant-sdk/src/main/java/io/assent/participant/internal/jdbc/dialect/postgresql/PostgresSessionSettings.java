@@ -1,0 +1,105 @@
+package io.assent.participant.internal.jdbc.dialect.postgresql;
+
+import io.assent.participant.internal.jdbc.dialect.SessionSettings;
+import io.assent.participant.internal.jdbc.sql.Sql;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** Restores the role, the whole search path, and every parameter that a statement sets by name. */
+final class PostgresSessionSettings implements SessionSettings {
+
+    private static final String ROLE = "role";
+    private static final String SEARCH_PATH = "search_path";
+    private static final String TIME_ZONE = "timezone";
+
+    private static final Pattern SETS = Pattern.compile(
+            "(?:^|;)\\s*(?:SET|RESET)\\s+(?:(?:SESSION|LOCAL)\\s+)?\"?([\\w.]+)|\\bset_config\\s*\\(\\s*(?:'([\\w.]+)')?",
+            Pattern.CASE_INSENSITIVE);
+
+    /** Keywords after SET that name no parameter, or one that cannot be restored in the same transaction. */
+    private static final Pattern NOT_RESTORED =
+            Pattern.compile("constraints|characteristics|authorization|transaction.*");
+
+    private final Connection connection;
+    private final Map<String, String> saved = new LinkedHashMap<>();
+
+    PostgresSessionSettings(Connection connection) {
+        this.connection = connection;
+    }
+
+    @Override
+    public void saveSchema() throws SQLException {
+        save(List.of(SEARCH_PATH));
+    }
+
+    @Override
+    public void saveBefore(String sql) throws SQLException {
+        if (!mayBeSet(sql)) {
+            return;
+        }
+        for (Matcher set = SETS.matcher(sql); set.find(); ) {
+            String word = set.group(1) != null ? set.group(1) : set.group(2);
+            save(parameters(word == null ? "all" : word.toLowerCase(Locale.ROOT)));
+        }
+    }
+
+    /** A cheap check that avoids the full pattern search for ordinary statements. */
+    private static boolean mayBeSet(String sql) {
+        return sql.indexOf(';') >= 0
+                || sql.contains("set_config")
+                || sql.contains("SET_CONFIG")
+                || SETS.matcher(sql).lookingAt();
+    }
+
+    private static List<String> parameters(String word) {
+        return switch (word) {
+            case "all" -> List.of(ROLE, SEARCH_PATH);
+            case "schema" -> List.of(SEARCH_PATH);
+            case "time" -> List.of(TIME_ZONE);
+            default -> NOT_RESTORED.matcher(word).matches() ? List.of() : List.of(word);
+        };
+    }
+
+    private void save(List<String> names) throws SQLException {
+        for (String name : names) {
+            if (!saved.containsKey(name)) {
+                String query = "SELECT COALESCE(current_setting(?, true), '')";
+                saved.put(name, Sql.text(connection, query, name).orElse(""));
+            }
+        }
+    }
+
+    @Override
+    public boolean selectsData() {
+        return saved.keySet().stream()
+                .anyMatch(name -> name.contains(".") || name.equals(ROLE) || name.equals(SEARCH_PATH));
+    }
+
+    /** Deferred triggers would otherwise run at prepare, after the settings have been restored. */
+    @Override
+    public void beforeCommit() throws SQLException {
+        // A trigger may read a custom parameter. A timeout is no reason to check the constraints before later units.
+        if (selectsData()) {
+            Sql.execute(connection, "SET CONSTRAINTS ALL IMMEDIATE; SET CONSTRAINTS ALL DEFERRED");
+        }
+    }
+
+    @Override
+    public void restore() throws SQLException {
+        if (!saved.isEmpty()) {
+            Sql.execute(
+                    connection,
+                    "SELECT set_config(?, ?, false)" + ", set_config(?, ?, false)".repeat(saved.size() - 1),
+                    saved.entrySet().stream()
+                            .flatMap(setting -> Stream.of(setting.getKey(), setting.getValue()))
+                            .toArray(String[]::new));
+        }
+    }
+}

@@ -1,0 +1,108 @@
+package io.assent.participant.internal.jdbc.pool;
+
+import io.assent.protocol.AbortReason;
+import java.sql.SQLException;
+import java.sql.SQLTransientConnectionException;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/**
+ * Decides which branch gets the next connection, so that the pools of services that call each other do not deadlock.
+ *
+ * <p>A transaction holds its connections while it asks for further ones. The more it holds, the earlier it is served,
+ * and each of its first {@value #RESERVE} lets it exceed the limit by one. A transaction that opens up to three
+ * branches in sequence can therefore wait only for transactions that are further ahead. Deadlock detection covers the
+ * others.
+ *
+ * <p>The queue has one entry for each waiting thread. This class is thread-safe.
+ */
+public final class BranchAdmission {
+
+    static final int RESERVE = 2;
+
+    private record Request(BranchPermit permit, long number, CompletableFuture<Optional<AbortReason>> result) {}
+
+    private final int limit;
+    private final Set<BranchPermit> granted = new LinkedHashSet<>();
+    private final NavigableSet<Request> queue = new TreeSet<>(
+            Comparator.<Request>comparingInt(request -> -request.permit().depth())
+                    .thenComparingLong(Request::number));
+    private long requests;
+
+    BranchAdmission(int limit) {
+        this.limit = limit;
+    }
+
+    /** Waits until the permit is granted. */
+    void acquire(BranchPermit permit, Duration timeout) throws SQLException {
+        Request request = enqueue(permit);
+        permit.begin(reason -> request.result().complete(Optional.of(reason)));
+        boolean acquired = false;
+        try {
+            Optional<AbortReason> cancelled = request.result().get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+            if (cancelled.isPresent()) {
+                throw new SQLTransientConnectionException(cancelled.get().message());
+            }
+            acquired = true;
+        } catch (TimeoutException | ExecutionException e) {
+            throw new SQLTransientConnectionException("All " + limit + " connections for branches are in use", e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new SQLTransientConnectionException("Interrupted while waiting for a connection for a branch", e);
+        } finally {
+            permit.end();
+            if (!acquired) {
+                withdraw(request);
+            }
+        }
+    }
+
+    private synchronized Request enqueue(BranchPermit permit) {
+        Request request = new Request(permit, requests++, new CompletableFuture<>());
+        queue.add(request);
+        grantNext();
+        return request;
+    }
+
+    private synchronized void withdraw(Request request) {
+        queue.remove(request);
+        release(request.permit());
+    }
+
+    synchronized void release(BranchPermit permit) {
+        granted.remove(permit);
+        grantNext();
+    }
+
+    private void grantNext() {
+        while (!queue.isEmpty()
+                && granted.size()
+                        < limit + Math.min(RESERVE, queue.getFirst().permit().depth())) {
+            Request next = queue.removeFirst();
+            granted.add(next.permit());
+            next.result().complete(Optional.empty());
+        }
+    }
+
+    public synchronized List<BranchPermit> granted() {
+        return List.copyOf(granted);
+    }
+
+    /** Returns the waiting branches whose transactions may hold something that others could wait for. */
+    public synchronized List<BranchPermit> waitingHolders() {
+        return queue.stream()
+                .map(Request::permit)
+                .filter(BranchPermit::mayHaveOtherBranches)
+                .toList();
+    }
+}

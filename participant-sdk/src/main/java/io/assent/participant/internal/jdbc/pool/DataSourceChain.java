@@ -1,0 +1,79 @@
+package io.assent.participant.internal.jdbc.pool;
+
+import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.framework.Advised;
+import org.springframework.aop.framework.AopProxyUtils;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
+import org.springframework.jdbc.datasource.embedded.EmbeddedDatabase;
+import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
+import org.springframework.util.ReflectionUtils;
+
+/** Inspects the wrappers between a {@code DataSource} bean and its connection pool. */
+public final class DataSourceChain {
+
+    /** Guards against wrappers that refer to each other. */
+    private static final int MAX_DEPTH = 32;
+
+    private DataSourceChain() {}
+
+    /** Returns the last delegating data source of the chain that starts here, or null if this is not one. */
+    public static @Nullable DelegatingDataSource lastDelegating(DataSource dataSource) {
+        DelegatingDataSource last = null;
+        DataSource next = dataSource;
+        for (int depth = 0; depth < MAX_DEPTH; depth++) {
+            // The target of a scoped proxy changes, so the proxy counts as the end of the chain.
+            if (!(next instanceof DelegatingDataSource delegating)
+                    || next instanceof Advised advised
+                            && !advised.getTargetSource().isStatic()
+                    || delegating.getTargetDataSource() == null) {
+                break;
+            }
+            last = delegating;
+            next = delegating.getTargetDataSource();
+        }
+        return last;
+    }
+
+    /** Returns whether the data source, or one behind it, chooses among several databases. */
+    public static boolean isRouting(DataSource dataSource) {
+        DelegatingDataSource last = lastDelegating(dataSource);
+        DataSource end = last == null ? dataSource : Objects.requireNonNull(last.getTargetDataSource());
+        // Other libraries have their own class for this, under the same name.
+        for (Class<?> type = AopProxyUtils.ultimateTargetClass(end); type != null; type = type.getSuperclass()) {
+            if (type.getSimpleName().contains("RoutingDataSource")) {
+                return true;
+            }
+        }
+        return unwrap(dataSource, AbstractRoutingDataSource.class) != null;
+    }
+
+    /** Returns the object of this type that the data source is or wraps, or null. */
+    public static <T> @Nullable T unwrap(DataSource dataSource, Class<T> type) {
+        if (type.isInstance(dataSource)) {
+            return type.cast(dataSource);
+        }
+        try {
+            return dataSource.isWrapperFor(type) ? dataSource.unwrap(type) : null;
+        } catch (SQLException | RuntimeException e) {
+            return null; // Nothing is wrapped yet, or the target depends on the current request.
+        }
+    }
+
+    /** Returns whether the class keeps another data source in a field, as a wrapper does. */
+    public static boolean holdsDataSource(Class<?> type) {
+        List<Field> found = new ArrayList<>();
+        ReflectionUtils.doWithFields(
+                type,
+                found::add,
+                field ->
+                        !Modifier.isStatic(field.getModifiers()) && DataSource.class.isAssignableFrom(field.getType()));
+        return !found.isEmpty() && !EmbeddedDatabase.class.isAssignableFrom(type);
+    }
+}

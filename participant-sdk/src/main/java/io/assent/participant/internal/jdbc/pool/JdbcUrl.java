@@ -1,0 +1,50 @@
+package io.assent.participant.internal.jdbc.pool;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.net.URLEncoder;
+import java.util.Locale;
+import java.util.Properties;
+import java.util.regex.Pattern;
+
+/**
+ * Merges a pool's data source properties into its JDBC URL, which is the only way to pass all of them to an XA data
+ * source.
+ */
+final class JdbcUrl {
+
+    private static final String H2 = "jdbc:h2:";
+
+    private JdbcUrl() {}
+
+    /**
+     * Adds the properties to the URL.
+     *
+     * @param type the class name of the XA data source, because each driver parses URLs differently
+     */
+    static String withProperties(String url, Properties properties, String type) {
+        StringBuilder all = new StringBuilder(url);
+        for (String name : properties.stringPropertyNames()) {
+            // If both specify a value, MySQL's driver prefers the property and the other drivers prefer the URL.
+            if (type.startsWith("com.mysql.") || !hasParameter(url, name)) {
+                String value = properties.getProperty(name);
+                if (url.startsWith(H2)) {
+                    all.append(';')
+                            .append(name.toUpperCase(Locale.ROOT))
+                            .append('=')
+                            .append(value.replace("\\", "\\\\").replace(";", "\\;"));
+                } else {
+                    all.append(all.indexOf("?") < 0 ? '?' : '&').append(name).append('=');
+                    all.append(type.startsWith("org.mariadb.") ? value : URLEncoder.encode(value, UTF_8));
+                }
+            }
+        }
+        return all.toString();
+    }
+
+    private static boolean hasParameter(String url, String name) {
+        return Pattern.compile("[?&;]" + Pattern.quote(name) + "(=|&|;|$)", Pattern.CASE_INSENSITIVE)
+                .matcher(url)
+                .find();
+    }
+}

@@ -1,0 +1,141 @@
+package io.assent.participant.internal.jdbc.pool;
+
+import com.zaxxer.hikari.HikariConfig;
+import com.zaxxer.hikari.HikariCredentialsProvider;
+import com.zaxxer.hikari.HikariDataSource;
+import com.zaxxer.hikari.util.Credentials;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Properties;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.springframework.jdbc.datasource.AbstractDriverBasedDataSource;
+import org.springframework.util.ClassUtils;
+
+/**
+ * The settings of the application's connection pool, which the SDK's own pool follows.
+ *
+ * @param url the JDBC URL, or null if the pool is not configured by one
+ * @param driver the class name of the driver, or null
+ * @param properties further properties for the driver
+ * @param credentials returns the current user and password; called for every new connection
+ * @param size the default number of connections for branches
+ * @param maxWait how long to wait for a free connection
+ * @param initSql statements for every new connection, in addition to those that {@code copy} configures
+ * @param copy copies the session, validation and lifetime settings
+ */
+public record PoolSettings(
+        @Nullable String url,
+        @Nullable String driver,
+        Properties properties,
+        Supplier<Credentials> credentials,
+        int size,
+        Duration maxWait,
+        List<String> initSql,
+        Consumer<HikariConfig> copy) {
+
+    static final int DEFAULT_SIZE = 10;
+    static final Duration DEFAULT_WAIT = Duration.ofSeconds(30);
+
+    /** HikariCP accepts no shorter lifetime or keep-alive interval. */
+    static final long MIN_INTERVAL_MILLIS = 30_000;
+
+    private static final long MIN_WAIT_MILLIS = 250;
+
+    /** The settings of a data source whose configuration the SDK cannot read. */
+    static final PoolSettings UNKNOWN = of(null, null, new Properties(), () -> Credentials.of(null, null));
+
+    private static PoolSettings of(
+            @Nullable String url, @Nullable String driver, Properties properties, Supplier<Credentials> credentials) {
+        return new PoolSettings(
+                url, driver, properties, credentials, DEFAULT_SIZE, DEFAULT_WAIT, List.of(), config -> {});
+    }
+
+    /** Reads the settings of the pool that the data source is or wraps. */
+    public static PoolSettings of(DataSource dataSource) {
+        HikariDataSource hikari = DataSourceChain.unwrap(dataSource, HikariDataSource.class);
+        if (hikari != null) {
+            return ofHikari(hikari);
+        }
+        if (isPresent(TomcatPoolSettings.TYPE)) {
+            PoolSettings tomcat = TomcatPoolSettings.of(dataSource);
+            if (tomcat != null) {
+                return tomcat;
+            }
+        }
+        PoolSettings dbcp = isPresent(DbcpPoolSettings.TYPE) ? DbcpPoolSettings.of(dataSource) : null;
+        if (dbcp != null) {
+            return dbcp;
+        }
+        return dataSource instanceof AbstractDriverBasedDataSource plain
+                ? of(
+                        plain.getUrl(),
+                        null,
+                        Objects.requireNonNullElseGet(plain.getConnectionProperties(), Properties::new),
+                        () -> Credentials.of(plain.getUsername(), plain.getPassword()))
+                : UNKNOWN;
+    }
+
+    private static boolean isPresent(String type) {
+        return ClassUtils.isPresent(type, PoolSettings.class.getClassLoader());
+    }
+
+    private static PoolSettings ofHikari(HikariDataSource pool) {
+        return new PoolSettings(
+                pool.getJdbcUrl(),
+                pool.getDriverClassName(),
+                pool.getDataSourceProperties(),
+                () -> currentCredentials(pool),
+                pool.getMaximumPoolSize(),
+                Duration.ofMillis(pool.getConnectionTimeout()),
+                List.of(),
+                config -> {
+                    config.setConnectionInitSql(pool.getConnectionInitSql());
+                    config.setCatalog(pool.getCatalog());
+                    config.setSchema(pool.getSchema());
+                    config.setTransactionIsolation(pool.getTransactionIsolation());
+                    config.setConnectionTestQuery(pool.getConnectionTestQuery());
+                    config.setValidationTimeout(pool.getValidationTimeout());
+                    config.setKeepaliveTime(pool.getKeepaliveTime());
+                    config.setMaxLifetime(pool.getMaxLifetime());
+                    config.setIdleTimeout(pool.getIdleTimeout());
+                });
+    }
+
+    /** Uses the same sources as HikariCP, in the same order. */
+    private static Credentials currentCredentials(HikariDataSource pool) {
+        HikariCredentialsProvider provider = pool.getCredentialsProvider();
+        if (provider != null) {
+            return provider.getCredentials();
+        }
+        return Boolean.getBoolean("com.zaxxer.hikari.legacy.supportUserPassDataSourceOverride")
+                ? Credentials.of(pool.getUsername(), pool.getPassword())
+                : pool.getCredentials();
+    }
+
+    /** Converts a wait in which zero or less means "no limit". */
+    static Duration waitOf(long millis) {
+        return millis > 0 ? Duration.ofMillis(Math.max(millis, MIN_WAIT_MILLIS)) : DEFAULT_WAIT;
+    }
+
+    /** Converts a pool size. Other pools allow many more connections by default than PostgreSQL can prepare. */
+    static int sizeOf(int max) {
+        return max > 0 ? Math.min(max, DEFAULT_SIZE) : DEFAULT_SIZE;
+    }
+
+    /** Returns a copy without the login that a pool has added, which would be stale after a rotation. */
+    static Properties withoutLogin(Properties properties, Credentials credentials) {
+        Properties copy = new Properties();
+        copy.putAll(properties);
+        if (credentials.getUsername() != null) {
+            copy.remove("user");
+        }
+        if (credentials.getPassword() != null) {
+            copy.remove("password");
+        }
+        return copy;
+    }
+}

@@ -1,0 +1,96 @@
+package io.assent.participant.internal.jdbc.pool;
+
+import com.zaxxer.hikari.util.Credentials;
+import io.assent.participant.StartupRefusedException;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import javax.sql.XADataSource;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.beans.BeanUtils;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyNameAliases;
+import org.springframework.boot.context.properties.source.MapConfigurationPropertySource;
+import org.springframework.boot.jdbc.DatabaseDriver;
+import org.springframework.util.ClassUtils;
+
+/** Builds the XA data source of the database behind the application's pool. */
+public final class XaDataSourceFactory {
+
+    private static final Logger LOG = LoggerFactory.getLogger(XaDataSourceFactory.class);
+
+    private XaDataSourceFactory() {}
+
+    /**
+     * Returns a supplier of XA data sources that connect like the pool, with its credentials at the time of the call.
+     *
+     * @param name the bean name of the data source, for messages
+     * @param loginTimeout applies unless the URL sets one
+     * @throws StartupRefusedException if the URL or the driver's XA data source is unknown
+     */
+    public static Supplier<XADataSource> forPool(PoolSettings pool, String name, Duration loginTimeout) {
+        String url = pool.url();
+        String type = url == null ? null : typeFor(pool.driver(), url);
+        if (url == null || type == null) {
+            throw new StartupRefusedException(
+                    "Unable to open XA connections for the data source \"" + name + "\": "
+                            + (url == null
+                                    ? "it is not a HikariCP, Tomcat JDBC or DBCP2 pool with a JDBC URL."
+                                    : "no XA data source is known for " + url.replaceAll("[;?].*", "") + "."),
+                    "Use one of these pools with spring.datasource.url. Otherwise define two beans for the same"
+                            + " database: your javax.sql.DataSource, marked @Primary, and the driver's"
+                            + " javax.sql.XADataSource.");
+        }
+        Class<?> xaType = ClassUtils.resolveClassName(type, null);
+        String fullUrl = JdbcUrl.withProperties(url, pool.properties(), type);
+        return () -> {
+            XADataSource created = BeanUtils.instantiateClass(xaType, XADataSource.class);
+            bind(created, fullUrl, pool.credentials().get());
+            limitLogin(created, loginTimeout);
+            return created;
+        };
+    }
+
+    private static void limitLogin(XADataSource dataSource, Duration timeout) {
+        try {
+            if (dataSource.getLoginTimeout() == 0) {
+                dataSource.setLoginTimeout((int) Math.max(1, timeout.toSeconds()));
+            }
+        } catch (SQLException e) {
+            LOG.debug("The driver does not support a login timeout", e);
+        }
+    }
+
+    /**
+     * Returns the XA data source class, preferring that of the pool's driver. The MariaDB and MySQL drivers can stand
+     * in for each other, so the URL alone does not decide.
+     */
+    private static @Nullable String typeFor(@Nullable String driver, String url) {
+        DatabaseDriver ofPool = Arrays.stream(DatabaseDriver.values())
+                .filter(known -> driver != null && driver.equals(known.getDriverClassName()))
+                .findFirst()
+                .orElse(DatabaseDriver.UNKNOWN);
+        DatabaseDriver substitute = url.contains("permitMysqlScheme") ? DatabaseDriver.MARIADB : DatabaseDriver.UNKNOWN;
+        return Stream.of(ofPool, substitute, DatabaseDriver.fromJdbcUrl(url))
+                .map(DatabaseDriver::getXaDataSourceClassName)
+                .filter(type -> type != null && ClassUtils.isPresent(type, null))
+                .findFirst()
+                .orElse(null);
+    }
+
+    private static void bind(XADataSource target, String url, Credentials credentials) {
+        MapConfigurationPropertySource source = new MapConfigurationPropertySource();
+        source.put("url", url);
+        source.put("user", credentials.getUsername());
+        source.put("password", credentials.getPassword());
+        ConfigurationPropertyNameAliases aliases = new ConfigurationPropertyNameAliases();
+        aliases.addAliases("user", "username");
+        new Binder(source.withAliases(aliases)).bind(ConfigurationPropertyName.EMPTY, Bindable.ofInstance(target));
+    }
+}

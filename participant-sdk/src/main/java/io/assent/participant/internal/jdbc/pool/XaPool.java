@@ -1,0 +1,141 @@
+package io.assent.participant.internal.jdbc.pool;
+
+import com.zaxxer.hikari.HikariConfig;
+import com.zaxxer.hikari.HikariDataSource;
+import io.assent.participant.facts.Dialect;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+import javax.sql.DataSource;
+import javax.sql.XADataSource;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The participant's pool of XA sessions, separate from the application's pool.
+ *
+ * <p>In addition to the sessions for branches, it has {@value #SPARES} for recovery and the participant's tables.
+ * {@link BranchAdmission} lends only some of them to branches, so decisions can be applied even while all branches
+ * are waiting for one.
+ */
+public final class XaPool implements AutoCloseable {
+
+    private static final int SPARES = 4;
+
+    private static final Logger LOG = LoggerFactory.getLogger(XaPool.class);
+
+    private final HikariDataSource pool;
+    private final BranchAdmission admission;
+    private final Dialect dialect;
+    private final Duration connectionTimeout;
+    private final int branches;
+    private final AtomicInteger leased = new AtomicInteger();
+
+    /**
+     * Creates a pool that opens its first connection on demand.
+     *
+     * @param name the name in logs and metrics
+     * @param branches how many branches may have a session at once, 1 or more
+     * @param settings the settings of the application's pool
+     * @param timeout the time limit of XA calls and of the SDK's own statements
+     */
+    public XaPool(
+            Supplier<XADataSource> xaDataSource,
+            Dialect dialect,
+            String name,
+            int branches,
+            PoolSettings settings,
+            Duration timeout) {
+        this.dialect = dialect;
+        this.branches = branches;
+        this.connectionTimeout = settings.maxWait();
+        this.admission = new BranchAdmission(branches);
+        HikariConfig config = new HikariConfig();
+        config.setDataSource(new XaSessionSource(xaDataSource, dialect, settings.initSql(), timeout));
+        config.setPoolName(name);
+        config.setMaximumPoolSize(branches + SPARES);
+        config.setMinimumIdle(1);
+        config.setConnectionTimeout(connectionTimeout.toMillis());
+        config.setInitializationFailTimeout(-1);
+        config.setLeakDetectionThreshold(0); // A prepared branch may keep its session until the decision.
+        settings.copy().accept(config);
+        this.pool = new HikariDataSource(config);
+    }
+
+    /** Returns the pool as a source of connections for the SDK's own local transactions. */
+    public DataSource spares() {
+        return pool;
+    }
+
+    /** Returns the maximum number of branches that can hold a session at once. */
+    public int branches() {
+        return branches;
+    }
+
+    /**
+     * Borrows a session for a branch.
+     *
+     * @param maxWait how long to wait for a session, capped by the pool's own limit
+     * @throws SQLException if no session becomes available in time or none can be opened
+     */
+    public XaLease borrow(BranchPermit permit, Duration maxWait) throws SQLException {
+        admission.acquire(permit, maxWait.compareTo(connectionTimeout) < 0 ? maxWait : connectionTimeout);
+        try {
+            return lease(() -> admission.release(permit));
+        } catch (SQLException | RuntimeException e) {
+            admission.release(permit);
+            throw e;
+        }
+    }
+
+    public BranchAdmission admission() {
+        return admission;
+    }
+
+    /** Borrows a session for recovery, to list, commit or roll back branches that another session has prepared. */
+    public XaLease borrowSpare() throws SQLException {
+        XaLease spare = lease(() -> {});
+        try {
+            spare.session().restoreAutoCommit();
+            return spare;
+        } catch (SQLException e) {
+            spare.discard();
+            throw e;
+        }
+    }
+
+    private XaLease lease(Runnable released) throws SQLException {
+        Connection connection = pool.getConnection();
+        leased.incrementAndGet();
+        return new XaLease(connection, XaSession.of(connection), reusable -> end(connection, reusable, released));
+    }
+
+    private void end(Connection connection, boolean reusable, Runnable released) {
+        try {
+            if (!reusable) {
+                pool.evictConnection(connection);
+            }
+            connection.close();
+        } catch (SQLException e) {
+            LOG.debug("Discarded a connection that could not be returned to the pool", e);
+        } finally {
+            leased.decrementAndGet();
+            released.run();
+        }
+    }
+
+    /**
+     * Closes the pool, unless closing would roll back prepared branches and a session is still borrowed. The pool then
+     * stays open, because the end of the process leaves those branches prepared (section 1.8).
+     */
+    @Override
+    public void close() {
+        if (leased.get() > 0 && dialect.prepared() == Dialect.Prepared.LOST_WITH_CONNECTION) {
+            LOG.warn("{} branches are undecided. Their connections stay open until the process exits.", leased.get());
+            return;
+        }
+        pool.close();
+    }
+}

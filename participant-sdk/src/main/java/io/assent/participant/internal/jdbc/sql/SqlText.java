@@ -1,0 +1,174 @@
+package io.assent.participant.internal.jdbc.sql;
+
+import static io.assent.participant.internal.jdbc.sql.SqlEffect.CHANGES;
+import static io.assent.participant.internal.jdbc.sql.SqlEffect.READS;
+import static io.assent.participant.internal.jdbc.sql.SqlEffect.TOUCHES_NO_ROW;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.springframework.util.ConcurrentLruCache;
+
+/**
+ * SQL that has been tokenized once for all checks.
+ *
+ * @param text the SQL, which may consist of several statements
+ * @param effect the effect of all statements
+ * @param statements the first word of each statement in upper case. For {@code SET} and {@code CREATE}, whose options
+ *     decide whether they commit, the remaining tokens follow
+ * @param callsFunctions whether a query calls a function that might change data
+ */
+public record SqlText(String text, SqlEffect effect, List<List<String>> statements, boolean callsFunctions) {
+
+    private static final Set<String> QUERIES =
+            Set.of("SELECT", "WITH", "VALUES", "TABLE", "SHOW", "EXPLAIN", "DESCRIBE", "DESC");
+    private static final Set<String> SESSION_COMMANDS =
+            Set.of("SET", "RESET", "USE", "COMMIT", "ROLLBACK", "SAVEPOINT", "RELEASE");
+    private static final Set<String> CHANGING = Set.of("INSERT", "UPDATE", "DELETE", "MERGE", "REPLACE");
+    private static final Set<String> LOCKING = Set.of("UPDATE", "SHARE", "NO", "KEY");
+
+    private static final String OTHER_TOKENS = "|--[^\\n]*+|/\\*(?!M?!).*?\\*/|\"[^\"]*+\"|`[^`]*+`"
+            + "|\\$(?<tag>(?:[A-Za-z_]\\w*+)?)\\$.*?\\$\\k<tag>\\$|(?<word>[\\p{L}_][\\p{L}\\p{N}_$]*+)|\\S";
+    private static final Pattern STANDARD = Pattern.compile("'[^']*+'" + OTHER_TOKENS, Pattern.DOTALL);
+
+    /** The syntax in which a backslash escapes a quote inside a string, as in MariaDB. */
+    private static final Pattern WITH_ESCAPES =
+            Pattern.compile("'[^'\\\\]*+(?:\\\\.[^'\\\\]*+)*+'" + OTHER_TOKENS, Pattern.DOTALL);
+
+    private static final Pattern SETS_PARAMETER = Pattern.compile("(?is)\\s*select\\s+set_config\\b(?!.*\\bfrom\\b).*");
+    private static final Set<String> WITH_OPTIONS = Set.of("SET", "CREATE");
+
+    /** The length of the longest text that is cached. */
+    static final int MAX_CACHED_LENGTH = 4096;
+
+    private static final int CACHE_SIZE = 256;
+
+    /** An application repeats the same few statements in every transaction. */
+    private static final ConcurrentLruCache<String, SqlText> RECENT =
+            new ConcurrentLruCache<>(CACHE_SIZE, SqlText::tokenize);
+
+    public SqlText {
+        statements = statements.stream().map(List::copyOf).toList();
+    }
+
+    /** Tokenizes the SQL, unless that has been done recently. */
+    public static SqlText of(String sql) {
+        return sql.length() > MAX_CACHED_LENGTH ? tokenize(sql) : RECENT.get(sql);
+    }
+
+    /** Returns whether a statement certainly changes rows, unlike a procedure or a locking query. */
+    public boolean writesRows() {
+        return statements.stream().anyMatch(words -> CHANGING.contains(words.getFirst()));
+    }
+
+    /** Returns whether the text appears to do nothing but configure the session. */
+    public boolean onlyConfigures() {
+        return effect == TOUCHES_NO_ROW
+                || (effect == READS && SETS_PARAMETER.matcher(text).matches());
+    }
+
+    /** Returns whether a statement may set a variable or take a named lock that outlasts the transaction. */
+    public boolean mayKeepSessionState() {
+        return effect == TOUCHES_NO_ROW || text.contains("_lock") || text.contains("_LOCK");
+    }
+
+    private static SqlText tokenize(String sql) {
+        Reader reader = new Reader(STANDARD, sql);
+        SqlEffect effect = reader.read();
+        if (effect != CHANGES && sql.contains("\\'")) {
+            effect = effect.max(new Reader(WITH_ESCAPES, sql).read());
+        }
+        return new SqlText(sql, effect, reader.statements, effect != CHANGES && ReadOnlySession.isNeededFor(sql));
+    }
+
+    /** Scans the text token by token, remembering the last two tokens. */
+    private static final class Reader {
+        private static final String START = "";
+
+        private final String sql;
+        private final Matcher tokens;
+        private final boolean multipleStatements;
+        private final List<List<String>> statements = new ArrayList<>();
+        private List<String> statement = List.of();
+        private String beforeLast = START;
+        private String last = START;
+        private boolean explained;
+
+        Reader(Pattern syntax, String sql) {
+            this.sql = sql;
+            this.tokens = syntax.matcher(sql);
+            this.multipleStatements = sql.indexOf(';') >= 0;
+        }
+
+        SqlEffect read() {
+            SqlEffect effect = READS;
+            while ((effect != CHANGES || multipleStatements || statement.isEmpty() || keepsOptions())
+                    && tokens.find()) {
+                String text = tokens.group();
+                if (text.startsWith("--") || text.startsWith("/*") && text.length() > 1) {
+                    continue;
+                }
+                if (last.equals(START) && sql.startsWith("//", tokens.start())) {
+                    skipLine(); // A comment in H2, and a syntax error at this position elsewhere.
+                    continue;
+                }
+                String word = tokens.group("word");
+                String token = word != null ? word.toUpperCase(Locale.ROOT) : text.length() > 1 ? "'" : text;
+                effect = effect.max(last.equals(START) ? effectOfFirstToken(token) : effectOfLaterToken(token));
+                collect(token, word != null);
+                if (";".equals(token)) {
+                    beforeLast = START;
+                    last = START;
+                    explained = false;
+                } else if (!last.equals(START) || !"(".equals(token)) {
+                    beforeLast = last;
+                    last = token;
+                }
+            }
+            return effect;
+        }
+
+        private void skipLine() {
+            int end = sql.indexOf('\n', tokens.end());
+            tokens.region(end < 0 ? sql.length() : end, sql.length());
+        }
+
+        private boolean keepsOptions() {
+            return !statement.isEmpty() && WITH_OPTIONS.contains(statement.getFirst());
+        }
+
+        private void collect(String token, boolean word) {
+            if (";".equals(token)) {
+                statement = List.of();
+            } else if (keepsOptions()) {
+                statement.add(token);
+            } else if (statement.isEmpty() && word) {
+                statement = new ArrayList<>(List.of(token));
+                statements.add(statement);
+            }
+        }
+
+        private SqlEffect effectOfFirstToken(String token) {
+            explained = "EXPLAIN".equals(token);
+            boolean harmless = QUERIES.contains(token) || "(".equals(token) || ";".equals(token);
+            return harmless ? READS : SESSION_COMMANDS.contains(token) ? TOUCHES_NO_ROW : CHANGES;
+        }
+
+        private SqlEffect effectOfLaterToken(String token) {
+            boolean named = Character.isLetter(token.charAt(0)) || "'".equals(token) || "_".equals(token);
+            boolean begins = explained || "(".equals(beforeLast) || ")".equals(beforeLast);
+            boolean changes = CHANGING.contains(last) && begins && named;
+            boolean locks = "FOR".equals(last) && !"VALUE".equals(beforeLast) && LOCKING.contains(token)
+                    || "LOCK".equals(last) && "IN".equals(token)
+                    || (token.startsWith("PG_") && token.contains("ADVISORY_XACT_LOCK"));
+            if (changes || locks || "INTO".equals(token)) {
+                return CHANGES;
+            }
+            boolean advancesSequence = "NEXTVAL".equals(token) || "NEXT".equals(last) && "VALUE".equals(token);
+            return advancesSequence ? TOUCHES_NO_ROW : READS;
+        }
+    }
+}

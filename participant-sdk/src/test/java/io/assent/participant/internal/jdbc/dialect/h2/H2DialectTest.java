@@ -1,0 +1,58 @@
+package io.assent.participant.internal.jdbc.dialect.h2;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.assent.participant.facts.Dialect;
+import io.assent.participant.internal.jdbc.sql.Sql;
+import io.assent.participant.server.DatabaseServer;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.UUID;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Test;
+
+/** Tests that the H2 dialect detects the uncommitted changes of a session. */
+class H2DialectTest {
+
+    private static final int CHECKS = 20_000;
+
+    private final String url = "jdbc:h2:mem:" + UUID.randomUUID();
+    private final Dialect dialect = new H2Dialect();
+
+    @Test
+    void uncommittedChangesAreDetectedWhileAnotherSessionCommits() throws SQLException {
+        AtomicBoolean finished = new AtomicBoolean();
+        try (Connection branch = DatabaseServer.connect(url);
+                ExecutorService threads = Executors.newSingleThreadExecutor()) {
+            Sql.execute(branch, "CREATE TABLE counter (id INT PRIMARY KEY, n INT) AS VALUES (1, 0), (2, 0)");
+            branch.setAutoCommit(false);
+            assertThat(dialect.hasUncommittedChanges(branch)).isFalse();
+            Sql.execute(branch, "UPDATE counter SET n = 1 WHERE id = 1");
+            Future<?> other = threads.submit(() -> commitUntil(finished));
+            try {
+                for (int i = 0; i < CHECKS; i++) {
+                    assertThat(dialect.hasUncommittedChanges(branch)).isTrue();
+                }
+            } finally {
+                finished.set(true);
+            }
+            assertThat(other).succeedsWithin(Duration.ofMinutes(1));
+            branch.rollback();
+            assertThat(dialect.hasUncommittedChanges(branch)).isFalse();
+        }
+    }
+
+    private int commitUntil(AtomicBoolean finished) throws SQLException {
+        int commits = 0;
+        try (Connection connection = DatabaseServer.connect(url)) {
+            for (; !finished.get(); commits++) {
+                Sql.execute(connection, "UPDATE counter SET n = n + 1 WHERE id = 2");
+            }
+        }
+        return commits;
+    }
+}

@@ -1,0 +1,29 @@
+package io.assent.participant.internal.jdbc.dialect.mysql;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Tests the version check that detects database servers that can lose a prepared branch. */
+class ServerVersionTest {
+
+    @ParameterizedTest
+    @CsvSource({
+        "10.4.34-MariaDB, false",
+        "10.5.0-MariaDB, true",
+        "10.11.19-MariaDB-0+deb12u1, true",
+        "5.5.5-10.4.2-MariaDB, false",
+        "5.5.5-11.8.1-MariaDB, true",
+        "something else, false"
+    })
+    void acceptsMariaDbOnlyFromVersion10_5(String version, boolean accepted) {
+        assertThat(AbstractMySqlDialect.isAtLeast(version, 10, 5, 0)).isEqualTo(accepted);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"5.7.44-log, false", "8.0.29, false", "8.0.30, true", "8.4.3-cluster, true", "9.7.0, true"})
+    void acceptsMySqlOnlyFromVersion8_0_30(String version, boolean accepted) {
+        assertThat(AbstractMySqlDialect.isAtLeast(version, 8, 0, 30)).isEqualTo(accepted);
+    }
+}

@@ -1,0 +1,96 @@
+package io.assent.participant.internal.jdbc.pool;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.zaxxer.hikari.HikariDataSource;
+import io.assent.participant.server.DatabaseServer;
+import io.assent.protocol.SystemTest;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import javax.sql.XAConnection;
+import org.junit.jupiter.api.Test;
+
+/** Tests that an XA connection uses the URL, the driver properties and the credentials of the application's pool. */
+class XaDataSourceFactoryTest {
+
+    private static String queryOverXa(String url, String property, String value, String query) throws SQLException {
+        try (HikariDataSource pool = new HikariDataSource()) {
+            pool.setJdbcUrl(url);
+            pool.setUsername(DatabaseServer.USER);
+            pool.setPassword(DatabaseServer.PASSWORD);
+            pool.addDataSourceProperty(property, value);
+            XAConnection opened = XaDataSourceFactory.forPool(PoolSettings.of(pool), "bank", Duration.ofSeconds(60))
+                    .get()
+                    .getXAConnection();
+            try (Connection connection = opened.getConnection();
+                    Statement statement = connection.createStatement();
+                    ResultSet rows = statement.executeQuery(query)) {
+                assertThat(rows.next()).isTrue();
+                return rows.getString(1);
+            } finally {
+                opened.close();
+            }
+        }
+    }
+
+    @Test
+    void xaConnectionInheritsPoolPropertiesOnH2() throws SQLException {
+        assertThat(queryOverXa(
+                        DatabaseServer.h2().newDatabase() + ";MODE=PostgreSQL",
+                        "DEFAULT_LOCK_TIMEOUT",
+                        "1234",
+                        "SELECT STRING_AGG(SETTING_VALUE, ' ' ORDER BY SETTING_NAME) FROM INFORMATION_SCHEMA.SETTINGS"
+                                + " WHERE SETTING_NAME IN ('MODE', 'DEFAULT_LOCK_TIMEOUT')"))
+                .isEqualTo("1234 PostgreSQL");
+    }
+
+    @Test
+    @SystemTest
+    void xaConnectionInheritsPoolPropertiesOnPostgres() throws SQLException {
+        assertThat(queryOverXa(
+                        DatabaseServer.postgres().newDatabase() + "?ApplicationName=the%20bank",
+                        "options",
+                        "-c statement_timeout=1234",
+                        "SELECT current_setting('application_name') || ' ' || current_setting('statement_timeout')"))
+                .isEqualTo("the bank 1234ms");
+    }
+
+    @Test
+    @SystemTest
+    void xaConnectionInheritsPoolPropertiesOnMariaDb() throws SQLException {
+        assertThat(queryOverXa(
+                        DatabaseServer.mariaDb().newDatabase()
+                                + "?connectionTimeZone=+05:00&forceConnectionTimeZoneToSession=true",
+                        "sessionVariables",
+                        "net_read_timeout=1234",
+                        "SELECT CONCAT(@@time_zone, ' ', @@net_read_timeout)"))
+                .isEqualTo("+05:00 1234");
+    }
+
+    @Test
+    @SystemTest
+    void xaConnectionInheritsPoolPropertiesOnMariaDbWithTheMySqlDriver() throws SQLException {
+        assertThat(queryOverXa(
+                        DatabaseServer.mariaDb().newDatabase().replace("jdbc:mariadb:", "jdbc:mysql:")
+                                + "?connectionTimeZone=%2B05:00&forceConnectionTimeZoneToSession=true",
+                        "sessionVariables",
+                        "net_read_timeout=1234",
+                        "SELECT CONCAT(@@time_zone, ' ', @@net_read_timeout)"))
+                .isEqualTo("+05:00 1234");
+    }
+
+    @Test
+    @SystemTest
+    void xaConnectionInheritsPoolPropertiesOnMariaDbWithAMySqlUrl() throws SQLException {
+        assertThat(queryOverXa(
+                        DatabaseServer.mariaDb().newDatabase().replace("jdbc:mariadb:", "jdbc:mysql:")
+                                + "?permitMysqlScheme",
+                        "sessionVariables",
+                        "net_read_timeout=1234",
+                        "SELECT @@net_read_timeout"))
+                .isEqualTo("1234");
+    }
+}
