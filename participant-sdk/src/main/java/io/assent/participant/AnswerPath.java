@@ -6,6 +6,7 @@ package io.assent.participant;
  *
  * @hidden
  */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag that hides an element.
 public enum AnswerPath {
     /** The caller reported nothing. It does not support path reporting and may never see a response's branches. */
     UNTOLD,

@@ -33,6 +33,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @hidden
  */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag that hides an element.
 public final class BranchField {
 
     /** The maximum length of an {@code Assent-Branch} list in characters. A service that exceeds it gives up. */

@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  *     service works in its own branch without a call, each unit of work counts as a response
  * @hidden
  */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag that hides an element.
 public record BranchMember(Member member, int seen) {
 
     public BranchMember {

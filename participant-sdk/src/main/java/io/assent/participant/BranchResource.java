@@ -10,6 +10,7 @@ import java.util.Set;
  *
  * @hidden
  */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag that hides an element.
 public interface BranchResource {
 
     /** Returns the participant id of this resource. */

@@ -13,6 +13,7 @@ import org.springframework.transaction.support.TransactionSynchronizationUtils;
  *
  * @hidden
  */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag that hides an element.
 public final class CompletionCallbacks {
 
     private static final Logger LOG = LoggerFactory.getLogger(CompletionCallbacks.class);

@@ -31,6 +31,7 @@ import org.springframework.transaction.support.TransactionSynchronization;
  *
  * @hidden
  */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag that hides an element.
 public final class ContextState {
 
     private final ReentrantLock beginLock = new ReentrantLock();

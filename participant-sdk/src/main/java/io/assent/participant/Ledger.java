@@ -10,6 +10,7 @@ import io.assent.protocol.TransactionId;
  *
  * @hidden
  */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag that hides an element.
 public interface Ledger {
 
     /** Returns whether the participant's own coordinators have confirmed the incarnation that began the transaction. */

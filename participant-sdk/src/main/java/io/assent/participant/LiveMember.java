@@ -10,5 +10,6 @@ import org.jspecify.annotations.Nullable;
  * @param endpoint the endpoint of the instance that holds the branch, or null if the caller did not send it
  * @hidden
  */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag that hides an element.
 public record LiveMember(
         String participant, String token, @Nullable String endpoint) {}

@@ -12,6 +12,7 @@ import java.util.function.BooleanSupplier;
  *
  * @hidden
  */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag that hides an element.
 public interface LocalBranches {
 
     /** A no-op implementation for a service that has no participant id, and therefore no branch of its own. */

@@ -22,6 +22,7 @@ import java.util.stream.Collectors;
  * @param path what the caller knows about the path that the response will take
  * @hidden
  */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag that hides an element.
 public record ReceivedCall(
         TransactionId transaction,
         Protocol protocol,

@@ -20,6 +20,7 @@ import org.springframework.transaction.annotation.Isolation;
  *
  * @hidden
  */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag that hides an element.
 public interface ResourceBranch {
 
     /**

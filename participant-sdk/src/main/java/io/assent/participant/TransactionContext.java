@@ -21,7 +21,10 @@ import org.springframework.transaction.support.TransactionSynchronization;
  * <p>Each incoming request and each invocation of an initiating method has its own context. It is bound to a thread by
  * {@link #bind}, and propagated to other threads by Micrometer's context propagation. This class is thread-safe.
  */
-@SuppressWarnings("InlineMeSuggester") // Inlining a deprecated method would make its caller use an internal type.
+@SuppressWarnings({
+    "InlineMeSuggester", // Inlining a deprecated method would make its caller use an internal type.
+    "InvalidBlockTag" // Error Prone does not know the standard tag that hides an element.
+})
 public final class TransactionContext {
 
     // The only static state. Like Spring's own transaction, the context belongs to the thread.

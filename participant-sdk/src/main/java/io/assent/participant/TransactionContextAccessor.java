@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @hidden
  */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag that hides an element.
 public final class TransactionContextAccessor implements ThreadLocalAccessor<TransactionContext> {
 
     /** The key of the context in a snapshot. */

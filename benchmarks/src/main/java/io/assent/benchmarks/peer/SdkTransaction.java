@@ -4,6 +4,7 @@ import io.assent.benchmarks.load.Attempt;
 import io.assent.benchmarks.load.Workload;
 import io.assent.benchmarks.participant.Participants.Participant;
 import io.assent.participant.BranchMember;
+import io.assent.participant.ContextState;
 import io.assent.participant.Deadline;
 import io.assent.participant.LocalBranches;
 import io.assent.participant.TransactionAbortedException;
@@ -51,7 +52,7 @@ public final class SdkTransaction implements Workload {
             String transaction = template.execute(context -> {
                 String id = context.id().toString();
                 begun.set(id);
-                context.answered(host, members);
+                ContextState.of(context).answered(host, members);
                 return id;
             });
             return new Attempt(Attempt.COMMITTED, transaction, 0);

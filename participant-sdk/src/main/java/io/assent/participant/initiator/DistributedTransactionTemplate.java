@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The SDK provides a bean of this type for TWO_PHASE transactions with the default timeout. This class is immutable.
  * The {@code with} methods return a new template.
  */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag that hides an element.
 public final class DistributedTransactionTemplate {
 
     private final DistributedTransactions transactions;

@@ -19,6 +19,7 @@ import org.springframework.transaction.PlatformTransactionManager;
  *
  * @hidden
  */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag that hides an element.
 public final class DistributedTransactions {
 
     /** Work that may throw any exception. */

@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  *     rejected with the problem {@code idempotency-conflict}
  * @hidden
  */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag that hides an element.
 public record IdempotencyKey(String value, @Nullable String fingerprint) {
 
     /**

@@ -15,6 +15,7 @@ import java.util.function.Predicate;
  * @param rollbackOn selects the exceptions that abort the transaction
  * @hidden
  */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag that hides an element.
 public record TransactionSettings(
         String name,
         Protocol protocol,
