@@ -3,8 +3,8 @@ package io.assent.benchmarks;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.assent.benchmarks.bank.Engine;
 import io.assent.benchmarks.stage.Settings;
+import io.assent.launcher.Engine;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.stream.Stream;

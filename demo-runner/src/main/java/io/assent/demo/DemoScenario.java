@@ -1,13 +1,13 @@
 package io.assent.demo;
 
 import io.assent.demo.cluster.Attempt;
-import io.assent.demo.cluster.BankDatabase;
 import io.assent.demo.cluster.ClusterClient;
 import io.assent.demo.cluster.DemoException;
 import io.assent.demo.cluster.LedgerAudit;
 import io.assent.demo.cluster.LocalCluster;
 import io.assent.demo.cluster.ScriptedTransfers;
 import io.assent.demo.cluster.TransferLoad;
+import io.assent.launcher.BankDatabase;
 import io.assent.launcher.ChildProcess;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Server;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.assent.demo.cluster.Databases;
 import io.assent.demo.cluster.DemoException;
-import io.assent.demo.cluster.Engine;
+import io.assent.launcher.Engine;
 import io.assent.protocol.Protocol;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -40,8 +40,14 @@ public final class Jvm {
 
     /** Returns the {@linkplain #command command line} of a Spring Boot application that listens at the URL. */
     public static List<String> springBoot(List<String> program, List<String> arguments, URI url) {
-        Stream<String> address = Stream.of("--server.address=" + url.getHost(), "--server.port=" + url.getPort());
-        return command(program, Stream.concat(arguments.stream(), address).toList());
+        return command(
+                program,
+                Stream.concat(arguments.stream(), listenAt(url).stream()).toList());
+    }
+
+    /** Returns the arguments that make a Spring Boot application listen at the URL. */
+    public static List<String> listenAt(URI url) {
+        return List.of("--server.address=" + url.getHost(), "--server.port=" + url.getPort());
     }
 
     /** Returns the program that runs an executable jar. */

@@ -51,7 +51,7 @@ public final class Ports {
 
     /** Returns an HTTP URL with a free loopback port. */
     public static URI freeUrl() {
-        return URI.create("http://127.0.0.1:" + free());
+        return Host.LOOPBACK.freeUrl();
     }
 
     /** Returns whether a server accepts connections at the address. */

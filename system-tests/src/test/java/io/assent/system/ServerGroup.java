@@ -1,7 +1,9 @@
 package io.assent.system;
 
-import io.assent.demo.cluster.BankDatabase;
 import io.assent.demo.cluster.ClusterClient;
+import io.assent.launcher.BankDatabase;
+import io.assent.launcher.Coordinators;
+import io.assent.launcher.Host;
 import io.assent.launcher.Ports;
 import io.assent.launcher.Server;
 import java.net.URI;
@@ -32,6 +34,14 @@ public final class ServerGroup implements AutoCloseable {
     /** Starts a Spring Boot application at the URL. */
     public Server start(String name, URI url, List<String> program, List<String> arguments) {
         return start(Server.springBoot(name, url, program, arguments, directory));
+    }
+
+    /** Starts a cluster of coordinators on free ports, and waits until all servers of the group are ready. */
+    public List<Server> startCluster(List<String> ids, List<String> program, List<String> arguments) {
+        List<Server> nodes = Coordinators.create(ids, program, arguments, directory, id -> Host.LOOPBACK);
+        nodes.forEach(this::start);
+        awaitReady();
+        return nodes;
     }
 
     /** Starts a single-node coordinator on a free port. */

@@ -1,13 +1,13 @@
 package io.assent.system;
 
 import io.assent.demo.cluster.Databases;
-import io.assent.demo.cluster.Engine;
-import io.assent.launcher.Command;
+import io.assent.launcher.Engine;
 import io.assent.protocol.RequiredDatabase;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Optional;
 
 /** Chooses the database servers of a test cluster. */
 public final class TestDatabases {
@@ -26,9 +26,8 @@ public final class TestDatabases {
         for (Engine engine : databases.engines()) {
             if (engine != Engine.H2) {
                 Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwx--x--x"));
-                Command.Result check = Command.of(SCRIPT.toString(), engine.toString(), "--check", directory.toString())
-                        .run();
-                RequiredDatabase.check(check.succeeded(), check.output().strip());
+                Optional<String> reason = engine.unavailableReason(SCRIPT, directory);
+                RequiredDatabase.check(reason.isEmpty(), reason.orElse(""));
             }
         }
         return databases;

@@ -1,8 +1,9 @@
 package io.assent.benchmarks.bank;
 
 import io.assent.benchmarks.process.Control;
-import io.assent.launcher.ChildProcess;
+import io.assent.launcher.BankDatabase;
 import io.assent.launcher.Ports;
+import io.assent.launcher.Server;
 import java.math.BigDecimal;
 import java.net.URI;
 import java.nio.file.Path;
@@ -33,8 +34,7 @@ public final class Banks implements AutoCloseable {
     private static final Duration START = Duration.ofMinutes(4);
 
     private final Control control;
-    private final List<ChildProcess> processes = new ArrayList<>();
-    private final List<URI> urls = new ArrayList<>();
+    private final List<Server> servers = new ArrayList<>();
 
     private Banks(Control control) {
         this.control = control;
@@ -59,29 +59,27 @@ public final class Banks implements AutoCloseable {
         String all = coordinators.stream().map(URI::toString).collect(Collectors.joining(","));
         for (int i = 0; i < databases.size(); i++) {
             String name = NAMES.get(i);
-            int port = Ports.free();
-            List<String> arguments = new ArrayList<>(databases.get(i).settings());
+            URI url = Ports.freeUrl();
+            List<String> arguments = new ArrayList<>(databases.get(i).arguments());
             arguments.addAll(List.of(
-                    "--server.port=" + port, "--assent.participant.id=" + name, "--assent.coordinators=" + all));
+                    "--server.port=" + url.getPort(),
+                    "--assent.participant.id=" + name,
+                    "--assent.coordinators=" + all));
             // Makes a 500 response name its cause.
             arguments.addAll(
                     List.of("--spring.web.error.include-exception=true", "--spring.web.error.include-message=always"));
-            ChildProcess process = new ChildProcess(name, program.command(arguments), directory);
-            process.start();
-            banks.processes.add(process);
-            banks.urls.add(URI.create("http://127.0.0.1:" + port));
+            Server server = new Server(name, url, program.command(arguments), directory);
+            server.start();
+            banks.servers.add(server);
         }
         banks.open();
         return banks;
     }
 
     private void open() {
-        for (int i = 0; i < urls.size(); i++) {
-            URI url = urls.get(i);
-            processes
-                    .get(i)
-                    .awaitReady(
-                            START, () -> control.get(url.resolve("/accounts")).isPresent());
+        for (Server server : servers) {
+            URI url = server.url();
+            server.awaitReady(START, () -> control.get(url.resolve("/accounts")).isPresent());
             for (String account :
                     Stream.of(ATOMIC, NON_ATOMIC).flatMap(Banks::accounts).toList()) {
                 URI uri = url.resolve("/accounts/" + account);
@@ -98,19 +96,19 @@ public final class Banks implements AutoCloseable {
 
     /** Returns the base URLs of both banks. */
     public List<URI> urls() {
-        return urls;
+        return servers.stream().map(Server::url).toList();
     }
 
     /** Returns the combined CPU time of both banks. */
     public Duration cpu() {
-        return processes.stream().map(ChildProcess::cpu).reduce(Duration.ZERO, Duration::plus);
+        return servers.stream().map(Server::cpu).reduce(Duration.ZERO, Duration::plus);
     }
 
     /** Returns whether the total balance of the accounts for atomic transfers is unchanged. */
     public boolean isTotalUnchanged() {
         BigDecimal expected = BigDecimal.valueOf(2L * ACCOUNTS * BALANCE);
         BigDecimal sum = BigDecimal.ZERO;
-        for (URI url : urls) {
+        for (URI url : urls()) {
             for (String account : accounts(ATOMIC).toList()) {
                 sum = sum.add(control.get(url.resolve("/accounts/" + account), Account.class)
                         .map(Account::balance)
@@ -122,6 +120,6 @@ public final class Banks implements AutoCloseable {
 
     @Override
     public void close() {
-        processes.forEach(ChildProcess::close);
+        servers.forEach(Server::close);
     }
 }

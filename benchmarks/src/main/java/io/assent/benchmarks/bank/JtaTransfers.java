@@ -2,7 +2,9 @@ package io.assent.benchmarks.bank;
 
 import io.assent.benchmarks.process.PeerProgram;
 import io.assent.benchmarks.process.Pinning;
+import io.assent.launcher.BankDatabase;
 import io.assent.launcher.ChildProcess;
+import io.assent.launcher.Engine;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -54,9 +56,9 @@ public final class JtaTransfers implements AutoCloseable {
             PeerProgram program, int callers, List<BankDatabase> databases, Pinning pinning, Path directory) {
         List<String> arguments = new ArrayList<>(List.of(
                 directory.resolve("jta").toString(), Integer.toString(callers), Integer.toString(Banks.ACCOUNTS)));
-        if (databases.stream().anyMatch(BankDatabase::isHeldOpen)) {
+        if (databases.stream().anyMatch(database -> database.server() == null)) {
             for (String name : Banks.NAMES) {
-                arguments.add(BankDatabase.start(Engine.H2, "jta-" + name, pinning, directory)
+                arguments.add(Databases.start(Engine.H2, "jta-" + name, pinning, directory)
                         .url());
             }
             arguments.add(TABLES.toString());

@@ -1,6 +1,9 @@
 package io.assent.benchmarks.process;
 
+import io.assent.launcher.Coordinators;
+import io.assent.launcher.Coordinators.Node;
 import io.assent.launcher.Polling;
+import io.assent.launcher.Ports;
 import io.assent.protocol.api.ClusterView;
 import java.net.URI;
 import java.nio.file.Path;
@@ -9,7 +12,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /** Coordinator processes that form one cluster. The methods about the leader and the log refer to group 0. */
@@ -20,16 +22,17 @@ public final class CoordinatorCluster implements AutoCloseable {
     private final ClusterSettings settings;
     private final Control control;
     private final Path directory;
-    private final List<CoordinatorNode> nodes;
+    private final List<CoordinatorNode> nodes = new CopyOnWriteArrayList<>();
 
     private CoordinatorCluster(ClusterSettings settings, Control control, Path directory) {
         this.settings = settings;
         this.control = control;
         this.directory = directory;
-        this.nodes = IntStream.rangeClosed(1, settings.nodes())
-                .mapToObj(n -> new CoordinatorNode("n" + n, directory))
-                .collect(Collectors.toCollection(CopyOnWriteArrayList::new));
-        nodes.forEach(node -> node.configure(settings, nodes));
+        List<Node> first = IntStream.rangeClosed(1, settings.nodes())
+                .mapToObj(n -> new Node("n" + n, Ports.freeUrl()))
+                .toList();
+        List<String> listing = first.size() > 1 ? Coordinators.listing(first) : List.of();
+        first.forEach(node -> nodes.add(new CoordinatorNode(node, settings, directory, listing)));
     }
 
     /**
@@ -56,18 +59,17 @@ public final class CoordinatorCluster implements AutoCloseable {
     /** Starts the only node, which has stopped, with the addresses that other nodes need to join it. */
     public void restartForGrowth() {
         CoordinatorNode node = nodes.getFirst();
-        node.configureWithAddresses(settings);
+        node.configureWithAddresses();
         node.start();
         node.awaitReady(control);
     }
 
     /** Starts a node that joins the cluster, without waiting for it. */
     public void addNode() {
-        CoordinatorNode node = new CoordinatorNode("n" + (nodes.size() + 1), directory);
-        node.configureWithAddresses(
-                settings.and("--assent.cluster.join=" + runningUrls().getFirst()));
-        nodes.add(node);
-        node.start();
+        Node node = new Node("n" + (nodes.size() + 1), Ports.freeUrl());
+        nodes.add(new CoordinatorNode(
+                node, settings, directory, node.joining(runningUrls().getFirst())));
+        nodes.getLast().start();
     }
 
     /** All nodes, in the order of their ids. */

@@ -1,6 +1,8 @@
 package io.assent.benchmarks.process;
 
 import io.assent.launcher.ChildProcess;
+import io.assent.launcher.Coordinators.Node;
+import io.assent.launcher.Jvm;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Ports;
 import java.io.IOException;
@@ -11,20 +13,17 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /** One coordinator process. It can be killed and restarted with its existing data. */
 public final class CoordinatorNode implements AutoCloseable {
 
-    private static final String HOST = "127.0.0.1";
     private static final Duration START_TIMEOUT = Duration.ofMinutes(4);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(40);
 
-    private final String id;
-    private final int restPort = Ports.free();
-    private final int raftPort = Ports.free();
+    private final Node node;
+    private final ClusterSettings settings;
     private final Path directory;
-    private @Nullable ChildProcess process;
+    private ChildProcess process;
     private long started;
     private long ready;
 
@@ -32,49 +31,36 @@ public final class CoordinatorNode implements AutoCloseable {
      * Creates a node without starting it.
      *
      * @param directory an existing directory for its data and log
+     * @param membership the arguments that make it part of a cluster
      */
-    CoordinatorNode(String id, Path directory) {
-        this.id = id;
+    CoordinatorNode(Node node, ClusterSettings settings, Path directory, List<String> membership) {
+        this.node = node;
+        this.settings = settings;
         this.directory = directory;
+        this.process = createProcess(membership);
     }
 
     /** Returns the node ID. */
     public String id() {
-        return id;
+        return node.id();
     }
 
     /** Returns the base URL of the REST API. */
     public URI url() {
-        return URI.create("http://" + HOST + ":" + restPort);
-    }
-
-    /** Builds the command line. The list of nodes must include this node. */
-    void configure(ClusterSettings settings, List<CoordinatorNode> nodes) {
-        List<String> arguments = new ArrayList<>();
-        for (int i = 0; nodes.size() > 1 && i < nodes.size(); i++) {
-            String name = "--assent.cluster.nodes[" + i + "].";
-            arguments.add(name + "id=" + nodes.get(i).id());
-            arguments.add(name + "url=" + nodes.get(i).url());
-            arguments.add(name + "raft=" + HOST + ":" + nodes.get(i).raftPort);
-        }
-        createProcess(settings, arguments);
+        return node.url();
     }
 
     /** Builds the command line of a node that has addresses of its own instead of a list of nodes. */
-    void configureWithAddresses(ClusterSettings settings) {
-        createProcess(settings, List.of("--assent.node.url=" + url(), "--assent.node.raft=" + HOST + ":" + raftPort));
+    void configureWithAddresses() {
+        process = createProcess(node.addresses());
     }
 
-    private void createProcess(ClusterSettings settings, List<String> clusterArguments) {
-        List<String> arguments = new ArrayList<>(List.of(
-                "--server.address=" + HOST,
-                "--server.port=" + restPort,
-                "--assent.node.id=" + id,
-                "--assent.node.data-dir=" + directory.resolve(id)));
-        arguments.addAll(clusterArguments);
+    private ChildProcess createProcess(List<String> membership) {
+        List<String> arguments = new ArrayList<>(Jvm.listenAt(url()));
+        arguments.addAll(node.arguments(directory, membership));
         arguments.addAll(settings.arguments());
-        process = new ChildProcess(
-                id,
+        return new ChildProcess(
+                id(),
                 settings.pinning().on(settings.pinning().all(), Java.jar(settings.jvm(), settings.jar(), arguments)),
                 directory);
     }
@@ -82,21 +68,21 @@ public final class CoordinatorNode implements AutoCloseable {
     /** Starts the process without waiting for readiness. */
     public void start() {
         started = System.nanoTime();
-        configured().start();
+        process.start();
     }
 
     public boolean isRunning() {
-        return process != null && process.isAlive();
+        return process.isAlive();
     }
 
     /** Waits until the node reports that it is ready. */
     public void awaitReady(Control control) {
-        ready = Polling.untilPresent("The readiness of " + id, START_TIMEOUT, POLL_INTERVAL, () -> {
+        ready = Polling.untilPresent("The readiness of " + id(), START_TIMEOUT, POLL_INTERVAL, () -> {
             if (!isRunning()) {
-                throw new IllegalStateException(configured().exitReport());
+                throw new IllegalStateException(process.exitReport());
             }
             // A refused connection is cheaper than a failed request, and leaves the processors to the node.
-            return Ports.isOpen(HOST, restPort)
+            return Ports.isOpen(url().getHost(), url().getPort())
                     ? control.get(url().resolve("/actuator/health/readiness")).map(body -> System.nanoTime())
                     : Optional.empty();
         });
@@ -105,14 +91,6 @@ public final class CoordinatorNode implements AutoCloseable {
     /** Returns the seconds from the last {@link #start} until {@link #awaitReady} found the node ready. */
     public double secondsToReady() {
         return (ready - started) / 1e9;
-    }
-
-    private ChildProcess configured() {
-        ChildProcess present = process;
-        if (present == null) {
-            throw new IllegalStateException("Coordinator " + id + " is not configured");
-        }
-        return present;
     }
 
     /** Requests a backup of group 0, which takes a checkpoint, and does not download it. */
@@ -128,16 +106,16 @@ public final class CoordinatorNode implements AutoCloseable {
 
     /** Returns the file that receives the output of the process. */
     public Path log() {
-        return configured().log();
+        return process.log();
     }
 
     public long pid() {
-        return configured().pid();
+        return process.pid();
     }
 
     /** Returns the CPU time of the process since it started. */
     public Duration cpu() {
-        return configured().cpu();
+        return process.cpu();
     }
 
     /** Kills the process without a graceful shutdown. */
@@ -146,13 +124,11 @@ public final class CoordinatorNode implements AutoCloseable {
             // ChildProcess lists the descendants first, which would delay the signal.
             ProcessHandle.of(pid()).ifPresent(ProcessHandle::destroyForcibly);
         }
-        configured().kill();
+        process.kill();
     }
 
     @Override
     public void close() {
-        if (process != null) {
-            process.close();
-        }
+        process.close();
     }
 }

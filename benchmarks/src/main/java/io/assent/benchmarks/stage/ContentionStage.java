@@ -1,9 +1,8 @@
 package io.assent.benchmarks.stage;
 
-import io.assent.benchmarks.bank.BankDatabase;
 import io.assent.benchmarks.bank.BankProgram;
 import io.assent.benchmarks.bank.Banks;
-import io.assent.benchmarks.bank.Engine;
+import io.assent.benchmarks.bank.Databases;
 import io.assent.benchmarks.load.Attempt;
 import io.assent.benchmarks.load.Callers;
 import io.assent.benchmarks.load.ClosedLoop;
@@ -16,6 +15,8 @@ import io.assent.benchmarks.process.Pinning;
 import io.assent.benchmarks.report.Limit;
 import io.assent.benchmarks.report.Report;
 import io.assent.benchmarks.report.Table;
+import io.assent.launcher.BankDatabase;
+import io.assent.launcher.Engine;
 import io.assent.launcher.Polling;
 import java.io.IOException;
 import java.net.URI;
@@ -75,8 +76,8 @@ public final class ContentionStage {
                 Stream.concat(DEFAULTS.stream(), settings.jvm().stream()).toList(),
                 pinning);
         try (CoordinatorCluster cluster = CoordinatorCluster.start(settings.cluster(pinning), new Control(), data);
-                BankDatabase first = BankDatabase.start(Engine.POSTGRES, Banks.NAMES.getFirst(), pinning, data);
-                BankDatabase second = BankDatabase.start(Engine.POSTGRES, Banks.NAMES.getLast(), pinning, data);
+                BankDatabase first = Databases.start(Engine.POSTGRES, Banks.NAMES.getFirst(), pinning, data);
+                BankDatabase second = Databases.start(Engine.POSTGRES, Banks.NAMES.getLast(), pinning, data);
                 Banks banks = Banks.start(program, List.of(first, second), cluster.urls(), new Control(), data);
                 HttpCalls http = new HttpCalls(MANY_CALLERS)) {
             new ContentionStage(settings, http, banks.urls(), report).measure();

@@ -1,8 +1,8 @@
 package io.assent.benchmarks.stage;
 
-import io.assent.benchmarks.bank.Engine;
 import io.assent.benchmarks.process.ClusterSettings;
 import io.assent.benchmarks.process.Pinning;
+import io.assent.launcher.Engine;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;

@@ -1,9 +1,8 @@
 package io.assent.benchmarks.stage;
 
-import io.assent.benchmarks.bank.BankDatabase;
 import io.assent.benchmarks.bank.BankProgram;
 import io.assent.benchmarks.bank.Banks;
-import io.assent.benchmarks.bank.Engine;
+import io.assent.benchmarks.bank.Databases;
 import io.assent.benchmarks.bank.FailedTransfers;
 import io.assent.benchmarks.bank.JtaTransfers;
 import io.assent.benchmarks.bank.Transfers;
@@ -14,6 +13,8 @@ import io.assent.benchmarks.process.CoordinatorCluster;
 import io.assent.benchmarks.process.KernelCounters;
 import io.assent.benchmarks.process.PeerProgram;
 import io.assent.benchmarks.process.Pinning;
+import io.assent.launcher.BankDatabase;
+import io.assent.launcher.Engine;
 import io.assent.launcher.Polling;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -108,7 +109,7 @@ final class TransferFixture implements AutoCloseable {
         this.cluster = cluster;
         this.http = new HttpCalls(2 * CALLERS);
         this.databases = Banks.NAMES.stream()
-                .map(name -> BankDatabase.start(engine, name, pinning, directory))
+                .map(name -> Databases.start(engine, name, pinning, directory))
                 .toList();
         Path bankJar = variant == Approach.BASELINE ? Objects.requireNonNull(settings.baseline()) : settings.bankJar();
         BankProgram program = new BankProgram(
@@ -173,7 +174,7 @@ final class TransferFixture implements AutoCloseable {
     private Map<String, Double> cpu(Approach approach) {
         Duration coordinators = approach == Approach.ASSENT ? cluster.cpu() : Duration.ZERO;
         Duration services = approach == Approach.JTA && jta != null ? jta.cpu() : banks.cpu();
-        Duration servers = databases.stream().map(BankDatabase::cpu).reduce(Duration.ZERO, Duration::plus);
+        Duration servers = databases.stream().map(Databases::cpu).reduce(Duration.ZERO, Duration::plus);
         return Map.of(
                 TransferSlice.COORDINATORS,
                 micros(coordinators),

@@ -1,7 +1,6 @@
 package io.assent.benchmarks.stage;
 
-import io.assent.benchmarks.bank.BankDatabase;
-import io.assent.benchmarks.bank.Engine;
+import io.assent.benchmarks.bank.Databases;
 import io.assent.benchmarks.process.Control;
 import io.assent.benchmarks.process.CoordinatorCluster;
 import io.assent.benchmarks.process.PeerProgram;
@@ -11,6 +10,7 @@ import io.assent.benchmarks.report.Rounds;
 import io.assent.benchmarks.report.Table;
 import io.assent.benchmarks.report.Target;
 import io.assent.benchmarks.stage.TransferFixture.Approach;
+import io.assent.launcher.Engine;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -117,7 +117,7 @@ public final class TransferStage {
         makeTraversable(directory);
         try {
             for (Engine engine : settings.engines()) {
-                Optional<String> unavailableReason = BankDatabase.unavailableReason(engine, directory);
+                Optional<String> unavailableReason = engine.unavailableReason(Databases.SCRIPT, directory);
                 if (unavailableReason.isPresent()) {
                     report.progress(unavailableReason.get());
                     skipped.add("Skipped: " + unavailableReason.get());

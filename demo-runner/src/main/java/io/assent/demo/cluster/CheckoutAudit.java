@@ -1,5 +1,6 @@
 package io.assent.demo.cluster;
 
+import io.assent.launcher.BankDatabase;
 import io.assent.launcher.ChildProcess;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;

@@ -1,6 +1,9 @@
 package io.assent.demo.cluster;
 
+import io.assent.launcher.BankDatabase;
 import io.assent.launcher.ChildProcess;
+import io.assent.launcher.Coordinators;
+import io.assent.launcher.Host;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Server;
 import java.io.IOException;
@@ -38,7 +41,8 @@ public final class CheckoutCluster implements AutoCloseable {
      */
     public CheckoutCluster(Programs programs, Path directory, Databases databases, List<String> shopArguments)
             throws IOException {
-        coordinators = Coordinators.create(programs.coordinator(), directory, name -> LocalCluster.Host.LOOPBACK);
+        coordinators = Coordinators.create(
+                LocalCluster.NODES, programs.coordinator(), List.of(), directory, name -> Host.LOOPBACK);
         shopDatabase = databases.create(0, "sales", directory);
         stockDatabase = databases.create(1, "stock", directory);
         bankDatabase = databases.create(0, "bank", directory);

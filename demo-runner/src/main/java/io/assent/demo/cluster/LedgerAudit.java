@@ -1,5 +1,6 @@
 package io.assent.demo.cluster;
 
+import io.assent.launcher.BankDatabase;
 import java.math.BigDecimal;
 import java.sql.Connection;
 import java.sql.ResultSet;

@@ -1,9 +1,11 @@
 package io.assent.demo.cluster;
 
+import io.assent.launcher.BankDatabase;
 import io.assent.launcher.ChildProcess;
+import io.assent.launcher.Coordinators;
+import io.assent.launcher.Host;
 import io.assent.launcher.Jvm;
 import io.assent.launcher.Polling;
-import io.assent.launcher.Ports;
 import io.assent.launcher.Server;
 import java.net.URI;
 import java.nio.file.Path;
@@ -17,6 +19,8 @@ import java.util.stream.Stream;
 /** Coordinators and two banks, each a process of its own. By default, there are three coordinators on free loopback ports. */
 public final class LocalCluster implements AutoCloseable {
 
+    static final List<String> NODES = List.of("n1", "n2", "n3");
+
     private static final Duration MAX_THROTTLE = Duration.ofSeconds(3);
 
     private final Path directory;
@@ -24,28 +28,6 @@ public final class LocalCluster implements AutoCloseable {
     private final List<Server> coordinators;
     private final List<BankDatabase> databases;
     private final List<Server> banks;
-
-    /**
-     * The host of a server.
-     *
-     * @param address the address on which the server listens
-     * @param prefix the command prefix that runs a program on this host
-     */
-    public record Host(String address, List<String> prefix) {
-
-        public static final Host LOOPBACK = new Host("127.0.0.1", List.of());
-
-        public URI freeUrl() {
-            return URI.create("http://" + address + ":" + Ports.free());
-        }
-
-        /** Creates a Spring Boot application on this host. */
-        public Server server(String name, URI url, List<String> program, List<String> arguments, Path logDirectory) {
-            List<String> command = new ArrayList<>(prefix);
-            command.addAll(Jvm.springBoot(program, arguments, url));
-            return new Server(name, url, command, logDirectory);
-        }
-    }
 
     /**
      * Creates a cluster that is not started yet.
@@ -65,7 +47,7 @@ public final class LocalCluster implements AutoCloseable {
             Path directory,
             Databases databases,
             Function<String, Host> hosts) {
-        this(Coordinators.create(coordinator, directory, hosts), bank, databases, directory, hosts);
+        this(Coordinators.create(NODES, coordinator, List.of(), directory, hosts), bank, databases, directory, hosts);
     }
 
     /**

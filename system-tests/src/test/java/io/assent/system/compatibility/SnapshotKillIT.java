@@ -10,7 +10,6 @@ import io.assent.system.KeyedCommits;
 import io.assent.system.ServerGroup;
 import io.assent.system.TestJars;
 import java.io.IOException;
-import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -19,7 +18,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -134,20 +132,7 @@ class SnapshotKillIT {
     }
 
     private List<Server> startCluster() {
-        List<URI> urls = Stream.generate(Ports::freeUrl).limit(3).toList();
-        List<String> cluster = new ArrayList<>(FREQUENT_SNAPSHOTS);
-        for (int i = 0; i < urls.size(); i++) {
-            String node = "--assent.cluster.nodes[" + i + "].";
-            cluster.addAll(
-                    List.of(node + "id=n" + i, node + "url=" + urls.get(i), node + "raft=127.0.0.1:" + Ports.free()));
-        }
-        List<Server> nodes = new ArrayList<>();
-        for (int i = 0; i < urls.size(); i++) {
-            List<String> arguments = new ArrayList<>(cluster);
-            arguments.addAll(List.of("--assent.node.id=n" + i, "--assent.node.data-dir=" + directory.resolve("n" + i)));
-            nodes.add(servers.start("n" + i, urls.get(i), TestJars.coordinator().program(), arguments));
-        }
-        servers.awaitReady();
-        return nodes;
+        return servers.startCluster(
+                List.of("n0", "n1", "n2"), TestJars.coordinator().program(), FREQUENT_SNAPSHOTS);
     }
 }

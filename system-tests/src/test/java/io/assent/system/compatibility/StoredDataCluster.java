@@ -1,8 +1,8 @@
 package io.assent.system.compatibility;
 
-import io.assent.demo.cluster.BankDatabase;
 import io.assent.demo.cluster.ClusterClient;
 import io.assent.demo.cluster.LedgerAudit;
+import io.assent.launcher.BankDatabase;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Ports;
 import io.assent.launcher.Server;

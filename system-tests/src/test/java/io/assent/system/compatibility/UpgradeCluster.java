@@ -1,6 +1,8 @@
 package io.assent.system.compatibility;
 
 import io.assent.demo.cluster.ClusterClient;
+import io.assent.launcher.Coordinators;
+import io.assent.launcher.Coordinators.Node;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Ports;
 import io.assent.launcher.Server;
@@ -45,7 +47,7 @@ final class UpgradeCluster implements AutoCloseable {
     private final RestClient http = ClusterClient.restClient(REQUEST_TIMEOUT)
             .defaultStatusHandler(status -> true, (request, response) -> {})
             .build();
-    private final List<URI> urls = new ArrayList<>();
+    private final List<Node> nodes;
     private final List<String> properties = new ArrayList<>(List.of(
             "--assent.raft.snapshot.threshold=20",
             "--assent.raft.segment.size=4KB",
@@ -57,18 +59,14 @@ final class UpgradeCluster implements AutoCloseable {
     UpgradeCluster(Path directory, int size) {
         this.directory = directory;
         this.servers = new ServerGroup(directory);
-        List<Integer> ports = Ports.free(2 * size);
-        for (int node = 0; node < size; node++) {
-            urls.add(URI.create("http://127.0.0.1:" + ports.get(node)));
-            String prefix = "--assent.cluster.nodes[" + node + "].";
-            properties.add(prefix + "id=n" + node);
-            properties.add(prefix + "url=" + urls.get(node));
-            properties.add(prefix + "raft=127.0.0.1:" + ports.get(size + node));
-        }
+        this.nodes = IntStream.range(0, size)
+                .mapToObj(node -> new Node("n" + node, Ports.freeUrl()))
+                .toList();
+        properties.addAll(Coordinators.listing(nodes));
     }
 
     List<URI> urls() {
-        return List.copyOf(urls);
+        return nodes.stream().map(Node::url).toList();
     }
 
     Path dataOf(int node) {
@@ -77,16 +75,15 @@ final class UpgradeCluster implements AutoCloseable {
 
     /** Starts a node without waiting for it. Every start has a log file of its own. */
     Server launch(int node, List<String> program, String... arguments) {
-        List<String> all = new ArrayList<>(properties);
-        all.addAll(List.of("--assent.node.id=n" + node, "--assent.node.data-dir=" + dataOf(node)));
+        List<String> all = new ArrayList<>(nodes.get(node).arguments(directory, properties));
         all.addAll(List.of(arguments));
-        Server server = servers.start(++starts + "-n" + node, urls.get(node), program, all);
+        Server server = servers.start(++starts + "-n" + node, urls().get(node), program, all);
         latest.put(node, server);
         return server;
     }
 
     void startAll(List<String> program) {
-        IntStream.range(0, urls.size()).forEach(node -> launch(node, program));
+        IntStream.range(0, nodes.size()).forEach(node -> launch(node, program));
         latest.values().forEach(client::awaitReady);
     }
 
@@ -130,7 +127,7 @@ final class UpgradeCluster implements AutoCloseable {
             int leader = leader(node);
             if (leader != node) {
                 http.post()
-                        .uri(urls.get(leader) + "/v1/cluster/groups/0/leader")
+                        .uri(urls().get(leader) + "/v1/cluster/groups/0/leader")
                         .contentType(MediaType.APPLICATION_JSON)
                         .body(Map.of("node", "n" + node))
                         .retrieve()
@@ -141,12 +138,12 @@ final class UpgradeCluster implements AutoCloseable {
     }
 
     JsonNode status(int node) {
-        return http.get().uri(urls.get(node) + "/v1/cluster").retrieve().requiredBody(JsonNode.class);
+        return http.get().uri(urls().get(node) + "/v1/cluster").retrieve().requiredBody(JsonNode.class);
     }
 
     ResponseEntity<String> raiseVersion(int node) {
         return http.patch()
-                .uri(urls.get(node) + "/v1/cluster")
+                .uri(urls().get(node) + "/v1/cluster")
                 .contentType(MediaType.APPLICATION_JSON)
                 .body(Map.of("version", ClusterVersion.LATEST))
                 .retrieve()

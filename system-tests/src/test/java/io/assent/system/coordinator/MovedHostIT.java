@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
 import io.assent.demo.cluster.ClusterClient;
+import io.assent.launcher.Coordinators;
+import io.assent.launcher.Coordinators.Node;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Ports;
 import io.assent.launcher.Server;
@@ -154,15 +156,12 @@ class MovedHostIT {
     }
 
     private Server startNode(int number, List<Integer> ports, String address) throws IOException {
-        List<String> properties = new ArrayList<>(List.of(
-                "--assent.node.id=n" + number, "--assent.node.data-dir=" + directory.resolve("data-n" + number)));
+        List<Node> nodes = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
             String host = i == 2 ? "n3.test" : "127.0.0.1";
-            String node = "--assent.cluster.nodes[" + i + "].";
-            properties.add(node + "id=n" + (i + 1));
-            properties.add(node + "url=http://" + host + ":" + ports.get(i));
-            properties.add(node + "raft=" + host + ":" + ports.get(i + 3));
+            nodes.add(new Node("n" + (i + 1), URI.create("http://" + host + ":" + ports.get(i)), ports.get(i + 3)));
         }
+        List<String> properties = nodes.get(number - 1).arguments(directory, Coordinators.listing(nodes));
         return servers.start(
                 "n" + number, URI.create("http://" + address + ":" + ports.get(number - 1)), program(), properties);
     }

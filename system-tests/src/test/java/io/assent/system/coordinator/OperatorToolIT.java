@@ -3,6 +3,7 @@ package io.assent.system.coordinator;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.launcher.Command;
+import io.assent.launcher.Coordinators.Node;
 import io.assent.launcher.Jvm;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Ports;
@@ -20,7 +21,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
@@ -35,6 +35,7 @@ import tools.jackson.databind.json.JsonMapper;
 class OperatorToolIT {
 
     private static final String SECRET = "0123456789abcdef0123456789abcdef";
+    private static final String SECRET_ARGUMENT = "--assent.security.secret=" + SECRET;
     private static final int OK = 0;
     private static final int DEGRADED = 3;
     private static final int REJECTED = 6;
@@ -63,16 +64,8 @@ class OperatorToolIT {
     }
 
     private void startCluster(ServerGroup servers) {
-        List<URI> urls = Stream.generate(Ports::freeUrl).limit(4).toList();
-        List<String> listed = new ArrayList<>();
-        for (int i = 0; i < urls.size(); i++) {
-            String node = "--assent.cluster.nodes[" + i + "].";
-            listed.addAll(List.of(
-                    node + "id=n" + (i + 1), node + "url=" + urls.get(i), node + "raft=127.0.0.1:" + Ports.free()));
-        }
-        urls.forEach(url -> nodes.add(start(servers, "n" + (nodes.size() + 1), url, listed)));
-        endpoint = urls.getFirst();
-        servers.awaitReady();
+        nodes.addAll(servers.startCluster(List.of("n1", "n2", "n3", "n4"), program(), List.of(SECRET_ARGUMENT)));
+        endpoint = nodes.getFirst().url();
         assent(OK, "raise-version 2");
         assertThat(assent(OK, "status"))
                 .containsPattern("n1 +UP +(yes|-) +ACTIVE +0")
@@ -117,22 +110,15 @@ class OperatorToolIT {
         assertThat(assent(DEGRADED, "backup verify last")).contains("is intact", "groups=2");
 
         endpoint = Ports.freeUrl();
-        start(
-                        servers,
-                        "restored",
-                        endpoint,
-                        List.of("--assent.cluster.groups=2", "--assent.cluster.restore=" + directory.resolve("last")))
+        List<String> restore = List.of(
+                "--assent.cluster.groups=2", "--assent.cluster.restore=" + directory.resolve("last"), SECRET_ARGUMENT);
+        Node node = new Node("restored", endpoint);
+        servers.start(node.id(), endpoint, program(), node.arguments(directory, restore))
                 .awaitReady(Timeouts.CONDITION, () -> PlainHttp.status(endpoint + "/actuator/health/readiness") == 200);
     }
 
-    private Server start(ServerGroup servers, String id, URI url, List<String> cluster) {
-        List<String> arguments = new ArrayList<>(cluster);
-        arguments.addAll(List.of(
-                "--assent.node.id=" + id,
-                "--assent.node.data-dir=" + directory.resolve(id),
-                "--assent.security.secret=" + SECRET));
-        return servers.start(
-                id, url, Timeouts.withSlowElections(TestJars.coordinator().program()), arguments);
+    private static List<String> program() {
+        return Timeouts.withSlowElections(TestJars.coordinator().program());
     }
 
     /** Commits with a handed-over vote for an endpoint that never acknowledges. */

@@ -3,7 +3,6 @@ package io.assent.system.coordinator;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.launcher.Polling;
-import io.assent.launcher.Ports;
 import io.assent.launcher.Server;
 import io.assent.protocol.SystemTest;
 import io.assent.system.PlainHttp;
@@ -11,7 +10,6 @@ import io.assent.system.ServerGroup;
 import io.assent.system.TestJars;
 import io.assent.system.Timeouts;
 import java.io.IOException;
-import java.net.URI;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -19,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -45,26 +44,10 @@ class PausedLeaderIT {
     @BeforeEach
     void startCluster() {
         servers = new ServerGroup(directory);
-        List<Integer> ports = Ports.free(2 * NODES);
-        List<String> cluster = new ArrayList<>();
-        for (int i = 0; i < NODES; i++) {
-            urls.add("http://127.0.0.1:" + ports.get(i));
-            String node = "--assent.cluster.nodes[" + i + "].";
-            cluster.add(node + "id=n" + i);
-            cluster.add(node + "url=" + urls.get(i));
-            cluster.add(node + "raft=127.0.0.1:" + ports.get(NODES + i));
-        }
-        for (int i = 0; i < NODES; i++) {
-            List<String> properties = new ArrayList<>(cluster);
-            properties.add("--assent.node.id=n" + i);
-            properties.add("--assent.node.data-dir=" + directory.resolve("data-n" + i));
-            nodes.add(servers.start(
-                    "n" + i,
-                    URI.create(urls.get(i)),
-                    Timeouts.withSlowElections(TestJars.coordinator().program()),
-                    properties));
-        }
-        servers.awaitReady();
+        List<String> ids = IntStream.range(0, NODES).mapToObj(i -> "n" + i).toList();
+        nodes.addAll(servers.startCluster(
+                ids, Timeouts.withSlowElections(TestJars.coordinator().program()), List.of()));
+        nodes.forEach(node -> urls.add(node.url().toString()));
     }
 
     @Test

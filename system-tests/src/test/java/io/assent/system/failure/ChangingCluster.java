@@ -3,9 +3,10 @@ package io.assent.system.failure;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.demo.cluster.ClusterClient;
-import io.assent.demo.cluster.LocalCluster;
+import io.assent.launcher.Coordinators;
+import io.assent.launcher.Coordinators.Node;
+import io.assent.launcher.Host;
 import io.assent.launcher.Polling;
-import io.assent.launcher.Ports;
 import io.assent.launcher.Server;
 import io.assent.protocol.api.ClusterView;
 import io.assent.protocol.api.Headers;
@@ -43,23 +44,22 @@ final class ChangingCluster implements AutoCloseable {
     /** A change consists of many steps, each of which may wait for a restart. */
     private static final Duration CHANGE_TIMEOUT = Duration.ofMinutes(10);
 
-    private final Function<String, LocalCluster.Host> hosts;
+    private final Function<String, Host> hosts;
     private final Path directory;
     private final List<String> program;
     private final ClusterClient client = new ClusterClient(Duration.ofSeconds(10));
     private final List<Server> members = new CopyOnWriteArrayList<>();
     private final List<Server> created = new ArrayList<>();
-    private final Map<String, URI> urls = new HashMap<>();
-    private final Map<String, String> raftAddresses = new HashMap<>();
+    private final Map<String, Node> nodes = new HashMap<>();
     private final Map<String, String> keys = new LinkedHashMap<>();
     private Runnable whileWaiting = () -> {};
     private int requests;
 
     ChangingCluster(Path directory, List<String> program) {
-        this(directory, program, id -> LocalCluster.Host.LOOPBACK);
+        this(directory, program, id -> Host.LOOPBACK);
     }
 
-    ChangingCluster(Path directory, List<String> program, Function<String, LocalCluster.Host> hosts) {
+    ChangingCluster(Path directory, List<String> program, Function<String, Host> hosts) {
         this.hosts = hosts;
         this.directory = directory;
         this.program = program;
@@ -88,31 +88,23 @@ final class ChangingCluster implements AutoCloseable {
 
     // Processes
 
-    private URI urlOf(String id) {
-        return urls.computeIfAbsent(id, any -> hosts.apply(id).freeUrl());
-    }
-
-    private String raftOf(String id) {
-        return raftAddresses.computeIfAbsent(id, any -> hosts.apply(id).address() + ":" + Ports.free());
+    private Node node(String id) {
+        return nodes.computeIfAbsent(id, any -> new Node(id, hosts.apply(id).freeUrl()));
     }
 
     /** Gives a node another URL from its next definition on. */
     void changeUrl(String id) {
-        urls.remove(id);
+        nodes.put(id, new Node(id, hosts.apply(id).freeUrl(), node(id).raftPort()));
     }
 
     /** Returns the arguments that give a node its addresses. */
     List<String> addressesOf(String id) {
-        return List.of("--assent.node.url=" + urlOf(id), "--assent.node.raft=" + raftOf(id));
+        return node(id).addresses();
     }
 
     /** Returns the arguments that list the first nodes of a cluster. */
     List<String> listing(String... ids) {
-        return IntStream.range(0, ids.length)
-                .boxed()
-                .flatMap(i -> Stream.of("id=" + ids[i], "url=" + urlOf(ids[i]), "raft=" + raftOf(ids[i]))
-                        .map(property -> "--assent.cluster.nodes[" + i + "]." + property))
-                .toList();
+        return Coordinators.listing(Stream.of(ids).map(this::node).toList());
     }
 
     /** Defines a node without starting it. An earlier process of the node is stopped. */
@@ -120,9 +112,8 @@ final class ChangingCluster implements AutoCloseable {
         List<Server> earlier =
                 members.stream().filter(node -> node.name().equals(id)).toList();
         earlier.forEach(Server::close);
-        List<String> all = new ArrayList<>(arguments);
-        all.addAll(List.of("--assent.node.id=" + id, "--assent.node.data-dir=" + dataOf(id)));
-        Server node = hosts.apply(id).server(id, urlOf(id), nodeProgram, all, directory);
+        List<String> all = node(id).arguments(directory, arguments);
+        Server node = hosts.apply(id).server(id, node(id).url(), nodeProgram, all, directory);
         members.add(node);
         members.removeAll(earlier); // Last, so that a running load never sees an empty list.
         created.add(node);
@@ -142,8 +133,7 @@ final class ChangingCluster implements AutoCloseable {
                 .filter(node -> !node.name().equals(id))
                 .toList()
                 .getLast();
-        List<String> all = new ArrayList<>(addressesOf(id));
-        all.add("--assent.cluster.join=" + through.url());
+        List<String> all = new ArrayList<>(node(id).joining(through.url()));
         all.addAll(List.of(arguments));
         return start(id, all);
     }

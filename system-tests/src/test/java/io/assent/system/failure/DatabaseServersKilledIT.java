@@ -2,8 +2,8 @@ package io.assent.system.failure;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.assent.demo.cluster.BankDatabase;
 import io.assent.demo.cluster.LocalCluster;
+import io.assent.launcher.BankDatabase;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Server;
 import io.assent.protocol.FullTierTest;

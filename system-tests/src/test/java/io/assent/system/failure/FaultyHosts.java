@@ -2,8 +2,8 @@ package io.assent.system.failure;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.assent.demo.cluster.LocalCluster;
 import io.assent.launcher.Command;
+import io.assent.launcher.Host;
 import java.io.File;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -49,15 +49,15 @@ final class FaultyHosts implements AutoCloseable {
     }
 
     /** Returns a host that preloads libfaketime, which slows a JVM down, only while its clock is wrong. */
-    LocalCluster.Host host(String node) {
-        LocalCluster.Host plain = network.host(node);
+    Host host(String node) {
+        Host plain = network.host(node);
         List<String> prefix = new ArrayList<>(plain.prefix());
         prefix.addAll(List.of("sh", "-c", """
                 [ "$(cat "$0")" = +0d ] || export LD_PRELOAD="$(faketime -m -f +0 printenv LD_PRELOAD)"
                 export FAKETIME_TIMESTAMP_FILE="$0" FAKETIME_DONT_FAKE_MONOTONIC=1 FAKETIME_FORCE_MONOTONIC_FIX=0
                 exec "$@"
                 """, clockFile(node).toString()));
-        return new LocalCluster.Host(plain.address(), prefix);
+        return new Host(plain.address(), prefix);
     }
 
     /** Sets the clock of the node's next process, and of a running one that started with a wrong clock. */

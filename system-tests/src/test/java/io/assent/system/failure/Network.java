@@ -1,7 +1,7 @@
 package io.assent.system.failure;
 
-import io.assent.demo.cluster.LocalCluster;
 import io.assent.launcher.Command;
+import io.assent.launcher.Host;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashSet;
@@ -114,8 +114,8 @@ final class Network implements AutoCloseable {
     }
 
     /** Returns the host on which the server with this name runs. */
-    LocalCluster.Host host(String host) {
-        return new LocalCluster.Host(address(host), List.of("ip", "netns", "exec", namespacePrefix + host));
+    Host host(String host) {
+        return new Host(address(host), List.of("ip", "netns", "exec", namespacePrefix + host));
     }
 
     private String address(String host) {

@@ -3,10 +3,10 @@ package io.assent.system.failure;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.demo.cluster.Attempt;
-import io.assent.demo.cluster.BankDatabase;
 import io.assent.demo.cluster.LedgerAudit;
 import io.assent.demo.cluster.LocalCluster;
 import io.assent.demo.cluster.ScriptedTransfers;
+import io.assent.launcher.BankDatabase;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Server;
 import io.assent.protocol.FullTierTest;

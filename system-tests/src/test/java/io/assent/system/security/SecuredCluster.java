@@ -1,5 +1,7 @@
 package io.assent.system.security;
 
+import io.assent.launcher.Coordinators;
+import io.assent.launcher.Coordinators.Node;
 import io.assent.launcher.Ports;
 import io.assent.launcher.Server;
 import io.assent.system.ServerGroup;
@@ -19,7 +21,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -72,8 +73,10 @@ final class SecuredCluster implements AutoCloseable {
     }
 
     void start() {
+        List<String> listing =
+                Coordinators.listing(NODES.stream().map(this::node).toList());
         for (String node : NODES) {
-            coordinators.add(start(node, coordinatorProgram(), coordinatorArguments(node, NODES)));
+            coordinators.add(start(node, coordinatorProgram(), coordinatorArguments(node, listing)));
         }
         for (String bank : List.of("bank-a", "bank-b")) {
             banks.add(
@@ -89,11 +92,8 @@ final class SecuredCluster implements AutoCloseable {
         authority.issue(node);
         urls.put(node, URI.create("https://127.0.0.1:" + Ports.free()));
         raftPorts.put(node, Ports.free());
-        List<String> arguments = coordinatorArguments(node, List.of());
-        arguments.addAll(List.of(
-                "--assent.node.url=" + urls.get(node),
-                "--assent.node.raft=127.0.0.1:" + raftPorts.get(node),
-                "--assent.cluster.join=" + coordinators.getFirst().url()));
+        List<String> arguments = coordinatorArguments(
+                node, node(node).joining(coordinators.getFirst().url()));
         Server server = start(node, coordinatorProgram(), arguments);
         coordinators.add(server);
         server.awaitReady(Timeouts.CONDITION, () -> isReady(server));
@@ -111,23 +111,18 @@ final class SecuredCluster implements AutoCloseable {
         return servers.start(name, urls.get(name), program, arguments);
     }
 
-    private List<String> coordinatorArguments(String node, List<String> listed) {
-        List<String> arguments = new ArrayList<>(List.of(
-                "--assent.node.id=" + node,
-                "--assent.node.data-dir=" + directory.resolve(node),
+    private Node node(String id) {
+        return new Node(id, urls.get(id), raftPorts.get(id));
+    }
+
+    private List<String> coordinatorArguments(String id, List<String> membership) {
+        List<String> arguments = new ArrayList<>(node(id).arguments(directory, membership));
+        arguments.addAll(List.of(
                 "--assent.raft.ssl-bundle=own",
                 "--assent.delivery.ssl-bundle=own",
                 "--assent.security.participant-secret-file=" + secrets.file(PARTICIPANTS),
                 "--assent.security.participant-hosts.bank-b="
                         + urls.get("bank-b").getAuthority()));
-        for (int i = 0; i < listed.size(); i++) {
-            String prefix = "--assent.cluster.nodes[" + i + "].";
-            String id = listed.get(i);
-            arguments.addAll(List.of(
-                    prefix + "id=" + id,
-                    prefix + "url=" + urls.get(id),
-                    prefix + "raft=127.0.0.1:" + raftPorts.get(id)));
-        }
         List<String> names = List.copyOf(CLIENTS.keySet());
         for (int i = 0; i < names.size(); i++) {
             String prefix = "--assent.security.clients[" + i + "].";
@@ -149,8 +144,7 @@ final class SecuredCluster implements AutoCloseable {
                 "--assent.participant.id=" + bank,
                 "--assent.participant.peers=true",
                 "--assent.participant.direct-vote-timeout=10s",
-                "--assent.coordinators="
-                        + NODES.stream().map(node -> urls.get(node).toString()).collect(Collectors.joining(",")),
+                Coordinators.argumentFor(coordinators),
                 "--assent.security.ssl-bundle=own",
                 "--assent.security.client-secret-file=" + secrets.file(bank),
                 "--assent.security.secret-file=" + secrets.file(PARTICIPANTS),

@@ -1,12 +1,12 @@
-package io.assent.demo.cluster;
+package io.assent.launcher;
 
-import io.assent.launcher.Ports;
-import io.assent.launcher.Server;
 import java.net.URI;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -19,9 +19,11 @@ import org.jspecify.annotations.Nullable;
  * @param arguments the command-line arguments that connect the bank to this database
  */
 public record BankDatabase(
-        String bank, Engine engine, String url, @Nullable Server server, List<String> arguments) {
+        String bank, Engine engine, String url, @Nullable Server server, List<String> arguments)
+        implements AutoCloseable {
 
     private static final String USER = "bank";
+    private static final Duration STARTUP_TIMEOUT = Duration.ofMinutes(5);
 
     /** Creates an embedded H2 database with its files in the directory. */
     public static BankDatabase embedded(String bank, Path directory) {
@@ -33,19 +35,20 @@ public record BankDatabase(
                 List.of("--bank.data-dir=" + directory));
     }
 
-    /** Creates a database with a server of its own, whose data and log go below the directory. */
-    static BankDatabase withServer(String bank, Engine engine, Path script, Path directory) {
+    /**
+     * Creates a database with a server of its own, whose data and log go below the directory.
+     *
+     * @param script the path of {@code sample-bank/database}
+     * @param prefix the words that precede the script on the command line
+     */
+    public static BankDatabase withServer(
+            String bank, Engine engine, Path script, Path directory, List<String> prefix) {
         int port = Ports.free();
         String address = (engine == Engine.POSTGRES ? "postgresql" : "mariadb") + "://127.0.0.1:" + port + "/bank";
-        Server server = new Server(
-                bank + "-" + engine,
-                URI.create(address),
-                List.of(
-                        script.toString(),
-                        engine.toString(),
-                        directory.resolve(bank).toString(),
-                        Integer.toString(port)),
-                directory);
+        List<String> command = new ArrayList<>(prefix);
+        command.addAll(List.of(
+                script.toString(), engine.toString(), directory.resolve(bank).toString(), Integer.toString(port)));
+        Server server = new Server(bank + "-" + engine, URI.create(address), command, directory);
         String url = "jdbc:" + address;
         return new BankDatabase(
                 bank,
@@ -59,7 +62,7 @@ public record BankDatabase(
     }
 
     /** Returns the JDBC URL for the service that owns the database, and that creates it if it is embedded. */
-    String ownerUrl() {
+    public String ownerUrl() {
         return url.replace(";IFEXISTS=TRUE", ";DB_CLOSE_ON_EXIT=FALSE");
     }
 
@@ -71,11 +74,11 @@ public record BankDatabase(
     /** Waits until the server accepts connections. Returns immediately for an embedded database. */
     public void awaitUp() {
         if (server != null) {
-            server.awaitReady(ClusterClient.STARTUP_TIMEOUT, this::isUp);
+            server.awaitReady(STARTUP_TIMEOUT, this::isUp);
         }
     }
 
-    boolean isUp() {
+    public boolean isUp() {
         if (server == null) {
             return true;
         }
@@ -83,6 +86,14 @@ public record BankDatabase(
             return connection.isValid(1);
         } catch (SQLException e) {
             return false;
+        }
+    }
+
+    /** Stops the server, if there is one. */
+    @Override
+    public void close() {
+        if (server != null) {
+            server.close();
         }
     }
 }
