@@ -26,8 +26,14 @@ final class CommandLine {
               assent.cluster.nodes[0].raft      Raft address of that node, as host:port
               assent.raft.ssl-bundle            SSL bundle for mutual TLS on Raft connections
               assent.log.retention              Retention period of transaction outcomes (24h)
-              assent.cluster.join               URL of another node, to rejoin after this node has lost its data
               assent.cluster.restore            Backup directory, to restore a cluster that has lost all its data
+
+            To join a running cluster as a new node, or to rejoin after this node has lost its data:
+
+              assent.cluster.join               Base URL of a running node
+              assent.node.url                   Base URL of this node's REST API, unless assent.cluster.nodes lists it
+              assent.node.raft                  Raft address of this node, as host:port; set it together with the URL
+              assent.node.zone                  Optional failure domain of this node, such as an availability zone
 
             Set a property as an argument (--assent.node.id=n1), as an environment variable (ASSENT_NODE_ID=n1), or in
             application.yaml or application.properties in the working directory or in ./config.

@@ -46,6 +46,12 @@ class CommandLineTest {
     }
 
     @Test
+    void helpListsThePropertiesForJoining() {
+        assertThat(outputFor("--help"))
+                .contains("assent.cluster.join", "assent.node.url", "assent.node.raft", "assent.node.zone");
+    }
+
+    @Test
     void helpFitsATerminalAndNamesPagesThatExist() {
         String help = outputFor("--help");
 
