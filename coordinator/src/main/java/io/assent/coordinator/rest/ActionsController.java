@@ -1,18 +1,12 @@
 package io.assent.coordinator.rest;
 
 import io.assent.coordinator.leader.SteadyClock;
-import io.assent.coordinator.routing.IncomingRequest;
-import io.assent.coordinator.routing.LeaderRouting;
 import io.assent.coordinator.security.Caller;
 import io.assent.protocol.api.ActionReceiptView;
 import io.assent.protocol.api.ActionReport;
 import io.assent.protocol.api.ActionsView;
 import jakarta.servlet.http.HttpServletRequest;
-import java.time.Duration;
-import java.util.Optional;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.springframework.http.HttpStatus;
 import org.springframework.http.ResponseEntity;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PostMapping;
@@ -26,21 +20,19 @@ final class ActionsController {
     private static final String PATH = "/v1/actions";
 
     private final ActionReportTable table = new ActionReportTable();
-    private final LeaderRouting routing;
+    private final ReportRouting routing;
     private final SteadyClock clock;
-    private final TransactionResponses responses;
 
-    ActionsController(LeaderRouting routing, SteadyClock clock, TransactionResponses responses) {
+    ActionsController(ReportRouting routing, SteadyClock clock) {
         this.routing = routing;
         this.clock = clock;
-        this.responses = responses;
     }
 
     @PostMapping(PATH)
     ResponseEntity<?> report(@RequestBody(required = false) @Nullable ActionReport body, HttpServletRequest request) {
         ActionsView.Report report = ActionReportReader.read(body);
         Caller.of(request).requireToSpeakFor(report.participant());
-        return atLeader(request, () -> {
+        return routing.atLeader(request, () -> {
             table.replace(report, clock.millis());
             return new ActionReceiptView(ActionReportTable.RETENTION.toMillis());
         });
@@ -48,14 +40,6 @@ final class ActionsController {
 
     @GetMapping(PATH)
     ResponseEntity<?> list(HttpServletRequest request) {
-        return atLeader(request, () -> table.view(clock.millis()));
-    }
-
-    private ResponseEntity<?> atLeader(HttpServletRequest request, Supplier<Object> body) {
-        return routing.atLeader(
-                0,
-                IncomingRequest.of(request),
-                Duration.ZERO,
-                group -> Optional.of(responses.ok(HttpStatus.OK, body.get(), group)));
+        return routing.atLeader(request, () -> table.view(clock.millis()));
     }
 }
