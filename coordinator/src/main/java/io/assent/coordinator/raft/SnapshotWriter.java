@@ -4,7 +4,6 @@ import io.assent.coordinator.leader.Backups;
 import io.assent.coordinator.store.BufferedFacts;
 import io.assent.protocol.state.ClusterVersion;
 import java.io.IOException;
-import java.time.Instant;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -22,7 +21,7 @@ import org.springframework.util.FileSystemUtils;
 
 /**
  * Flushes the write buffer of a group and takes its snapshots on a background thread, so that commits continue
- * meanwhile. The same thread deletes expired facts and old snapshots, and purges the log.
+ * meanwhile. The same thread deletes expired facts and runs the {@link SnapshotCleaner}.
  *
  * <p>A snapshot is due when half of the buffer is used, after the configured number of entries, and at the configured
  * interval. At cluster version 0, a snapshot rewrites all facts, so a half-used buffer is only flushed.
@@ -31,7 +30,6 @@ final class SnapshotWriter implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotWriter.class);
 
-    private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final long RECLAIM_PAUSE_MILLIS = 20;
     private static final long CLEANUP_INTERVAL_MILLIS = 5_000;
 
@@ -42,13 +40,10 @@ final class SnapshotWriter implements AutoCloseable {
     private final SnapshotStore snapshots;
     private final StoreSettings settings;
     private final ScheduledThreadPoolExecutor thread;
-    private final LogPurge purge = new LogPurge();
+    private final SnapshotCleaner cleaner;
+    private final SnapshotHealth health;
     private final Set<GroupStore> retired = ConcurrentHashMap.newKeySet();
     private volatile GroupStore store;
-    private volatile @Nullable String failure;
-
-    /** The {@link System#nanoTime} before which no automatic snapshot is attempted. */
-    private volatile long retryAt = System.nanoTime();
 
     /** The last run that the applying thread has requested. */
     private volatile Future<?> requested = CompletableFuture.completedFuture(true);
@@ -57,19 +52,13 @@ final class SnapshotWriter implements AutoCloseable {
     private boolean reclaiming;
 
     /** The state machine whose snapshots are taken. */
-    interface Source {
+    interface Source extends SnapshotCleaner.PurgeableLog {
 
         /** Captures the store between two entries, or returns null if the state must not be persisted. */
         GroupStore.@Nullable Capture capture(GroupStore store);
 
         /** Returns the index of the last applied entry. */
         long appliedIndex();
-
-        /** Returns the index that every member of the group is known to have committed. */
-        long replicatedIndex() throws IOException;
-
-        /** Purges the log up to an entry that a durable snapshot includes. */
-        void purgeLog(long index) throws IOException;
 
         /** Called if facts cannot be written, after which the buffer can no longer be emptied. */
         void onStoreFailed(Throwable cause);
@@ -83,6 +72,8 @@ final class SnapshotWriter implements AutoCloseable {
         this.source = source;
         this.snapshots = snapshots;
         this.settings = settings;
+        cleaner = new SnapshotCleaner(snapshots, source, settings.snapshot().retained());
+        health = new SnapshotHealth(store.state().group());
         thread = new ScheduledThreadPoolExecutor(
                 1,
                 Thread.ofPlatform()
@@ -111,7 +102,7 @@ final class SnapshotWriter implements AutoCloseable {
     synchronized void replace(Loader loader) throws IOException {
         GroupStore old = store;
         store = loader.load();
-        failure = null;
+        health.recordSuccess();
         retired.add(old);
         var unused = thread.schedule(
                 () -> {
@@ -146,7 +137,7 @@ final class SnapshotWriter implements AutoCloseable {
         Snapshot latest = snapshots.getLatestSnapshot();
         long entries = source.appliedIndex() - (latest == null ? RaftLog.INVALID_LOG_INDEX : latest.getIndex());
         boolean converts = latest != null && latest.checkpoint() == null && usesCheckpoints();
-        return (entries >= settings.snapshot().threshold() || converts) && System.nanoTime() - retryAt >= 0;
+        return (entries >= settings.snapshot().threshold() || converts) && health.mayAttempt();
     }
 
     private boolean usesCheckpoints() {
@@ -157,7 +148,7 @@ final class SnapshotWriter implements AutoCloseable {
         try {
             run(scheduled || usesCheckpoints() || isSnapshotDue());
         } catch (IOException | RuntimeException e) {
-            retryAt = System.nanoTime() + RETRY_NANOS;
+            health.delayNextAttempt();
             if (!thread.isShutdown()) {
                 LOG.error(
                         "Failed to take a snapshot, will retry later: group={}",
@@ -202,7 +193,7 @@ final class SnapshotWriter implements AutoCloseable {
         if (capture != null && publish) {
             try {
                 Snapshot snapshot = snapshots.publish(store.write(capture, snapshots.stagingDirectory()));
-                failure = null;
+                health.recordSuccess();
                 LOG.debug(
                         "Took a snapshot: group={} position={} bytes={} millis={}",
                         store.state().group(),
@@ -210,7 +201,7 @@ final class SnapshotWriter implements AutoCloseable {
                         snapshot.size(),
                         TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start));
             } catch (IOException | RuntimeException e) {
-                failure = e.toString();
+                health.recordFailure(e);
                 throw e;
             } finally {
                 FileSystemUtils.deleteRecursively(snapshots.stagingDirectory());
@@ -242,18 +233,12 @@ final class SnapshotWriter implements AutoCloseable {
 
     /** Returns why the latest attempt to write a snapshot failed, if it did. */
     Optional<String> failure() {
-        return Optional.ofNullable(failure);
+        return health.failure();
     }
 
     /** Reports the latest snapshot as failed until a new one has been written. */
     void replaceDamaged(IOException cause) {
-        if (failure == null) {
-            LOG.error(
-                    "The only replica's snapshot is damaged. If this recurs, restore a backup: group={} cause={}",
-                    store.state().group(),
-                    cause.getMessage());
-        }
-        failure = cause.toString();
+        health.recordDamage(cause);
     }
 
     private void maintain() {
@@ -262,13 +247,8 @@ final class SnapshotWriter implements AutoCloseable {
         } catch (IOException e) {
             source.onSnapshotDamaged(e);
         }
-        if (failure == null) {
-            snapshots.findDeletedFile().ifPresent(file -> {
-                LOG.error("A file of the latest snapshot was deleted. A new snapshot will replace it: file={}", file);
-                failure = "the file " + file + " was deleted";
-            });
-        }
-        if (failure != null && System.nanoTime() - retryAt >= 0) {
+        health.checkForDeletedFile(snapshots);
+        if (health.failure().isPresent() && health.mayAttempt()) {
             runInBackground(true);
         } else {
             cleanUp();
@@ -277,21 +257,7 @@ final class SnapshotWriter implements AutoCloseable {
 
     private void cleanUp() {
         try {
-            long now = System.nanoTime();
-            snapshots.deleteOld(settings.snapshot().retained(), now);
-            snapshots.deleteAbandonedTransfers(Instant.now());
-            Snapshot latest = snapshots.getLatestSnapshot();
-            if (latest != null) {
-                long index = purge.advance(
-                        latest.getIndex(),
-                        latest.size(),
-                        source.replicatedIndex(),
-                        snapshots.oldestInTransfer(now),
-                        now);
-                if (index != RaftLog.INVALID_LOG_INDEX) {
-                    source.purgeLog(index);
-                }
-            }
+            cleaner.run();
         } catch (IOException | RuntimeException e) {
             if (!thread.isShutdown()) {
                 LOG.warn(
