@@ -5,18 +5,15 @@ import io.assent.protocol.state.GroupPlacement;
 import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.LogRecord;
 import java.io.IOException;
-import java.lang.reflect.Method;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
-import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.LeaderElectionManagementRequest;
 import org.apache.ratis.protocol.RaftGroupId;
@@ -28,7 +25,6 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.util.FileSystemUtils;
-import org.springframework.util.ReflectionUtils;
 
 /**
  * Guards a replica while it is being added to its group or removed from it. Its own log then lags behind the group's
@@ -87,7 +83,7 @@ final class ChangingReplica {
                 "Discarding an incomplete copy of the group, which will be fetched again: group={}",
                 files.group().number());
         DurableFiles.write(flag, "");
-        Set<Path> kept = Set.of(flag, current, current.resolve("raft-meta"));
+        Set<Path> kept = Set.of(flag, current, current.resolve(VoteStorage.FILE_NAME));
         for (Path directory : List.of(current, files.directory())) {
             try (Stream<Path> entries = Files.list(directory)) {
                 for (Path entry : entries.filter(path -> !kept.contains(path)).toList()) {
@@ -172,11 +168,7 @@ final class ChangingReplica {
                     .anyMatch(
                             half -> half.stream().map(RaftPeer::getId).toList().equals(List.of(division.getId())));
             if (division.getInfo().getLifeCycleState() == LifeCycle.State.STARTING && !onlyVoter) {
-                // Ratis has no public method for this. ReplicaChangeTest fails if the private one changes.
-                Method start = Objects.requireNonNull(
-                        ReflectionUtils.findMethod(division.getClass(), "startAsPeer", RaftPeerRole.class));
-                ReflectionUtils.makeAccessible(start);
-                ReflectionUtils.invokeMethod(start, division, RaftPeerRole.FOLLOWER);
+                RatisInternals.startAsFollower(division);
             }
         }
     }

@@ -61,7 +61,7 @@ record ClusterRestore(Topology topology, String replica, Path backups) {
         // Group 0 comes last, because its catalog needs the slots of all groups.
         for (Topology.Group group : topology.groups().reversed()) {
             Path target =
-                    directory.resolve(GroupLog.idOf(group.number()).getUuid().toString());
+                    directory.resolve(GroupIds.idOf(group.number()).getUuid().toString());
             version = Math.max(version, write(group.number(), target, slots));
         }
         DurableFiles.forceTree(directory);
@@ -135,7 +135,7 @@ record ClusterRestore(Topology topology, String replica, Path backups) {
         FileSystemUtils.deleteRecursively(scratch);
         Path current = Files.createDirectories(directory.resolve("current"));
         // Record a vote for this replica in the backup's term, so that the first term it can lead is the next one.
-        Files.writeString(current.resolve("raft-meta"), "term=" + position.getTerm() + "\nvotedFor=" + replica + "\n");
+        Files.writeString(current.resolve(VoteStorage.FILE_NAME), VoteStorage.format(position.getTerm(), replica));
         Files.write(current.resolve("raft-meta.conf"), configurationAt(position).toByteArray());
         return version;
     }
@@ -143,9 +143,6 @@ record ClusterRestore(Topology topology, String replica, Path backups) {
     /** Gives a cluster whose slots may have moved a new catalog, with the configured nodes and the slots of the backups. */
     private void restoreCatalog(GroupState state, List<SlotTable.Range> slots, boolean changed) {
         Catalog configured = topology.catalog();
-        if (configured == null) {
-            return;
-        }
         SlotTable table;
         try {
             table = new SlotTable(slots);

@@ -241,7 +241,7 @@ final class DataDirectory implements AutoCloseable {
         try (Stream<Path> directories = Files.list(groupsDirectory())) {
             return directories
                     .filter(directory ->
-                            Files.exists(directory.resolve("current").resolve("raft-meta")))
+                            Files.exists(directory.resolve("current").resolve(VoteStorage.FILE_NAME)))
                     .map(directory -> numberOf(String.valueOf(directory.getFileName())))
                     .filter(number -> number >= 0)
                     .collect(Collectors.toCollection(TreeSet::new));
@@ -250,7 +250,7 @@ final class DataDirectory implements AutoCloseable {
 
     private static int numberOf(String directoryName) {
         try {
-            return GroupLog.numberOf(UUID.fromString(directoryName));
+            return GroupIds.numberOf(UUID.fromString(directoryName));
         } catch (IllegalArgumentException e) {
             return -1;
         }

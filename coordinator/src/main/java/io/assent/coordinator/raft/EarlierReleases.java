@@ -65,7 +65,7 @@ final class EarlierReleases {
             RaftRpcRequestProto.Builder header = RaftRpcRequestProto.newBuilder()
                     .setRequestorId(ClientId.randomId().toByteString())
                     .setReplyId(RaftPeerId.valueOf(peer.node()).toByteString())
-                    .setRaftGroupId(ProtoUtils.toRaftGroupIdProtoBuilder(GroupLog.idOf(0)));
+                    .setRaftGroupId(ProtoUtils.toRaftGroupIdProtoBuilder(GroupIds.idOf(0)));
             // A deadline of the call that is being checked must not end the probe, whose result other calls share.
             Context.ROOT.run(() -> AdminProtocolServiceGrpc.newBlockingStub(channel)
                     .withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS)

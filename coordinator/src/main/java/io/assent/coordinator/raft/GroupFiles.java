@@ -20,7 +20,7 @@ record GroupFiles(Topology.Group group, Path directory) {
     static GroupFiles in(Path groupsDirectory, Topology.Group group) {
         return new GroupFiles(
                 group,
-                groupsDirectory.resolve(GroupLog.idOf(group.number()).getUuid().toString()));
+                groupsDirectory.resolve(GroupIds.idOf(group.number()).getUuid().toString()));
     }
 
     StoredMembership membership() {
@@ -51,7 +51,7 @@ record GroupFiles(Topology.Group group, Path directory) {
      * @throws StartupRefusedException if the file is damaged or older than the log
      */
     void checkVote(long minTerm) throws IOException {
-        Path file = directory.resolve("current").resolve("raft-meta");
+        Path file = directory.resolve("current").resolve(VoteStorage.FILE_NAME);
         if (!Files.exists(file)) {
             return;
         }

@@ -11,7 +11,6 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
@@ -23,7 +22,6 @@ import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
-import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.statemachine.SnapshotInfo;
@@ -36,13 +34,10 @@ import org.springframework.boot.health.contributor.Status;
 import org.springframework.util.FileSystemUtils;
 
 /**
- * Implements {@link Log} for one group on top of a Ratis division. Submits batches, reports their results, and tracks
- * leadership and replication progress.
+ * Implements {@link Log} for one group on top of a Ratis division. It connects the division and its state machine to
+ * the {@link BatchSubmitter}, the {@link LogNotifier} and the {@link DurableIndexes}, and reports the replica's status.
  */
 final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Engine {
-
-    /** The high 64 bits of every Ratis group id, "assent" in ASCII. The low 64 bits are the group number. */
-    private static final long ID_PREFIX = 0x6173_7365_6e74_0000L;
 
     private static final Logger LOG = LoggerFactory.getLogger(GroupLog.class);
 
@@ -56,19 +51,15 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
     private final LogMetrics metrics;
     private final ClientId client = ClientId.randomId();
     private final StalenessEstimator freshness = new StalenessEstimator();
-    private final Object leadershipLock = new Object();
-    private final LogWatermark watermark = new LogWatermark();
+    private final LogNotifier notifier = new LogNotifier();
+    private final DurableIndexes indexes;
 
-    private volatile Optional<CommitRecord> commits = Optional.empty();
     private volatile @Nullable GroupFiles files;
     private volatile @Nullable ChangingReplica changing;
     private volatile RaftServer.@Nullable Division division;
-    private volatile @Nullable Listener listener;
     private volatile boolean accepting = true;
     private volatile boolean caughtUp;
     private final CatchUpTracker progress = new CatchUpTracker();
-    /** The term in which this replica is the ready leader, or 0. Writes are guarded by {@code leadershipLock}. */
-    private volatile long leaderTerm;
 
     /** Creates the log of a group. Fatal failures are reported to {@code node}. */
     GroupLog(
@@ -80,24 +71,14 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
             MeterRegistry meters) {
         this.group = group;
         this.self = RaftPeerId.valueOf(origin.node());
-        this.id = idOf(group.number());
+        this.id = GroupIds.idOf(group.number());
         this.node = node;
         this.membership = membership;
+        this.indexes = new DurableIndexes(group.number());
         this.machine = new GroupStateMachine(group.number(), this, node.storeSettings());
         String number = Integer.toString(group.number());
-        this.submitter = new BatchSubmitter(number, origin, limits.pendingBatches(), this, this::reportVerdict);
+        this.submitter = new BatchSubmitter(number, origin, limits.pendingBatches(), this, notifier::reportVerdict);
         this.metrics = new LogMetrics(this, submitter, meters);
-    }
-
-    static RaftGroupId idOf(int group) {
-        return RaftGroupId.valueOf(new UUID(ID_PREFIX, group));
-    }
-
-    /** Returns the group number in a Ratis group id, or -1 if the id is not one of Assent's. */
-    static int numberOf(UUID id) {
-        return id.getMostSignificantBits() == ID_PREFIX && id.getLeastSignificantBits() >>> 16 == 0
-                ? (int) id.getLeastSignificantBits()
-                : -1;
     }
 
     Topology.Group group() {
@@ -145,21 +126,16 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
     /** Closes the files that Ratis does not own. Called once Ratis has stopped writing the log. */
     void closeFiles() {
         syncCommitRecord();
-        commits.ifPresent(CommitRecord::close);
-        try {
-            watermark.close();
-        } catch (IOException e) {
-            LOG.warn("Failed to close the watermark of the log: group={}", group.number(), e);
-        }
+        indexes.close();
     }
 
     /** Starts accepting batches. Called once Ratis is running the group. */
     void open(RaftServer.Division opened, Thread.UncaughtExceptionHandler crashHandler) {
-        commits.ifPresent(record -> opened.getRaftLog().updateCommitIndex(record.recoveredIndex(), 0, false));
+        indexes.restoreCommitIndex(opened);
         division = opened;
         guardChange(opened);
         submitter.start(crashHandler);
-        verifyLeadership(opened);
+        notifier.verify(opened);
     }
 
     private void guardChange(RaftServer.Division current) {
@@ -186,7 +162,7 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
             return;
         }
         guardChange(current);
-        verifyLeadership(current);
+        notifier.verify(current);
         freshness.sample(lastIndex(current));
         TermIndex applied = machine.getLastAppliedTermIndex();
         long committed = current.getRaftLog().getLastCommittedIndex();
@@ -222,7 +198,7 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
     void close() {
         accepting = false;
         submitter.close();
-        reportLeadershipLost(leaderTerm);
+        notifier.reportLost();
     }
 
     @Override
@@ -232,12 +208,7 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
 
     @Override
     public void listen(Listener newListener) {
-        synchronized (leadershipLock) {
-            listener = newListener;
-            if (leaderTerm != 0) {
-                newListener.gained(leaderTerm);
-            }
-        }
+        notifier.listen(newListener);
     }
 
     @Override
@@ -268,9 +239,7 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
         RaftPeerId leader = current.getInfo().getLeaderId();
         long term = current.getInfo().getCurrentTerm();
         return new Leadership(
-                term,
-                leader == null ? null : ClusterNode.nodeOf(leader.toString()),
-                leaderTerm != 0 && leaderTerm == term);
+                term, leader == null ? null : ClusterNode.nodeOf(leader.toString()), notifier.isReadyLeaderIn(term));
     }
 
     @Override
@@ -330,45 +299,20 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
         LogRecord.Founded founded = state().founded();
         return founded != null
                 ? founded.incarnation()
-                : commits.map(CommitRecord::incarnation).orElse(0L);
+                : commitRecord().map(CommitRecord::incarnation).orElse(0L);
     }
 
     Optional<CommitRecord> commitRecord() {
-        return commits;
+        return indexes.commitRecord();
     }
 
     void syncCommitRecord() {
-        commits.ifPresent(record -> record.sync(incarnation()));
+        commitRecord().ifPresent(record -> record.sync(incarnation()));
     }
 
     private static long lastIndex(RaftServer.Division division) {
         return Math.max(
                 division.getRaftLog().getNextIndex() - 1, division.getRaftLog().getLastCommittedIndex());
-    }
-
-    /**
-     * Checks that this replica is still the leader. Ratis may report the loss of leadership before the gain, in which
-     * case no further callback would correct it.
-     */
-    private void verifyLeadership(RaftServer.Division current) {
-        DivisionInfo info = current.getInfo();
-        long term = leaderTerm;
-        boolean stillLeader = info.getLifeCycleState().isRunning() && info.isLeader() && info.getCurrentTerm() == term;
-        if (term != 0 && !stillLeader) {
-            reportLeadershipLost(term);
-        }
-    }
-
-    private void reportLeadershipLost(long term) {
-        synchronized (leadershipLock) {
-            Listener currentListener = listener;
-            if (leaderTerm == term && term != 0) {
-                leaderTerm = 0;
-                if (currentListener != null) {
-                    currentListener.lost();
-                }
-            }
-        }
     }
 
     /** Submits an entry directly to the division. Going through the server would wait for a thread of its pool. */
@@ -392,28 +336,18 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
         return accepting && division != null;
     }
 
-    private void reportVerdict(BatchId batch, PendingBatch.Verdict verdict) {
-        Listener currentListener = listener;
-        if (currentListener != null && verdict == PendingBatch.Verdict.REFUSED) {
-            currentListener.refused(batch);
-        } else if (currentListener != null) {
-            currentListener.unknown(batch);
-        }
-    }
-
     // State machine callbacks
 
     @Override
     public void beforeLogOpens() throws IOException {
         SnapshotInfo snapshot = machine.getLatestSnapshot();
         long nextIndex = files().recover(replica(), snapshot == null ? null : snapshot.getTermIndex());
-        watermark.open(files().directory(), nextIndex);
-        commits = Optional.of(new CommitRecord(files().directory(), nextIndex));
+        indexes.open(files().directory(), nextIndex);
     }
 
     @Override
     public StateMachine.DataApi logObserver() {
-        return watermark;
+        return indexes.watermark();
     }
 
     @Override
@@ -432,40 +366,31 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
 
     @Override
     public void onApplied(LogEntry entry, TermIndex position, List<ApplyResult> results) {
-        commits.ifPresent(record -> record.applied(position.getIndex()));
+        indexes.recordApplied(position.getIndex());
         PendingBatch batch = submitter.completeApplied(entry);
         if (batch != null) {
             metrics.applied(batch);
-            Listener currentListener = listener;
-            if (currentListener != null) {
-                currentListener.applied(batch.id(), position.getIndex(), position.getTerm(), results);
-            }
+            notifier.reportApplied(batch.id(), position, results);
         }
     }
 
     @Override
     public void onInternalEntryApplied(long index) {
-        commits.ifPresent(record -> record.applied(index));
+        indexes.recordApplied(index);
     }
 
     @Override
     public void onLeaderReady(long term) {
-        synchronized (leadershipLock) {
-            leaderTerm = term;
-            Listener currentListener = listener;
-            if (currentListener != null) {
-                currentListener.gained(term);
-            }
-        }
+        notifier.reportGained(term);
         RaftServer.Division current = division;
         if (current != null) {
-            verifyLeadership(current);
+            notifier.verify(current);
         }
     }
 
     @Override
     public void onNotLeader() {
-        reportLeadershipLost(leaderTerm);
+        notifier.reportLost();
     }
 
     @Override

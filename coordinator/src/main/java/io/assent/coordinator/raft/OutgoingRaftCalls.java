@@ -1,18 +1,13 @@
 package io.assent.coordinator.raft;
 
 import io.assent.coordinator.store.DamagedFileException;
-import java.io.IOException;
 import java.security.MessageDigest;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import org.apache.ratis.grpc.server.GrpcServicesImpl;
 import org.apache.ratis.proto.RaftProtos.FileChunkProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
-import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.Message;
 import org.apache.ratis.thirdparty.io.grpc.CallOptions;
 import org.apache.ratis.thirdparty.io.grpc.Channel;
@@ -21,11 +16,7 @@ import org.apache.ratis.thirdparty.io.grpc.ClientInterceptor;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
-import org.apache.ratis.thirdparty.io.grpc.stub.AbstractStub;
 import org.apache.ratis.util.MD5FileUtil;
-import org.apache.ratis.util.function.CheckedFunction;
-import org.springframework.beans.DirectFieldAccessor;
-import org.springframework.util.ReflectionUtils;
 
 /** Adds this node's credentials and identity to its Raft requests, and verifies the snapshot files that it sends. */
 final class OutgoingRaftCalls implements ClientInterceptor {
@@ -39,23 +30,8 @@ final class OutgoingRaftCalls implements ClientInterceptor {
     }
 
     /** Ratis has no hook for the channels to its peers, so this wraps its private factory of clients. */
-    @SuppressWarnings("unchecked")
     void install(RaftServer server) {
-        DirectFieldAccessor proxies = new DirectFieldAccessor(((GrpcServicesImpl) server.getServerRpc()).getProxies());
-        var factory = (CheckedFunction<RaftPeer, Object, IOException>)
-                Objects.requireNonNull(proxies.getPropertyValue("createProxy"));
-        CheckedFunction<RaftPeer, Object, IOException> intercepting = peer -> interceptStubs(factory.apply(peer));
-        proxies.setPropertyValue("createProxy", intercepting);
-    }
-
-    private Object interceptStubs(Object client) {
-        ReflectionUtils.doWithLocalFields(client.getClass(), field -> {
-            ReflectionUtils.makeAccessible(field);
-            if (field.get(client) instanceof AbstractStub<?> stub) {
-                field.set(client, stub.withInterceptors(this));
-            }
-        });
-        return client;
+        RatisInternals.interceptClients(server, this);
     }
 
     @Override
@@ -73,7 +49,7 @@ final class OutgoingRaftCalls implements ClientInterceptor {
         for (int i = 0; i < chunks.size(); i++) {
             copy.getSnapshotChunkBuilder()
                     .setFileChunks(i, chunks.get(i).toBuilder().build());
-            new DirectFieldAccessor(chunks.get(i)).setPropertyValue("data_", ByteString.EMPTY);
+            RatisInternals.clearData(chunks.get(i));
         }
         return copy.build();
     }

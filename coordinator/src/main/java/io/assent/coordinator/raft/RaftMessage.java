@@ -30,7 +30,7 @@ record RaftMessage(Message content) {
 
     /** Returns the number of the group, or -1 if it is not one of Assent's. */
     int group() {
-        return GroupLog.numberOf(
+        return GroupIds.numberOf(
                 ProtoUtils.toRaftGroupId(header().getRaftGroupId()).getUuid());
     }
 

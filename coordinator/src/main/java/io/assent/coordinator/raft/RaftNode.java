@@ -126,8 +126,7 @@ public final class RaftNode implements Logs, Backups, ReplicaSets, AutoCloseable
 
     @Override
     public boolean awaitsAdmission() {
-        Catalog catalog = topology.catalog();
-        return catalog != null && catalog.node(topology.self()).isEmpty();
+        return topology.catalog().node(topology.self()).isEmpty();
     }
 
     /**

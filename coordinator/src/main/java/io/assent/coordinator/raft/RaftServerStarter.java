@@ -61,6 +61,7 @@ final class RaftServerStarter {
     RaftServer run(DataDirectory directory, Map<Integer, GroupLog> groups, IncomingRaftCalls incoming) {
         Topology.Peer peer = topology.localPeer();
         checkExposure(peer);
+        RatisInternals.verify();
         RaftServer server = null;
         boolean started = false;
         try {
@@ -134,7 +135,7 @@ final class RaftServerStarter {
         RaftServer server = RaftServer.newBuilder()
                 .setServerId(RaftPeerId.valueOf(localReplica.id()))
                 .setStateMachineRegistry(id -> Objects.requireNonNull(
-                                groups.get(GroupLog.numberOf(id.getUuid())), "This node does not host group " + id)
+                                groups.get(GroupIds.numberOf(id.getUuid())), "This node does not host group " + id)
                         .machine())
                 .setOption(RaftStorage.StartupOption.RECOVER)
                 .setProperties(settings)

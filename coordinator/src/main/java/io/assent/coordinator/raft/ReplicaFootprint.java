@@ -25,7 +25,7 @@ public final class ReplicaFootprint {
     /** Returns the size of a group's latest snapshot and the log after it, or of an arriving snapshot if it is larger. */
     public long bytesOf(int group) {
         File directory = groupsDirectory
-                .resolve(GroupLog.idOf(group).getUuid().toString())
+                .resolve(GroupIds.idOf(group).getUuid().toString())
                 .toFile();
         Optional<File> snapshot = children(new File(directory, "sm"))
                 .filter(file -> indexOf(file) >= 0)

@@ -1,6 +1,7 @@
 package io.assent.coordinator.raft;
 
 import io.assent.protocol.state.Catalog;
+import io.assent.protocol.state.ClusterNode;
 import io.assent.protocol.state.GroupPlacement;
 import java.nio.file.Path;
 import java.util.List;
@@ -13,25 +14,19 @@ import org.apache.ratis.protocol.RaftPeer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Describes which nodes replicate which groups, and how this node stores and initializes its data. The peers and groups
- * are the same on every node.
+ * This node's storage settings together with the {@link Catalog}, from which its peers and groups are derived.
  *
- * @param self the id of this node
+ * @param localPeer this node at its configured address, even if the catalog lists another address or omits the node
  * @param dataDir the directory for the logs and snapshots; created if missing
- * @param peers all nodes, including this one
- * @param groups all groups of the cluster
  * @param joins whether this node, if it has no data, joins its groups as a new replica instead of creating them
  * @param backups the directory from which this node restores the groups if it has no data, or null
- * @param catalog the catalog from which the peers and groups are derived, or null if they are given directly
  */
 public record Topology(
-        String self,
+        Peer localPeer,
         Path dataDir,
-        List<Peer> peers,
-        List<Group> groups,
         boolean joins,
         @Nullable Path backups,
-        @Nullable Catalog catalog) {
+        Catalog catalog) {
 
     /** The log address of a standalone node, which no peer needs to reach: any free loopback port. */
     private static final String UNREACHABLE = "127.0.0.1:0";
@@ -71,22 +66,6 @@ public record Topology(
         }
     }
 
-    public Topology {
-        peers = List.copyOf(peers);
-        groups = List.copyOf(groups);
-    }
-
-    /** Creates a topology without a catalog. */
-    public Topology(
-            String self, Path dataDir, List<Peer> peers, List<Group> groups, boolean joins, @Nullable Path backups) {
-        this(self, dataDir, peers, groups, joins, backups, null);
-    }
-
-    /** Creates the topology of a node that neither joins nor restores. */
-    public Topology(String self, Path dataDir, List<Peer> peers, List<Group> groups) {
-        this(self, dataDir, peers, groups, false, null);
-    }
-
     /**
      * Derives a topology from a catalog.
      *
@@ -100,74 +79,77 @@ public record Topology(
             boolean joins,
             @Nullable Path backups) {
         Peer local = new Peer(self, Objects.requireNonNullElse(address, UNREACHABLE));
-        return new Topology(self, dataDir, List.of(local), List.of(), joins, backups).following(catalog);
+        return new Topology(local, dataDir, joins, backups, catalog);
     }
 
-    /** Returns this topology with the peers and groups of a catalog. This node keeps its address. */
+    /** Returns this topology with another catalog. This node keeps its address. */
     Topology following(Catalog next) {
-        Stream<Peer> others = next.nodes().stream()
-                .filter(node -> !node.id().equals(self))
-                .map(node -> new Peer(node.id(), Objects.requireNonNullElse(node.raft(), UNREACHABLE)));
-        List<Group> placed = IntStream.range(0, next.groups().size())
-                .mapToObj(number -> new Group(number, next.groups().get(number).hosts()))
-                .toList();
-        return new Topology(
-                self, dataDir, Stream.concat(Stream.of(localPeer()), others).toList(), placed, joins, backups, next);
+        return new Topology(localPeer, dataDir, joins, backups, next);
+    }
+
+    /** Returns the id of this node. */
+    String self() {
+        return localPeer.node();
+    }
+
+    /** Returns all nodes, starting with this one. */
+    List<Peer> peers() {
+        Stream<Peer> others = catalog.nodes().stream()
+                .filter(node -> !node.id().equals(self()))
+                .map(Topology::peerOf);
+        return Stream.concat(Stream.of(localPeer), others).toList();
+    }
+
+    private static Peer peerOf(ClusterNode node) {
+        return new Peer(node.id(), Objects.requireNonNullElse(node.raft(), UNREACHABLE));
+    }
+
+    /** Returns all groups of the cluster. */
+    List<Group> groups() {
+        return IntStream.range(0, catalog.groups().size()).mapToObj(this::group).toList();
     }
 
     /** Returns the epoch of the catalog, which is 0 unless the cluster has been changed. */
     long epoch() {
-        return catalog == null ? 0 : catalog.epoch();
+        return catalog.epoch();
     }
 
     /** Returns a group's entry in the catalog. */
     GroupPlacement placement(Group group) {
-        return catalog == null
-                ? GroupPlacement.on(group.nodes())
-                : catalog.groups().get(group.number());
+        return catalog.groups().get(group.number());
     }
 
     /** Returns whether this node's replica of a group is neither being created, added nor removed. */
     boolean isEstablished(Group group) {
-        return placement(group).nodes().contains(self) && !placement(group).founding();
+        return placement(group).nodes().contains(self()) && !placement(group).founding();
     }
 
     /** Returns the replicas of the catalog's nodes that have an address. */
     List<RaftPeer> listedReplicas(Predicate<String> nodes) {
-        return catalog == null
-                ? List.of()
-                : catalog.nodes().stream()
-                        .filter(node -> nodes.test(node.id()) && node.raft() != null)
-                        .map(node -> new Peer(node.id(), String.valueOf(node.raft())).replica(node.replica()))
-                        .toList();
+        return catalog.nodes().stream()
+                .filter(node -> nodes.test(node.id()) && node.raft() != null)
+                .map(node -> peerOf(node).replica(node.replica()))
+                .toList();
     }
 
     /** Returns the group with the given number. */
     Group group(int number) {
-        return groups.stream()
-                .filter(group -> group.number() == number)
-                .findFirst()
-                .orElseThrow();
-    }
-
-    /** Returns the peer that represents this node. */
-    Peer localPeer() {
-        return peer(self).orElseThrow();
+        return new Group(number, catalog.groups().get(number).hosts());
     }
 
     /** Returns the peer with the given node id, if there is one. */
     Optional<Peer> peer(String node) {
-        return peers.stream().filter(peer -> peer.node().equals(node)).findFirst();
+        return node.equals(self()) ? Optional.of(localPeer) : catalog.node(node).map(Topology::peerOf);
     }
 
     /** Returns the number of replicas that this node hosts, or its even share of all replicas if that is more. */
     long expectedReplicas() {
-        long all = groups.stream().mapToLong(group -> group.nodes().size()).sum();
-        return Math.max(hosted().count(), Math.ceilDiv(all, peers.size()));
+        long all = groups().stream().mapToLong(group -> group.nodes().size()).sum();
+        return Math.max(hosted().count(), Math.ceilDiv(all, peers().size()));
     }
 
     /** Returns the groups that this node hosts. */
     Stream<Group> hosted() {
-        return groups.stream().filter(group -> group.nodes().contains(self));
+        return groups().stream().filter(group -> group.nodes().contains(self()));
     }
 }

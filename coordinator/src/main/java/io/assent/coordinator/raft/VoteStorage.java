@@ -10,13 +10,14 @@ import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.server.storage.RaftStorageDirectory;
 import org.apache.ratis.server.storage.RaftStorageMetadata;
 import org.apache.ratis.server.storage.RaftStorageMetadataFile;
-import org.springframework.beans.DirectFieldAccessor;
 
 /**
  * Writes a replica's term and vote in place of Ratis, in the same format. Ratis renames its temporary file even if the
  * write has failed, so a full disk would leave an empty file, with which the replica could never restart.
  */
 final class VoteStorage implements RaftStorage, RaftStorageMetadataFile {
+
+    static final String FILE_NAME = "raft-meta";
 
     private final RaftStorage storage;
     private final Consumer<IOException> onFailure;
@@ -35,9 +36,13 @@ final class VoteStorage implements RaftStorage, RaftStorageMetadataFile {
      */
     static void install(RaftServer.Division division, Consumer<IOException> onFailure) throws IOException {
         synchronized (division) { // Ratis holds this monitor while it persists a vote.
-            new DirectFieldAccessor(division.getRaftLog())
-                    .setPropertyValue("storage", new VoteStorage(division.getRaftStorage(), onFailure));
+            RatisInternals.replaceStorage(division.getRaftLog(), new VoteStorage(division.getRaftStorage(), onFailure));
         }
+    }
+
+    /** Returns the content of the vote file. */
+    static String format(long term, String votedFor) {
+        return "term=" + term + "\nvotedFor=" + votedFor + "\n";
     }
 
     @Override
@@ -45,8 +50,8 @@ final class VoteStorage implements RaftStorage, RaftStorageMetadataFile {
         if (metadata.equals(persisted)) {
             return;
         }
-        Path file = getStorageDir().getCurrentDir().toPath().resolve("raft-meta");
-        String text = "term=" + metadata.getTerm() + "\nvotedFor=" + metadata.getVotedFor() + "\n";
+        Path file = getStorageDir().getCurrentDir().toPath().resolve(FILE_NAME);
+        String text = format(metadata.getTerm(), String.valueOf(metadata.getVotedFor()));
         try {
             DurableFiles.write(file, text);
         } catch (IOException e) {

@@ -54,7 +54,7 @@ class CertificateTest {
             try (RaftClient plaintextClient = RaftClient.newBuilder()
                     .setProperties(clientProperties())
                     .setRetryPolicy(RetryPolicies.noRetry())
-                    .setRaftGroup(RaftGroup.valueOf(GroupLog.idOf(0), peer))
+                    .setRaftGroup(RaftGroup.valueOf(GroupIds.idOf(0), peer))
                     .build()) {
                 assertThatThrownBy(() -> plaintextClient
                                 .getGroupManagementApi(RaftPeerId.valueOf("n1"))
@@ -106,7 +106,7 @@ class CertificateTest {
                 .setProperties(clientProperties())
                 .setParameters(parameters)
                 .setRetryPolicy(RetryPolicies.noRetry())
-                .setRaftGroup(RaftGroup.valueOf(GroupLog.idOf(0), peer))
+                .setRaftGroup(RaftGroup.valueOf(GroupIds.idOf(0), peer))
                 .build()) {
             client.getGroupManagementApi(peer.getId()).list();
         }

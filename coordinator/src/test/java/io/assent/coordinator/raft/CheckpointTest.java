@@ -278,7 +278,7 @@ class CheckpointTest {
             assertThat(content).hasSize((int) backup.length());
             cluster.kill(1);
             Path file = Files.createDirectory(directory.resolve("backups")).resolve(BackupFile.nameOf(0));
-            Topology empty = new Topology(
+            Topology empty = TestTopology.of(
                     "n1", directory.resolve("new"), cluster.peers(), cluster.groups(), false, file.getParent());
 
             for (byte[] damaged : List.of(
@@ -379,6 +379,6 @@ class CheckpointTest {
 
     private static Path groupDirectory(Path dataDir) {
         return DataDirectory.groupsDirectoryOf(dataDir)
-                .resolve(GroupLog.idOf(0).getUuid().toString());
+                .resolve(GroupIds.idOf(0).getUuid().toString());
     }
 }

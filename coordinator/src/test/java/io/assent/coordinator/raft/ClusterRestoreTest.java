@@ -49,7 +49,7 @@ class ClusterRestoreTest {
         backups = Files.createDirectory(directory.resolve("backups"));
         cluster = new LogCluster(directory, 3, 2, Map.of()).startAll();
         for (int group = 0; group < 2; group++) {
-            cluster.commit(group, Records.founded());
+            cluster.commit(group, Records.founded(group, 2));
             terms[group] = decide(group, 1);
             backUp(group);
             decide(group, 2);
@@ -96,11 +96,12 @@ class ClusterRestoreTest {
 
     private Node restoring(int n) {
         return cluster.create(
-                new Topology("n" + n, cluster.dataDir(n), cluster.peers(), cluster.groups(), false, backups));
+                TestTopology.of("n" + n, cluster.dataDir(n), cluster.peers(), cluster.groups(), false, backups));
     }
 
     private Node joining(int n) {
-        return cluster.create(new Topology("n" + n, cluster.dataDir(n), cluster.peers(), cluster.groups(), true, null));
+        return cluster.create(
+                TestTopology.of("n" + n, cluster.dataDir(n), cluster.peers(), cluster.groups(), true, null));
     }
 
     private static boolean isKnown(Node node, int group, long term, int sequence) {

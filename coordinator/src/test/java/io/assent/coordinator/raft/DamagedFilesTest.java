@@ -181,8 +181,8 @@ class DamagedFilesTest {
         Path moved = Files.move(data.resolve("raft"), directory.resolve("other-disk"));
         Files.createSymbolicLink(data.resolve("raft"), moved);
         Topology plain = topology(data);
-        Topology restoring = new Topology("n1", data, plain.peers(), plain.groups(), false, directory);
-        Topology joining = new Topology("n1", data, plain.peers(), plain.groups(), true, null);
+        Topology restoring = TestTopology.of("n1", data, plain.peers(), plain.groups(), false, directory);
+        Topology joining = TestTopology.of("n1", data, plain.peers(), plain.groups(), true, null);
 
         assertThat(List.of(LocalReplica.of(restoring, null), LocalReplica.of(joining, null)))
                 .containsOnly(new LocalReplica("n1", false, false, true));
@@ -301,7 +301,7 @@ class DamagedFilesTest {
     }
 
     private static Topology topology(Path data) {
-        return new Topology(
+        return TestTopology.of(
                 "n1",
                 data,
                 List.of(new Topology.Peer("n1", "127.0.0.1:0")),

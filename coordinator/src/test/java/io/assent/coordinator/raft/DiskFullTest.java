@@ -137,7 +137,7 @@ class DiskFullTest {
     private String vote(int n) throws IOException {
         return Files.readString(cluster.dataDir(n)
                 .resolve("raft")
-                .resolve(GroupLog.idOf(0).getUuid().toString())
+                .resolve(GroupIds.idOf(0).getUuid().toString())
                 .resolve("current")
                 .resolve("raft-meta"));
     }

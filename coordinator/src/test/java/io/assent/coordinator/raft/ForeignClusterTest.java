@@ -37,7 +37,7 @@ class ForeignClusterTest {
     private static Node startAtForeignAddress(LogCluster own, LogCluster foreign) {
         List<Topology.Peer> peers = new ArrayList<>(own.peers());
         peers.set(0, foreign.peers().getFirst());
-        return own.start(1, own.create(new Topology("n1", own.dataDir(1), peers, own.groups())));
+        return own.start(1, own.create(TestTopology.of("n1", own.dataDir(1), peers, own.groups())));
     }
 
     private LogCluster cluster(String name) {
@@ -105,7 +105,7 @@ class ForeignClusterTest {
                     .setServerRequest(RaftRpcRequestProto.newBuilder()
                             .setRequestorId(RaftPeerId.valueOf("n2").toByteString())
                             .setReplyId(RaftPeerId.valueOf("n1").toByteString())
-                            .setRaftGroupId(ProtoUtils.toRaftGroupIdProtoBuilder(GroupLog.idOf(0))))
+                            .setRaftGroupId(ProtoUtils.toRaftGroupIdProtoBuilder(GroupIds.idOf(0))))
                     .build();
             try {
                 assertThatThrownBy(() -> RaftServerProtocolServiceGrpc.newBlockingStub(channel)

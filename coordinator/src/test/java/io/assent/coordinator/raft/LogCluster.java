@@ -116,7 +116,7 @@ final class LogCluster implements AutoCloseable {
 
     /** Starts a node with settings of its own. */
     Node start(int n, Map<String, String> settings) {
-        return start(n, create(new Topology("n" + n, dataDir(n), peers, groups), properties(settings)));
+        return start(n, create(TestTopology.of("n" + n, dataDir(n), peers, groups), properties(settings)));
     }
 
     Node start(int n, Node node) {
@@ -139,7 +139,7 @@ final class LogCluster implements AutoCloseable {
 
     /** Creates a node without starting it or counting it as running. */
     Node create(int n, Path dataDir) {
-        return create(new Topology("n" + n, dataDir, peers, groups));
+        return create(TestTopology.of("n" + n, dataDir, peers, groups));
     }
 
     /** Creates a node with the given topology, without starting it. */

@@ -22,7 +22,8 @@ class MarkerVersionTest {
 
     /** Handles the marker as the startup of a node without groups does. */
     private MarkerVersion start(boolean hasData) {
-        Topology topology = new Topology("n1", directory, List.of(new Topology.Peer("n1", "127.0.0.1:0")), List.of());
+        Topology topology =
+                TestTopology.of("n1", directory, List.of(new Topology.Peer("n1", "127.0.0.1:0")), List.of());
         try (DataDirectory data = DataDirectory.open(topology, new LocalReplica("n1", false, false, hasData), null)) {
             data.updateMarker(topology);
         }

@@ -192,7 +192,8 @@ class MembershipTest {
     }
 
     private Node createJoiningNode(int n) {
-        return cluster.create(new Topology("n" + n, cluster.dataDir(n), cluster.peers(), cluster.groups(), true, null));
+        return cluster.create(
+                TestTopology.of("n" + n, cluster.dataDir(n), cluster.peers(), cluster.groups(), true, null));
     }
 
     private Node rejoin(int n) {

@@ -44,7 +44,7 @@ class MemoryBudgetTest {
     void shareOfTheBufferShrinksWhenGroupsAreAddedAndTheCacheIsShared() {
         AtomicInteger groups = new AtomicInteger(1);
         StoreSettings settings = StoreSettings.of(
-                new Topology("n1", directory, List.of(), List.of()), LogCluster.properties(Map.of()), groups::get);
+                TestTopology.of("n1", directory, List.of(), List.of()), LogCluster.properties(Map.of()), groups::get);
         long whole = settings.bufferBytes();
         DiskFacts.Settings first = settings.forDisk(failure -> {});
 

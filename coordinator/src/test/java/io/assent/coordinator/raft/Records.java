@@ -7,6 +7,7 @@ import io.assent.protocol.TransactionId;
 import io.assent.protocol.Vote;
 import io.assent.protocol.state.LogRecord;
 import io.assent.protocol.state.SlotRange;
+import io.assent.protocol.state.SlotTable;
 import java.util.List;
 
 /** Creates log records and transaction IDs for a group with a fixed incarnation. */
@@ -19,6 +20,11 @@ final class Records {
 
     static LogRecord founded() {
         return new LogRecord.Founded(INCARNATION, KEY, 0, List.of(new SlotRange(0, SlotRange.SLOTS - 1)));
+    }
+
+    /** Returns the first record of one of several groups that share the slots evenly. */
+    static LogRecord founded(int group, int groups) {
+        return new LogRecord.Founded(INCARNATION, KEY, 0, SlotTable.even(groups).slotsOf(group));
     }
 
     static TransactionId id(int group, long term, long sequence) {

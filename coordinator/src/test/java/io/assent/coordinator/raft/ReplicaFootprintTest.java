@@ -36,7 +36,7 @@ class ReplicaFootprintTest {
 
     private void write(String name, int bytes) throws IOException {
         Path file =
-                DataDirectory.groupsDirectoryOf(data).resolve(GroupLog.idOf(0).getUuid() + "/" + name);
+                DataDirectory.groupsDirectoryOf(data).resolve(GroupIds.idOf(0).getUuid() + "/" + name);
         Files.createDirectories(file.getParent());
         Files.write(file, new byte[bytes]);
     }

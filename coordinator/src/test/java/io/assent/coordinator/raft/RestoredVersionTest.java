@@ -32,7 +32,7 @@ class RestoredVersionTest {
             Files.copy(backup, backups.resolve(BackupFile.nameOf(0)));
         }
         Path dataDir = directory.resolve("restored-" + index);
-        Topology topology = new Topology("n1", dataDir, cluster.peers(), cluster.groups(), false, backups);
+        Topology topology = TestTopology.of("n1", dataDir, cluster.peers(), cluster.groups(), false, backups);
         DataDirectory.open(topology, LocalReplica.of(topology, null), null).close();
 
         MarkerVersion marker = new MarkerVersion(dataDir, null);

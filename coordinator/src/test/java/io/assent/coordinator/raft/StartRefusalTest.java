@@ -111,7 +111,7 @@ class StartRefusalTest {
     @Test
     void startupFailsIfTheMembersDifferFromTheFirstStart() {
         cluster.stop(1);
-        Topology grown = new Topology(
+        Topology grown = TestTopology.of(
                 "n1",
                 data,
                 List.of(cluster.peers().getFirst(), new Topology.Peer("n2", "127.0.0.1:1")),
@@ -149,7 +149,7 @@ class StartRefusalTest {
     @Test
     void startupFailsIfTheRaftAddressIsInUse() throws IOException {
         try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            Topology topology = new Topology(
+            Topology topology = TestTopology.of(
                     "n1",
                     directory.resolve("fresh"),
                     List.of(new Topology.Peer("n1", "127.0.0.1:" + taken.getLocalPort())),
@@ -161,7 +161,7 @@ class StartRefusalTest {
 
     @Test
     void startupFailsOnANonLoopbackAddressWithoutTls() {
-        Topology topology = new Topology(
+        Topology topology = TestTopology.of(
                 "n1",
                 directory.resolve("fresh"),
                 List.of(new Topology.Peer("n1", "0.0.0.0:" + Ports.free())),
@@ -177,7 +177,7 @@ class StartRefusalTest {
 
     /** Returns the topology of a standalone node with one group. */
     private static Topology alone(String self, Path data) {
-        return new Topology(
+        return TestTopology.of(
                 self,
                 data,
                 List.of(new Topology.Peer(self, "127.0.0.1:0")),
@@ -185,6 +185,6 @@ class StartRefusalTest {
     }
 
     private Path groupDirectory(int group) {
-        return data.resolve("raft").resolve(GroupLog.idOf(group).getUuid().toString());
+        return data.resolve("raft").resolve(GroupIds.idOf(group).getUuid().toString());
     }
 }

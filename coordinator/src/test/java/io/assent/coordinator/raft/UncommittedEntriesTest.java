@@ -227,8 +227,8 @@ class UncommittedEntriesTest {
     private GroupLog replaceThirdNode() throws IOException {
         cluster.kill(3);
         FileSystemUtils.deleteRecursively(cluster.dataDir(3));
-        Node node =
-                cluster.create(new Topology("n3", cluster.dataDir(3), cluster.peers(), cluster.groups(), true, null));
+        Node node = cluster.create(
+                TestTopology.of("n3", cluster.dataDir(3), cluster.peers(), cluster.groups(), true, null));
         return cluster.start(3, node).log(0);
     }
 
@@ -280,7 +280,7 @@ class UncommittedEntriesTest {
     private CompletableFuture<RaftClientReply> changeMembers(List<RaftPeer> members) throws IOException {
         RaftServer server = division(1).getRaftServer();
         return server.setConfigurationAsync(
-                new SetConfigurationRequest(ClientId.randomId(), server.getId(), GroupLog.idOf(0), 0, members));
+                new SetConfigurationRequest(ClientId.randomId(), server.getId(), GroupIds.idOf(0), 0, members));
     }
 
     private List<RaftPeer> peers(Integer... nodes) {
