@@ -1,8 +1,9 @@
 package io.assent.coordinator;
 
+import io.assent.coordinator.config.DnsCacheSettings;
+import io.assent.coordinator.config.StartupCheck;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
@@ -10,7 +11,6 @@ import org.springframework.boot.context.event.ApplicationPreparedEvent;
 import org.springframework.boot.context.properties.ConfigurationPropertiesScan;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.ConfigurableApplicationContext;
-import org.springframework.core.env.ConfigurableEnvironment;
 
 /** Starts one coordinator node. */
 @SpringBootApplication
@@ -32,21 +32,10 @@ public class CoordinatorApplication {
     }
 
     static ConfigurableApplicationContext start(String... args) {
-        AddressCache.shorten();
+        DnsCacheSettings.shorten();
         SpringApplication application = new SpringApplication(CoordinatorApplication.class);
         application.addListeners(new StartupCheck(), new StartupNotice());
         return application.run(args);
-    }
-
-    /** Checks the configuration before the node touches its data. An {@link EmbeddedNode} has no such listener. */
-    private static final class StartupCheck implements ApplicationListener<ApplicationPreparedEvent> {
-
-        @Override
-        public void onApplicationEvent(ApplicationPreparedEvent event) {
-            ConfigurableEnvironment environment = event.getApplicationContext().getEnvironment();
-            Logger log = LoggerFactory.getLogger(ConfigurationCheck.class);
-            KnownProperties.load().ifPresent(known -> new ConfigurationCheck(known, environment).run(log::warn));
-        }
     }
 
     /** Explains the silence while the node creates its components and opens its data, as soon as logging works. */

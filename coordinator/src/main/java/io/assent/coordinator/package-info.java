@@ -1,4 +1,4 @@
-/** The coordinator application: its entry point, defaults, and the assembly and lifecycle of its engine. */
+/** The entry points: the coordinator application, the embedded node for tests, and the training run. */
 @NullMarked
 package io.assent.coordinator;
 

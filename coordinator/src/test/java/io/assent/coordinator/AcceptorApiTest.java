@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.assent.coordinator.paxos.Acceptors;
 import io.assent.coordinator.paxos.network.AcceptorsByGroup;
-import io.assent.coordinator.paxos.network.OwnAcceptors;
+import io.assent.coordinator.paxos.network.HostedAcceptors;
 import io.assent.protocol.AcceptorId;
 import io.assent.protocol.IncarnationKey;
 import io.assent.protocol.Protocol;
@@ -40,12 +40,12 @@ class AcceptorApiTest {
     static Path data;
 
     private final FakeGroup group;
-    private final OwnAcceptors own;
+    private final HostedAcceptors own;
     private final Acceptors acceptors;
     private final Api api;
     private final Queue<AcceptorReply.VotesAccepted> notifications = new ConcurrentLinkedQueue<>();
 
-    AcceptorApiTest(FakeGroup group, OwnAcceptors own, AcceptorsByGroup acceptors, Api api) {
+    AcceptorApiTest(FakeGroup group, HostedAcceptors own, AcceptorsByGroup acceptors, Api api) {
         this.group = group;
         this.own = own;
         this.acceptors = acceptors.of(0);

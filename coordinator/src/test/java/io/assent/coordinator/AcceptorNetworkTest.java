@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.assent.coordinator.node.StartupRefusedException;
 import io.assent.coordinator.paxos.Acceptors;
 import io.assent.coordinator.paxos.network.AcceptorsByGroup;
-import io.assent.coordinator.paxos.network.OwnAcceptors;
+import io.assent.coordinator.paxos.network.HostedAcceptors;
 import io.assent.launcher.Ports;
 import io.assent.protocol.AcceptorId;
 import io.assent.protocol.AcceptorList;
@@ -92,7 +92,7 @@ class AcceptorNetworkTest {
     }
 
     private void openAcceptorOn(int number) {
-        OwnAcceptors own = nodes.get(number - 1).getBean(OwnAcceptors.class);
+        HostedAcceptors own = nodes.get(number - 1).getBean(HostedAcceptors.class);
         own.refuseWhatIsLost();
         own.start();
         await().atMost(Duration.ofMinutes(1)).until(() -> acceptors(number).self() != null);

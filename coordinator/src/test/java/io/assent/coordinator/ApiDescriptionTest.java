@@ -203,7 +203,7 @@ class ApiDescriptionTest {
         assertThat(document.findValuesAsString("$ref"))
                 .isNotEmpty()
                 .allSatisfy(reference -> assertThat(names).contains(reference.replace(SCHEMAS, "")));
-        assertThat(Stream.of("Calls", "Replies", "MembersForm", "IdentityForm")).noneMatch(names::contains);
+        assertThat(Stream.of("Calls", "Replies", "MembersForm", "NodeIdentity")).noneMatch(names::contains);
     }
 
     /** Compares parsed documents, because the order of keys depends on reflection. */

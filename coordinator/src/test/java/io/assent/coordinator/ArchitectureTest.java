@@ -25,7 +25,9 @@ class ArchitectureTest {
     private static final String SECURITY = "io.assent.coordinator.security";
     private static final String STORE = "io.assent.coordinator.store";
     private static final String CLUSTER = "io.assent.protocol.cluster";
-    private static final String CATALOG = "io.assent.coordinator.catalog";
+    private static final String SCALING = "io.assent.coordinator.cluster.scaling";
+    private static final String VERSION = "io.assent.coordinator.cluster.version";
+    private static final String BACKUP = "io.assent.coordinator.backup";
     private static final String NODE = "io.assent.coordinator.node";
 
     @ArchTest
@@ -113,18 +115,48 @@ class ArchitectureTest {
             NODE);
 
     @ArchTest
+    static final ArchRule CLUSTER_USES_ONLY_ALLOWED_PACKAGES = HouseRules.arrow(
+            "io.assent.coordinator.cluster",
+            "it reports on the cluster, and leaves each change to a subpackage",
+            API,
+            STATE,
+            ROUTING,
+            SECURITY,
+            SCALING,
+            VERSION);
+
+    @ArchTest
     static final ArchRule MEMBERSHIP_USES_ONLY_ALLOWED_PACKAGES = HouseRules.arrow(
-            "io.assent.coordinator.membership..",
-            "it requests membership changes, leader transfers and backups, which the log executes",
-            CATALOG,
+            "io.assent.coordinator.cluster.membership",
+            "it requests membership changes and leader transfers, which the log executes",
             IDS,
             API,
             STATE,
             LEADER,
             ROUTING,
             SECURITY,
-            "io.assent.coordinator.paxos.network",
+            BACKUP,
             NODE);
+
+    @ArchTest
+    static final ArchRule VERSION_USES_ONLY_ALLOWED_PACKAGES = HouseRules.arrow(
+            VERSION, "it must work before the cluster can store a catalog", API, STATE, LEADER, ROUTING, SECURITY);
+
+    @ArchTest
+    static final ArchRule BACKUP_USES_ONLY_ALLOWED_PACKAGES = HouseRules.arrow(
+            BACKUP, "it reaches the logs only through ports", IDS, API, STATE, LEADER, ROUTING, SECURITY, NODE);
+
+    @ArchTest
+    static final ArchRule CONFIG_USES_ONLY_ALLOWED_PACKAGES = HouseRules.arrow(
+            "io.assent.coordinator.config",
+            "the configuration is checked before the engine exists",
+            ROUTING,
+            SECURITY,
+            NODE);
+
+    @ArchTest
+    static final ArchRule TRAINING_USES_ONLY_ALLOWED_PACKAGES =
+            HouseRules.arrow("io.assent.coordinator.training", "it uses the nodes only through their REST API", IDS);
 
     @ArchTest
     static final ArchRule ROUTING_USES_ONLY_ALLOWED_PACKAGES = HouseRules.arrow(
@@ -134,11 +166,12 @@ class ArchitectureTest {
             API,
             STATE,
             CLUSTER,
-            LEADER);
+            LEADER,
+            SECURITY);
 
     @ArchTest
-    static final ArchRule CATALOG_USES_ONLY_ALLOWED_PACKAGES = HouseRules.arrow(
-            CATALOG + "..",
+    static final ArchRule SCALING_USES_ONLY_ALLOWED_PACKAGES = HouseRules.arrow(
+            SCALING + "..",
             "it executes the planner's steps, and reaches the logs only through ports",
             IDS,
             API,
@@ -147,7 +180,6 @@ class ArchitectureTest {
             LEADER,
             ROUTING,
             SECURITY,
-            "io.assent.coordinator.paxos.network",
             NODE);
 
     @ArchTest
@@ -214,8 +246,7 @@ class ArchitectureTest {
             STATE,
             LEADER,
             ROUTING,
-            "io.assent.coordinator.raft",
-            "io.assent.coordinator.paxos.network");
+            "io.assent.coordinator.raft");
 
     @ArchTest
     static final ArchRule SECURITY_USES_ONLY_ALLOWED_PACKAGES =

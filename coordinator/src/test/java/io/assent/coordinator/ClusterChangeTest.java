@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.github.tomakehurst.wiremock.WireMockServer;
-import io.assent.coordinator.catalog.CatalogTasks;
+import io.assent.coordinator.cluster.scaling.CatalogTasks;
 import io.assent.coordinator.leader.Log;
 import io.assent.protocol.api.LayoutView;
 import io.assent.protocol.api.MeasurementsView;

@@ -2,7 +2,7 @@ package io.assent.coordinator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.assent.coordinator.membership.InMemoryVersion;
+import io.assent.coordinator.cluster.version.InMemoryVersion;
 import io.assent.protocol.api.ProblemType;
 import io.micrometer.core.instrument.MeterRegistry;
 import org.junit.jupiter.api.AfterEach;

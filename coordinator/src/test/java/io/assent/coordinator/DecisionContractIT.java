@@ -3,6 +3,8 @@ package io.assent.coordinator;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.assent.coordinator.training.TrainingParticipant;
+import io.assent.coordinator.training.TrainingWorkload;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.api.ProblemType;
 import java.net.URI;
@@ -266,7 +268,7 @@ class DecisionContractIT extends SingleNodeFixture {
     void theTrainingRunCommitsTransactionsOfEveryProtocol() throws Exception {
         try (TrainingParticipant trainee = new TrainingParticipant();
                 HttpClient client = HttpClient.newHttpClient()) {
-            new TrainingRun(client, URI.create(api.url()), trainee.endpoint()).runTransactions();
+            new TrainingWorkload(client, URI.create(api.url()), trainee.endpoint()).runTransactions();
 
             JsonNode committed = api.get("/v1/transactions?participant=training-1&state=COMMITTED")
                     .expect(200)

@@ -3,13 +3,14 @@ package io.assent.coordinator;
 import static org.mockito.Mockito.mock;
 import static org.mockito.Mockito.when;
 
-import io.assent.coordinator.catalog.ReplicaHost;
-import io.assent.coordinator.catalog.ReplicaSizes;
+import io.assent.coordinator.cluster.scaling.ReplicaHost;
+import io.assent.coordinator.cluster.scaling.ReplicaSizes;
+import io.assent.coordinator.cluster.version.InMemoryVersion;
+import io.assent.coordinator.config.NetworkConfiguration;
 import io.assent.coordinator.leader.Backups;
 import io.assent.coordinator.leader.Logs;
 import io.assent.coordinator.leader.ReplicaSets;
 import io.assent.coordinator.leader.SteadyClock;
-import io.assent.coordinator.membership.InMemoryVersion;
 import io.assent.coordinator.routing.ClusterLayout;
 import io.assent.coordinator.routing.HostedGroups;
 import java.io.ByteArrayInputStream;
@@ -37,8 +38,8 @@ import org.springframework.context.annotation.Lazy;
     "io.assent.coordinator.history",
     "io.assent.coordinator.routing",
     "io.assent.coordinator.paxos.network",
-    "io.assent.coordinator.membership",
-    "io.assent.coordinator.catalog",
+    "io.assent.coordinator.backup",
+    "io.assent.coordinator.cluster",
     "io.assent.coordinator.search",
     "io.assent.coordinator.security",
     "io.assent.coordinator.rest",

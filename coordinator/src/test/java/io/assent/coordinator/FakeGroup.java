@@ -2,7 +2,7 @@ package io.assent.coordinator;
 
 import io.assent.coordinator.leader.Group;
 import io.assent.coordinator.leader.LeaderAnswer;
-import io.assent.coordinator.leader.Listed;
+import io.assent.coordinator.leader.ListedTransaction;
 import io.assent.coordinator.leader.Log;
 import io.assent.coordinator.leader.Situation;
 import io.assent.coordinator.leader.Timeline;
@@ -334,7 +334,7 @@ final class FakeGroup implements Group {
     }
 
     @Override
-    public Stream<Listed> open() {
+    public Stream<ListedTransaction> open() {
         beforeScan.run();
         boolean led = leadership.ready();
         return Stream.concat(
@@ -344,16 +344,18 @@ final class FakeGroup implements Group {
     }
 
     @Override
-    public Stream<Listed> ended() {
+    public Stream<ListedTransaction> ended() {
         return ended.stream()
                 .map(transaction ->
                         listed(new Situation(transaction, Situation.Waits.NOBODY, 0, List.of(), List.of())));
     }
 
-    private static Listed listed(Situation situation) {
+    private static ListedTransaction listed(Situation situation) {
         Transaction transaction = situation.transaction();
-        return new Listed(
-                transaction.id(), Listed.bornAt(transaction.createdAt(), transaction.decidedAt()), () -> situation);
+        return new ListedTransaction(
+                transaction.id(),
+                ListedTransaction.bornAt(transaction.createdAt(), transaction.decidedAt()),
+                () -> situation);
     }
 
     @Override

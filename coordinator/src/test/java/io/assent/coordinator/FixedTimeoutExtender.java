@@ -1,7 +1,7 @@
 package io.assent.coordinator;
 
 import io.assent.coordinator.history.History;
-import io.assent.coordinator.paxos.network.NodeClient;
+import io.assent.coordinator.routing.NodeClient;
 import java.time.Duration;
 import org.springframework.beans.BeanUtils;
 import org.springframework.beans.factory.config.BeanPostProcessor;

@@ -2,6 +2,7 @@ package io.assent.coordinator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.assent.coordinator.config.NetworkConfiguration;
 import io.assent.coordinator.routing.ClusterProperties;
 import io.assent.coordinator.routing.NodeProperties;
 import io.assent.coordinator.security.LocalHosts;

@@ -17,7 +17,7 @@ import com.nimbusds.jose.jwk.gen.RSAKeyGenerator;
 import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.SignedJWT;
 import io.assent.coordinator.leader.LeaderAnswer;
-import io.assent.coordinator.security.Callers;
+import io.assent.coordinator.security.CallerAuthenticator;
 import io.assent.coordinator.security.SecurityProperties;
 import io.assent.coordinator.security.TestSecurity;
 import io.assent.protocol.api.ProblemType;
@@ -64,7 +64,7 @@ class TokensTest {
 
         @Bean
         @Primary
-        Callers callersWithLongTimeout(SecurityProperties properties) {
+        CallerAuthenticator callersWithLongTimeout(SecurityProperties properties) {
             return TestSecurity.callers(properties);
         }
     }

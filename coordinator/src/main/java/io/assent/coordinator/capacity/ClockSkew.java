@@ -1,8 +1,8 @@
 package io.assent.coordinator.capacity;
 
 import io.assent.coordinator.leader.SteadyClock;
-import io.assent.coordinator.paxos.network.NodeClient;
 import io.assent.coordinator.routing.ClusterLayout;
+import io.assent.coordinator.routing.NodeClient;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;

@@ -4,8 +4,8 @@ import io.assent.coordinator.leader.GroupOpened;
 import io.assent.coordinator.leader.Log;
 import io.assent.coordinator.leader.RetentionCheck;
 import io.assent.coordinator.leader.RuntimeLimits;
-import io.assent.coordinator.leader.RuntimeProperties;
 import io.assent.coordinator.leader.SteadyClock;
+import io.assent.coordinator.leader.TransactionLogProperties;
 import io.assent.coordinator.raft.RaftNode;
 import io.assent.protocol.state.GroupState;
 import io.micrometer.core.instrument.Gauge;
@@ -21,7 +21,7 @@ final class HorizonMetrics {
     private final SteadyClock clock;
     private final MeterRegistry meters;
 
-    HorizonMetrics(RaftNode node, RuntimeProperties properties, SteadyClock clock, MeterRegistry meters) {
+    HorizonMetrics(RaftNode node, TransactionLogProperties properties, SteadyClock clock, MeterRegistry meters) {
         this.limits = properties.limits();
         this.clock = clock;
         this.meters = meters;

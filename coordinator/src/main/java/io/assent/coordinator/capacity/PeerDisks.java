@@ -1,8 +1,8 @@
 package io.assent.coordinator.capacity;
 
 import io.assent.coordinator.leader.SteadyClock;
-import io.assent.coordinator.paxos.network.NodeClient;
 import io.assent.coordinator.routing.ClusterLayout;
+import io.assent.coordinator.routing.NodeClient;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

@@ -50,7 +50,7 @@ class DeliveryConfiguration {
      * executors.
      */
     @Bean(destroyMethod = "close")
-    EndpointQueues lanes(
+    QueuedDelivery lanes(
             DeliveryProperties settings,
             HorizonSource horizons,
             CircuitBreakers circuits,
@@ -59,7 +59,7 @@ class DeliveryConfiguration {
         Tls tls = Tls.of("assent.delivery.ssl-bundle", settings.sslBundle(), bundles);
         ExecutorService executor = executor(settings);
         ScheduledExecutorService timer = timer();
-        return new EndpointQueues(new DeliveryContext(
+        return new QueuedDelivery(new DeliveryContext(
                 settings,
                 new ParticipantClient(settings, endpoints, credentials, executor, timer, tls),
                 circuits,

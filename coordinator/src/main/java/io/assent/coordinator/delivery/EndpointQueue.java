@@ -50,7 +50,7 @@ final class EndpointQueue {
     private final String endpoint;
     private final DeliveryContext context;
     private final Backlog backlog;
-    private final Routes routes;
+    private final RouteSelector routes;
     private final Set<Exchange> exchanges = new HashSet<>();
     private final Set<Listener> capacityListeners = Collections.newSetFromMap(new IdentityHashMap<>());
     private boolean draining;
@@ -83,7 +83,7 @@ final class EndpointQueue {
         this.endpoint = endpoint;
         this.context = context;
         backlog = new Backlog(context.settings());
-        routes = new Routes(endpoint, context);
+        routes = new RouteSelector(endpoint, context);
         idleSince = context.clock().getAsLong();
     }
 
@@ -202,7 +202,7 @@ final class EndpointQueue {
 
     private @Nullable Exchange createExchange(long now) {
         while (backlog.hasReady()) {
-            Routes.Choice choice = routes.choose(backlog, now);
+            RouteSelector.Choice choice = routes.choose(backlog, now);
             if (choice == null) {
                 return null;
             }

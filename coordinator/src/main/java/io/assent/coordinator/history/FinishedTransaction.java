@@ -1,6 +1,6 @@
 package io.assent.coordinator.history;
 
-import io.assent.coordinator.leader.Listed;
+import io.assent.coordinator.leader.ListedTransaction;
 import io.assent.coordinator.leader.Situation;
 import io.assent.coordinator.leader.Timeline;
 import io.assent.coordinator.leader.Transaction;
@@ -45,11 +45,11 @@ record FinishedTransaction(Transaction transaction, Timeline timeline) {
     }
 
     /** Returns the transaction in the form that searches use. */
-    Listed toListed() {
-        return new Listed(transaction.id(), beganAt(), () -> Situation.ended(transaction, List.of()));
+    ListedTransaction toListed() {
+        return new ListedTransaction(transaction.id(), beganAt(), () -> Situation.ended(transaction, List.of()));
     }
 
     long beganAt() {
-        return Listed.bornAt(transaction.createdAt(), transaction.decidedAt());
+        return ListedTransaction.bornAt(transaction.createdAt(), transaction.decidedAt());
     }
 }

@@ -2,7 +2,7 @@ package io.assent.coordinator.history;
 
 import io.assent.coordinator.history.HistoryProperties.Selection;
 import io.assent.coordinator.leader.Archive;
-import io.assent.coordinator.leader.Listed;
+import io.assent.coordinator.leader.ListedTransaction;
 import io.assent.coordinator.leader.SteadyClock;
 import io.assent.coordinator.leader.Timeline;
 import io.assent.coordinator.leader.Transaction;
@@ -179,7 +179,7 @@ public final class History implements Archive, DisposableBean {
      * @param wanted tests whether transactions that began at or before a given time are still of interest
      * @return false if the scan timed out or the history could not be read
      */
-    public boolean look(long from, long to, LongPredicate wanted, Consumer<Listed> reader) {
+    public boolean look(long from, long to, LongPredicate wanted, Consumer<ListedTransaction> reader) {
         long end = System.nanoTime() + timeouts.scan().toNanos();
         return read(
                 () -> {

@@ -137,10 +137,10 @@ public interface Group {
      * on the caller's thread without blocking the event loop, so a transaction that progresses concurrently may appear
      * twice.
      */
-    Stream<Listed> open();
+    Stream<ListedTransaction> open();
 
     /** Streams the recently finished transactions that the leader still holds in memory. Empty on a follower. */
-    Stream<Listed> ended();
+    Stream<ListedTransaction> ended();
 
     /** Returns what this node can prove about a transaction's outcome (rules U1 to U5). */
     OutcomeReader.Result outcome(TransactionId id);

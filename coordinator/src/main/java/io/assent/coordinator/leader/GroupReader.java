@@ -66,16 +66,16 @@ record GroupReader(GroupState state, @Nullable TransactionTable table, SteadyClo
     }
 
     /** Streams the unfinished transactions. */
-    Stream<Listed> open() {
+    Stream<ListedTransaction> open() {
         TransactionTable leaderTable = table;
         if (leaderTable == null) {
             return state.open().stream().map(open -> toListed(open, false));
         }
-        Stream<Listed> active = leaderTable.entries().stream()
+        Stream<ListedTransaction> active = leaderTable.entries().stream()
                 .filter(entry -> entry.beginResponse() == null)
                 .map(entry -> toListed(entry, () -> Situation.of(entry, phaseStartMillis(entry))));
         // Open in the log but not in the table: either not adopted yet, or finished except for a heuristic outcome.
-        Stream<Listed> others = state.open().stream()
+        Stream<ListedTransaction> others = state.open().stream()
                 .filter(open -> !leaderTable.contains(open.id()))
                 .map(open -> {
                     TransactionTable.Entry ended = leaderTable.recent(open.id());
@@ -87,7 +87,7 @@ record GroupReader(GroupState state, @Nullable TransactionTable table, SteadyClo
     }
 
     /** Streams the recently finished transactions that the leader still holds, newest first within each outcome. */
-    Stream<Listed> ended() {
+    Stream<ListedTransaction> ended() {
         return table == null
                 ? Stream.empty()
                 : table.recent().map(entry -> toListed(entry, () -> Situation.ended(entry.toView(), List.of())));
@@ -97,13 +97,16 @@ record GroupReader(GroupState state, @Nullable TransactionTable table, SteadyClo
         return clock.millis() - TimeUnit.NANOSECONDS.toMillis(clock.nanos() - entry.phaseSince());
     }
 
-    private static Listed toListed(TransactionTable.Entry entry, Supplier<Situation> situation) {
+    private static ListedTransaction toListed(TransactionTable.Entry entry, Supplier<Situation> situation) {
         CoordinatorRole role = entry.role();
-        return new Listed(role.id(), Listed.bornAt(role.origin().createdAt(), entry.decidedAt()), situation);
+        return new ListedTransaction(
+                role.id(), ListedTransaction.bornAt(role.origin().createdAt(), entry.decidedAt()), situation);
     }
 
-    private static Listed toListed(OpenTransaction open, boolean leaderTable) {
-        return new Listed(
-                open.id(), Listed.bornAt(open.createdAt(), open.decidedAt()), () -> Situation.of(open, leaderTable));
+    private static ListedTransaction toListed(OpenTransaction open, boolean leaderTable) {
+        return new ListedTransaction(
+                open.id(),
+                ListedTransaction.bornAt(open.createdAt(), open.decidedAt()),
+                () -> Situation.of(open, leaderTable));
     }
 }

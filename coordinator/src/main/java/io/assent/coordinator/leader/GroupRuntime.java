@@ -295,12 +295,12 @@ public final class GroupRuntime implements Group, Log.Listener, AutoCloseable {
     }
 
     @Override
-    public Stream<Listed> open() {
+    public Stream<ListedTransaction> open() {
         return reader().open();
     }
 
     @Override
-    public Stream<Listed> ended() {
+    public Stream<ListedTransaction> ended() {
         return reader().ended();
     }
 

@@ -41,7 +41,7 @@ final class DiskSpace {
         FULL
     }
 
-    DiskSpace(Path directory, LogProperties.Space limits) {
+    DiskSpace(Path directory, RaftNodeProperties.Space limits) {
         this.directory = directory;
         this.ballast = directory.resolve("ballast");
         this.lowBytes = limits.low().toBytes();

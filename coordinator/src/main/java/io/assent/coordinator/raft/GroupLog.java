@@ -65,7 +65,7 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
     GroupLog(
             Topology.Group group,
             LogEntry.Origin origin,
-            LogProperties.Append limits,
+            RaftNodeProperties.Append limits,
             RaftNode node,
             Membership membership,
             MeterRegistry meters) {
@@ -268,7 +268,7 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
     @Override
     public Status status() {
         GroupPlacement placement = node.topology().placement(group);
-        List<Replica> replicas = Replicas.of(group, self.toString(), division).stream()
+        List<Replica> replicas = ReplicaStatusReader.of(group, self.toString(), division).stream()
                 .filter(replica -> replica.id() != null || !placement.isChanging(replica.node()))
                 .toList();
         return new Status(leadership(), caughtUp, accepting && node.hasDiskRoom(), replicas);

@@ -38,7 +38,7 @@ final class IncomingRaftCalls implements ServerInterceptor {
     private final RaftNode node;
     private final Map<Integer, GroupLog> groups;
     private final PeerCredentials credentials;
-    private final EarlierReleases earlierReleases;
+    private final EarlierReleaseProbe earlierReleases;
     private final Map<Integer, Object> installLocks = new ConcurrentHashMap<>();
     private final Counter rejections;
     private volatile long nextLogAt = System.nanoTime();
@@ -47,7 +47,7 @@ final class IncomingRaftCalls implements ServerInterceptor {
         this.node = node;
         this.groups = groups;
         this.credentials = credentials;
-        this.earlierReleases = new EarlierReleases(node::topology, credentials);
+        this.earlierReleases = new EarlierReleaseProbe(node::topology, credentials);
         this.rejections = Counter.builder("assent.raft.rejections")
                 .description("Raft requests that were rejected because of their secret, cluster or addressee")
                 .register(meters);

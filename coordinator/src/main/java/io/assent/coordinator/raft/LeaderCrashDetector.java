@@ -47,7 +47,7 @@ final class LeaderCrashDetector {
     private final Supplier<Topology> topology;
     private final long electionTimeoutMillis;
 
-    LeaderCrashDetector(Supplier<Topology> topology, LogProperties.Election election) {
+    LeaderCrashDetector(Supplier<Topology> topology, RaftNodeProperties.Election election) {
         this.topology = topology;
         this.electionTimeoutMillis = election.timeoutMin().toMillis();
     }

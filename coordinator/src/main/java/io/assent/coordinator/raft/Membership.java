@@ -65,7 +65,7 @@ final class Membership {
     private static final String CHANGE_IN_PROGRESS = "a membership change is in progress";
 
     private final Supplier<Topology> topology;
-    private final LogProperties properties;
+    private final RaftNodeProperties properties;
 
     /**
      * Submits requests to Ratis, whose asynchronous methods block until they get the group's lock. Has threads for one
@@ -78,7 +78,7 @@ final class Membership {
 
     private record PendingChange(Set<String> replicas, long startedAtNanos) {}
 
-    Membership(Supplier<Topology> topology, LogProperties properties) {
+    Membership(Supplier<Topology> topology, RaftNodeProperties properties) {
         this.topology = topology;
         this.properties = properties;
         this.submitters = new ThreadPoolExecutor(
@@ -162,12 +162,12 @@ final class Membership {
     private Optional<String> findSuccessor(GroupLog log, RaftServer.Division division, Predicate<String> to) {
         long maxSilenceMillis = 2 * properties.election().timeoutMax().toMillis();
         List<String> staying = topology.get().placement(log.group()).target();
-        return Replicas.followers(division).stream()
+        return ReplicaStatusReader.followers(division).stream()
                 .filter(follower -> follower.millisSinceResponse() <= maxSilenceMillis && to.test(follower.replica()))
-                .max(Comparator.comparing((Replicas.Follower follower) ->
+                .max(Comparator.comparing((ReplicaStatusReader.Follower follower) ->
                                 staying.contains(ClusterNode.nodeOf(follower.replica())))
-                        .thenComparingLong(Replicas.Follower::matchIndex))
-                .map(Replicas.Follower::replica);
+                        .thenComparingLong(ReplicaStatusReader.Follower::matchIndex))
+                .map(ReplicaStatusReader.Follower::replica);
     }
 
     private boolean isStable(GroupLog log, RaftServer.Division division, RaftConfiguration configuration) {
@@ -187,7 +187,7 @@ final class Membership {
         SortedSet<String> members = replicaIds(configuration.getCurrentPeers());
         SortedSet<String> behind = new TreeSet<>(members);
         behind.remove(log.replica());
-        Replicas.followers(division).stream()
+        ReplicaStatusReader.followers(division).stream()
                 .filter(follower -> follower.matchIndex() >= configuration.getLogEntryIndex())
                 .forEach(follower -> behind.remove(follower.replica()));
         return Optional.of(new ReplicaChange.Voters(
@@ -208,7 +208,7 @@ final class Membership {
             return false;
         }
         RaftConfiguration configuration = division.getRaftConf();
-        int senders = Replicas.followers(division).size();
+        int senders = ReplicaStatusReader.followers(division).size();
         return isStable(log, division, configuration)
                 ? senders > 0 && senders < configuration.getCurrentPeers().size() - 1
                 : isChangeStalled(log);
@@ -221,7 +221,8 @@ final class Membership {
         return division != null
                 && change != null
                 && System.nanoTime() - change.startedAtNanos() > SENDER_START_NANOS
-                && Replicas.followers(division).size() < change.replicas().size() - 1;
+                && ReplicaStatusReader.followers(division).size()
+                        < change.replicas().size() - 1;
     }
 
     /** Implements {@link ReplicaSets#reconfigure}. */
@@ -312,7 +313,7 @@ final class Membership {
         if (division.getId().equals(replica)) {
             return replica + " leads the group";
         }
-        return Replicas.followers(division).stream()
+        return ReplicaStatusReader.followers(division).stream()
                         .anyMatch(follower -> follower.replica().equals(replica.toString())
                                 && follower.millisSinceResponse() >= LOST_AFTER_MILLIS)
                 ? null

@@ -45,7 +45,7 @@ public final class RaftNode implements Logs, Backups, ReplicaSets, AutoCloseable
     private static final long CLEANUP_PAUSE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private volatile Topology topology;
-    private final LogProperties properties;
+    private final RaftNodeProperties properties;
     private final ProcessEnd processEnd;
     private final PeerCredentials credentials;
     private final IncomingRaftCalls incoming;
@@ -71,7 +71,7 @@ public final class RaftNode implements Logs, Backups, ReplicaSets, AutoCloseable
     /** Creates a node without starting it. */
     public RaftNode(
             Topology topology,
-            LogProperties properties,
+            RaftNodeProperties properties,
             ProcessEnd processEnd,
             MeterRegistry meters,
             PeerCredentials credentials) {
@@ -298,8 +298,8 @@ public final class RaftNode implements Logs, Backups, ReplicaSets, AutoCloseable
         }
         if (!failed.get()) {
             groups.values()
-                    .forEach(
-                            log -> DeletedFiles.check(log, topology.dataDir()).ifPresent(reason -> fail(reason, null)));
+                    .forEach(log ->
+                            DeletedFileDetector.check(log, topology.dataDir()).ifPresent(reason -> fail(reason, null)));
         }
         groups.values().stream().filter(GroupLog::isClosed).forEach(log -> failOnClosedGroup(log.group()));
         try {

@@ -31,7 +31,7 @@ final class RaftServerStarter {
 
     private final Topology topology;
     private final LocalReplica localReplica;
-    private final LogProperties properties;
+    private final RaftNodeProperties properties;
     private final PeerCredentials credentials;
     private final Thread.UncaughtExceptionHandler crashHandler;
 
@@ -43,7 +43,7 @@ final class RaftServerStarter {
     RaftServerStarter(
             Topology topology,
             LocalReplica localReplica,
-            LogProperties properties,
+            RaftNodeProperties properties,
             PeerCredentials credentials,
             Thread.UncaughtExceptionHandler crashHandler) {
         this.topology = topology;

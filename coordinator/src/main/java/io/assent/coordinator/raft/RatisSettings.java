@@ -11,7 +11,9 @@ import org.apache.ratis.util.SizeInBytes;
 import org.apache.ratis.util.TimeDuration;
 import org.springframework.util.unit.DataSize;
 
-/** Builds the Ratis configuration from {@link LogProperties} and from fixed values that must not be configurable. */
+/**
+ * Builds the Ratis configuration from {@link RaftNodeProperties} and from fixed values that must not be configurable.
+ */
 final class RatisSettings {
 
     /** Disables the close threshold. Ratis silently closes the server after a JVM pause that exceeds it. */
@@ -40,7 +42,7 @@ final class RatisSettings {
 
     private RatisSettings() {}
 
-    static RaftProperties of(LogProperties properties, Topology.Peer localPeer) {
+    static RaftProperties of(RaftNodeProperties properties, Topology.Peer localPeer) {
         RaftProperties settings = new RaftProperties();
         GrpcConfigKeys.Server.setHost(settings, localPeer.host());
         GrpcConfigKeys.Server.setPort(settings, localPeer.port());
@@ -66,7 +68,7 @@ final class RatisSettings {
         RaftServerConfigKeys.setRemovedGroupsDir(settings, removed.toFile());
     }
 
-    private static void configureElection(RaftProperties settings, LogProperties.Election election) {
+    private static void configureElection(RaftProperties settings, RaftNodeProperties.Election election) {
         RaftServerConfigKeys.Rpc.setTimeoutMin(settings, toTimeDuration(election.timeoutMin()));
         RaftServerConfigKeys.Rpc.setTimeoutMax(settings, toTimeDuration(election.timeoutMax()));
         RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(
@@ -74,7 +76,8 @@ final class RatisSettings {
     }
 
     /** Sets the timeout of a replica's first election. Ratis reads it when the replica opens. */
-    static void configureFirstElection(RaftProperties settings, LogProperties.Election election, boolean singleNode) {
+    static void configureFirstElection(
+            RaftProperties settings, RaftNodeProperties.Election election, boolean singleNode) {
         RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(
                 settings, toTimeDuration(singleNode ? SINGLE_NODE_TIMEOUT : election.timeoutMin()));
         RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(
@@ -103,7 +106,7 @@ final class RatisSettings {
         RaftServerConfigKeys.Read.setLeaderLeaseEnabled(settings, false);
     }
 
-    private static void configureAppend(RaftProperties settings, LogProperties.Append append) {
+    private static void configureAppend(RaftProperties settings, RaftNodeProperties.Append append) {
         RaftServerConfigKeys.Log.setLogMetadataEnabled(settings, false);
         RaftServerConfigKeys.Log.Appender.setBufferByteLimit(settings, toSizeInBytes(append.bufferSize()));
         RaftServerConfigKeys.Log.Appender.setRetryPolicy(settings, RECONNECT_PAUSES);
@@ -115,7 +118,7 @@ final class RatisSettings {
      * Divides a budget among the open segments of a node's replicas. Ratis keeps every entry of an open segment in the
      * heap, where a heartbeat takes seven times its size on disk. It reads the setting when a replica opens.
      */
-    static void configureSegmentSize(RaftProperties settings, LogProperties.Segment segment, long replicas) {
+    static void configureSegmentSize(RaftProperties settings, RaftNodeProperties.Segment segment, long replicas) {
         long size = Math.min(
                 segment.size().toBytes(),
                 Math.max(MIN_SEGMENT_SHARE, segment.size().toBytes() / 2 / replicas));
@@ -125,7 +128,7 @@ final class RatisSettings {
                 SizeInBytes.valueOf(Math.min(size, segment.preallocated().toBytes())));
     }
 
-    private static void configureSegments(RaftProperties settings, LogProperties.Segment segment) {
+    private static void configureSegments(RaftProperties settings, RaftNodeProperties.Segment segment) {
         // Ratis requires the write buffer to hold a whole message to a follower plus the framing of an entry.
         RaftServerConfigKeys.Log.setWriteBufferSize(
                 settings, SizeInBytes.valueOf(segment.writeBuffer().toBytes() + FRAME_BYTES));
@@ -133,7 +136,7 @@ final class RatisSettings {
         RaftServerConfigKeys.Log.setSegmentCacheSizeMax(settings, toSizeInBytes(segment.cachedSize()));
     }
 
-    private static void configureSnapshots(RaftProperties settings, LogProperties.Snapshot snapshot) {
+    private static void configureSnapshots(RaftProperties settings, RaftNodeProperties.Snapshot snapshot) {
         // SnapshotWriter takes the snapshots and purges the log, because Ratis would do so on the applying thread.
         RaftServerConfigKeys.Snapshot.setAutoTriggerEnabled(settings, false);
         // Eight chunks of a transfer are in flight at a time.

@@ -10,7 +10,7 @@ final class SnapshotCleaner {
     private final SnapshotStore snapshots;
     private final PurgeableLog log;
     private final int retained;
-    private final LogPurge purge = new LogPurge();
+    private final LogPurgePolicy purge = new LogPurgePolicy();
 
     /** The log that the snapshots replace. */
     interface PurgeableLog {

@@ -13,9 +13,9 @@ import java.util.function.IntSupplier;
  * @param cache the cache that all groups share
  * @param groups supplies the number of open groups
  */
-record StoreSettings(Path directory, BlockCache cache, LogProperties properties, IntSupplier groups) {
+record StoreSettings(Path directory, BlockCache cache, RaftNodeProperties properties, IntSupplier groups) {
 
-    static StoreSettings of(Topology topology, LogProperties properties, IntSupplier groups) {
+    static StoreSettings of(Topology topology, RaftNodeProperties properties, IntSupplier groups) {
         return new StoreSettings(
                 directoryOf(topology),
                 new BlockCache(properties.store().cacheSize().toBytes()),
@@ -28,7 +28,7 @@ record StoreSettings(Path directory, BlockCache cache, LogProperties properties,
         return properties.store().bufferSize().toBytes() / Math.max(1, groups.getAsInt());
     }
 
-    LogProperties.Snapshot snapshot() {
+    RaftNodeProperties.Snapshot snapshot() {
         return properties.snapshot();
     }
 

@@ -18,9 +18,9 @@ import org.springframework.stereotype.Component;
 @Component
 public final class LocalClusterView {
 
-    static final String UP = "UP";
-    static final String DOWN = "DOWN";
-    static final String UNKNOWN = "UNKNOWN";
+    public static final String UP = "UP";
+    public static final String DOWN = "DOWN";
+    public static final String UNKNOWN = "UNKNOWN";
 
     private final ClusterLayout layout;
     private final Logs logs;

@@ -2,7 +2,7 @@ package io.assent.coordinator.search;
 
 import io.assent.coordinator.leader.Endpoints;
 import io.assent.coordinator.leader.Group;
-import io.assent.coordinator.leader.Listed;
+import io.assent.coordinator.leader.ListedTransaction;
 import io.assent.coordinator.leader.Situation;
 import io.assent.coordinator.leader.Transaction;
 import io.assent.coordinator.rest.Views;
@@ -44,7 +44,7 @@ final class LocalParticipantIndex {
         private @Nullable Position oldest;
         private @Nullable String branch;
 
-        void add(Transaction.Branch enlisted, boolean outstanding, Listed listed) {
+        void add(Transaction.Branch enlisted, boolean outstanding, ListedTransaction listed) {
             participants.add(enlisted.participant());
             Position position = new Position(listed.bornAt(), listed.id());
             if (outstanding && (oldest == null || position.compareTo(oldest) > 0)) {
@@ -87,7 +87,7 @@ final class LocalParticipantIndex {
                 .toList();
     }
 
-    private static void record(Listed listed, Map<String, Enlisted> enlisted) {
+    private static void record(ListedTransaction listed, Map<String, Enlisted> enlisted) {
         Situation situation = listed.situation().get();
         List<Transaction.Branch> outstandingBranches = AttentionRules.outstandingBranches(situation);
         for (Transaction.Branch branch : situation.transaction().branches()) {

@@ -2,7 +2,7 @@ package io.assent.coordinator.search;
 
 import io.assent.coordinator.history.History;
 import io.assent.coordinator.leader.Group;
-import io.assent.coordinator.leader.Listed;
+import io.assent.coordinator.leader.ListedTransaction;
 import io.assent.coordinator.leader.Log;
 import io.assent.coordinator.leader.Situation;
 import io.assent.coordinator.leader.SteadyClock;
@@ -79,7 +79,7 @@ final class NodeSearch {
         for (Group group : groups.all()) {
             if (wanted.test(group)) {
                 AttentionRules rules = rulesOf.apply(group);
-                Stream<Listed> all =
+                Stream<ListedTransaction> all =
                         criteria.canMatchFinished() ? Stream.concat(group.open(), group.ended()) : group.open();
                 all.forEach(listed -> offer(newest, listed, criteria, rules::of, now));
             }
@@ -101,7 +101,7 @@ final class NodeSearch {
 
     private static void offer(
             NewestResults<FoundTransactionView> newest,
-            Listed listed,
+            ListedTransaction listed,
             SearchCriteria criteria,
             Function<Situation, @Nullable Attention> rules,
             long now) {

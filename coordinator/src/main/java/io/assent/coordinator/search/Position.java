@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
  * <p>A position does not depend on other transactions, so paging skips no existing transaction when others begin or
  * finish between requests.
  *
- * @param bornAt the begin time as defined by {@link io.assent.coordinator.leader.Listed}
+ * @param bornAt the begin time as defined by {@link io.assent.coordinator.leader.ListedTransaction}
  */
 record Position(long bornAt, TransactionId id) implements Comparable<Position> {
 

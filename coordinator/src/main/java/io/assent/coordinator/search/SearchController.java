@@ -48,7 +48,7 @@ final class SearchController {
         }
         TransactionsView found = searchCluster(criteria, incoming.inAnyForm());
         return acceptsCsv(request)
-                ? ResponseEntity.ok().contentType(CSV).body(CsvForm.of(found))
+                ? ResponseEntity.ok().contentType(CSV).body(CsvFormatter.of(found))
                 : ResponseEntity.ok(found);
     }
 

@@ -1,6 +1,6 @@
 package io.assent.coordinator.search;
 
-import io.assent.coordinator.leader.Listed;
+import io.assent.coordinator.leader.ListedTransaction;
 import io.assent.coordinator.leader.Transaction;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.Protocol;
@@ -37,7 +37,7 @@ record SearchCriteria(
         @Nullable Position after) {
 
     /** Applies the criteria that can be checked without building the transaction's view. */
-    boolean mayMatch(Listed listed, long now) {
+    boolean mayMatch(ListedTransaction listed, long now) {
         return (protocol == null || listed.id().protocol() == protocol)
                 && listed.bornAt() >= from
                 && listed.bornAt() < to

@@ -33,12 +33,12 @@ final class AccessFilter extends OncePerRequestFilter {
     /** The request attribute in which the container stores the verified client certificate chain. */
     private static final String CERTIFICATES = "jakarta.servlet.request.X509Certificate";
 
-    private final Callers callers;
+    private final CallerAuthenticator callers;
     private final @Nullable LocalHosts localHosts;
     private final HandlerExceptionResolver exceptionResolver;
 
     AccessFilter(
-            Callers callers,
+            CallerAuthenticator callers,
             SecurityProperties properties,
             LocalHosts localHosts,
             @Qualifier("handlerExceptionResolver") HandlerExceptionResolver exceptionResolver) {

@@ -20,8 +20,8 @@ final class ClientReader {
 
     private ClientReader() {}
 
-    static List<Callers.Client> read(List<SecurityProperties.Client> configured, LongSupplier nanos) {
-        List<Callers.Client> clients = new ArrayList<>();
+    static List<CallerAuthenticator.Client> read(List<SecurityProperties.Client> configured, LongSupplier nanos) {
+        List<CallerAuthenticator.Client> clients = new ArrayList<>();
         Set<String> names = new HashSet<>();
         Set<X500Principal> certificates = new HashSet<>();
         for (int i = 0; i < configured.size(); i++) {
@@ -46,7 +46,7 @@ final class ClientReader {
                     property + " has no secret.",
                     "Set " + property + ".secret, " + property + ".secret-file or " + property + ".certificate.");
             Set<Role> roles = EnumSet.copyOf(client.roles());
-            clients.add(new Callers.Client(
+            clients.add(new CallerAuthenticator.Client(
                     Caller.client(name, roles, Set.copyOf(client.participants())),
                     secret,
                     certificate(client.certificate(), property, certificates)));

@@ -19,13 +19,15 @@ public final class Credentials {
     /** More signatures than this would exceed the 8 KB that servers commonly allow for headers. */
     private static final int MAX_SIGNED_PARTICIPANTS = 32;
 
-    private final Callers callers;
+    private final CallerAuthenticator callers;
     private final @Nullable ParticipantSecret participantSecret;
     private final ParticipantHosts participantHosts;
     private final SigningKey signingKey = new SigningKey(InstantSource.system());
 
     private Credentials(
-            Callers callers, @Nullable ParticipantSecret participantSecret, ParticipantHosts participantHosts) {
+            CallerAuthenticator callers,
+            @Nullable ParticipantSecret participantSecret,
+            ParticipantHosts participantHosts) {
         this.callers = callers;
         this.participantSecret = participantSecret;
         this.participantHosts = participantHosts;
@@ -33,7 +35,7 @@ public final class Credentials {
 
     /** Returns the credentials of a node without secrets. */
     public static Credentials none() {
-        return new Credentials(Callers.NO_AUTHENTICATION, null, new ParticipantHosts(Map.of()));
+        return new Credentials(CallerAuthenticator.NO_AUTHENTICATION, null, new ParticipantHosts(Map.of()));
     }
 
     /**
@@ -42,7 +44,7 @@ public final class Credentials {
      * @throws io.assent.transport.SecurityPropertyException if the participant secret is not usable
      * @throws StartupRefusedException if a host rule is not valid
      */
-    public static Credentials of(SecurityProperties properties, Callers callers) {
+    public static Credentials of(SecurityProperties properties, CallerAuthenticator callers) {
         return new Credentials(
                 callers,
                 ParticipantSecret.of(properties, callers),

@@ -18,10 +18,10 @@ final class ParticipantSecret {
 
     private final RotatingSecret secret;
     private final @Nullable AllowedEndpoints hosts;
-    private final Callers callers;
+    private final CallerAuthenticator callers;
     private final boolean limitedCallersCanNameEndpoints;
 
-    private ParticipantSecret(RotatingSecret secret, @Nullable AllowedEndpoints hosts, Callers callers) {
+    private ParticipantSecret(RotatingSecret secret, @Nullable AllowedEndpoints hosts, CallerAuthenticator callers) {
         this.secret = secret;
         this.hosts = hosts;
         this.callers = callers;
@@ -29,7 +29,7 @@ final class ParticipantSecret {
     }
 
     /** Returns the participant secret, which defaults to the shared secret, or {@code null} if there is neither. */
-    static @Nullable ParticipantSecret of(SecurityProperties properties, Callers callers) {
+    static @Nullable ParticipantSecret of(SecurityProperties properties, CallerAuthenticator callers) {
         RotatingSecret dedicated = RotatingSecret.of(
                 "assent.security.participant-secret",
                 properties.participantSecret(),

@@ -16,8 +16,8 @@ class SecurityConfiguration {
      * {@code assent.security.open} is set.
      */
     @Bean
-    Callers callers(SecurityProperties properties, ServerProperties server, SslBundles bundles) {
-        Callers callers = Callers.of(properties, bundles);
+    CallerAuthenticator callers(SecurityProperties properties, ServerProperties server, SslBundles bundles) {
+        CallerAuthenticator callers = CallerAuthenticator.of(properties, bundles);
         if (!isLoopback(server) && !callers.requiresAuthentication() && !properties.open()) {
             throw new StartupRefusedException(
                     "The node would listen on " + address(server)
@@ -30,7 +30,7 @@ class SecurityConfiguration {
     }
 
     @Bean
-    Credentials credentials(SecurityProperties properties, Callers callers) {
+    Credentials credentials(SecurityProperties properties, CallerAuthenticator callers) {
         return Credentials.of(properties, callers);
     }
 

@@ -1,6 +1,6 @@
 package io.assent.coordinator.crash;
 
-import io.assent.coordinator.catalog.ReplicaHost;
+import io.assent.coordinator.cluster.scaling.ReplicaHost;
 import io.assent.coordinator.leader.Delivery;
 import io.assent.coordinator.leader.Logs;
 import java.nio.file.Path;

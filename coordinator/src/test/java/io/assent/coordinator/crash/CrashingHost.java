@@ -1,6 +1,6 @@
 package io.assent.coordinator.crash;
 
-import io.assent.coordinator.catalog.ReplicaHost;
+import io.assent.coordinator.cluster.scaling.ReplicaHost;
 import io.assent.coordinator.leader.Log;
 import io.assent.protocol.state.Catalog;
 import io.assent.protocol.state.ClusterNode;

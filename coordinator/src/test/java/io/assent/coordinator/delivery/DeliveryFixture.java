@@ -45,7 +45,7 @@ final class DeliveryFixture implements AutoCloseable {
     final CircuitBreakerRegistry breakers = CircuitBreakerRegistry.ofDefaults();
     final List<String> forbidden = new CopyOnWriteArrayList<>();
     final List<String> horizons = new CopyOnWriteArrayList<>();
-    final EndpointQueues queues;
+    final QueuedDelivery queues;
     private final List<Runnable> requestTimeouts = new CopyOnWriteArrayList<>();
 
     /** Takes the settings as alternating names, without the prefix {@code assent.delivery.}, and values. */

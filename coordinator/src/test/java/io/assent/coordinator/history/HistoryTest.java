@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import static org.assertj.core.api.Assertions.assertThatRuntimeException;
 
 import io.assent.coordinator.history.HistoryProperties.Selection;
-import io.assent.coordinator.leader.Listed;
+import io.assent.coordinator.leader.ListedTransaction;
 import io.assent.coordinator.leader.SteadyClock;
 import io.assent.coordinator.leader.Timeline;
 import io.assent.coordinator.leader.Timeline.Event;
@@ -115,7 +115,7 @@ class HistoryTest {
 
     private static List<TransactionId> newestFirst(History history) {
         List<TransactionId> seen = new ArrayList<>();
-        assertThat(history.look(0, Long.MAX_VALUE, any -> true, (Listed listed) -> seen.add(listed.id())))
+        assertThat(history.look(0, Long.MAX_VALUE, any -> true, (ListedTransaction listed) -> seen.add(listed.id())))
                 .isTrue();
         return seen;
     }

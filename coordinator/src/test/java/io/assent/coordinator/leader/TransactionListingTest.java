@@ -21,8 +21,8 @@ class TransactionListingTest {
 
     private final LeaderFixture fixture = LeaderFixture.founded();
 
-    private static Situation only(Stream<Listed> all) {
-        List<Listed> listed = all.toList();
+    private static Situation only(Stream<ListedTransaction> all) {
+        List<ListedTransaction> listed = all.toList();
         assertThat(listed).hasSize(1);
         return listed.getFirst().situation().get();
     }
@@ -118,7 +118,7 @@ class TransactionListingTest {
             var unused = small.abort(id);
         });
 
-        assertThat(small.reader().ended()).extracting(Listed::id).containsExactly(ids.get(3), ids.get(2));
+        assertThat(small.reader().ended()).extracting(ListedTransaction::id).containsExactly(ids.get(3), ids.get(2));
         assertThat(small.leader.table().recent(ids.get(0))).isNull();
         assertThat(small.leader.table().recent(ids.get(3))).isNotNull();
     }

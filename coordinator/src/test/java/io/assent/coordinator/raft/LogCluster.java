@@ -43,7 +43,7 @@ final class LogCluster implements AutoCloseable {
     private final Path directory;
     private final List<Topology.Peer> peers;
     private final List<Topology.Group> groups;
-    private final LogProperties properties;
+    private final RaftNodeProperties properties;
     private final @Nullable Tls certificates;
     private final Map<Integer, Node> nodes = new HashMap<>();
     private final Map<Integer, LeaderPin> pins = new HashMap<>();
@@ -80,14 +80,15 @@ final class LogCluster implements AutoCloseable {
     }
 
     /** Binds the given settings over defaults that need neither a large disk nor a fast machine. */
-    static LogProperties properties(Map<String, String> settings) {
+    static RaftNodeProperties properties(Map<String, String> settings) {
         Map<String, String> map =
                 new HashMap<>(Map.of("assent.raft.space.low", "1MB", "assent.raft.space.ballast", "0"));
         map.put("assent.raft.append.timeout", "60s");
         // Ratis also makes a leader step down after a JVM pause of this length, even on a single node.
         map.put("assent.raft.election.step-down-wait", "10s");
         settings.forEach((key, value) -> map.put("assent.raft." + key, value));
-        return new Binder(new MapConfigurationPropertySource(map)).bindOrCreate("assent.raft", LogProperties.class);
+        return new Binder(new MapConfigurationPropertySource(map))
+                .bindOrCreate("assent.raft", RaftNodeProperties.class);
     }
 
     LogCluster withSecrets(String... values) {
@@ -147,7 +148,7 @@ final class LogCluster implements AutoCloseable {
         return create(topology, properties);
     }
 
-    private Node create(Topology topology, LogProperties settings) {
+    private Node create(Topology topology, RaftNodeProperties settings) {
         List<String> fatalErrors = new CopyOnWriteArrayList<>();
         MeterRegistry meters = new SimpleMeterRegistry();
         RaftNode raft = new RaftNode(

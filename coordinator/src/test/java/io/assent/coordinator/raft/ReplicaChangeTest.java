@@ -138,7 +138,7 @@ class ReplicaChangeTest {
         RaftServer.Division division = Objects.requireNonNull(log.division());
         await().atMost(MAX_WAIT).until(() -> {
             first.reconfigure(0, nodes.getLast(), true);
-            return !Replicas.followers(division).isEmpty();
+            return !ReplicaStatusReader.followers(division).isEmpty();
         });
         long term = log.leadership().term();
 

@@ -148,7 +148,8 @@ class UncommittedEntriesTest {
         start(Map.of());
         synchronized (log(1).logObserver()) {
             long index = appendWithoutWaiting();
-            until(() -> Replicas.followers(division(1)).stream().allMatch(follower -> follower.matchIndex() >= index));
+            until(() -> ReplicaStatusReader.followers(division(1)).stream()
+                    .allMatch(follower -> follower.matchIndex() >= index));
             assertThat(Watermark.read(groupDirectory(2).resolve("watermark"))).hasValue(index + 1);
             assertThat(cluster.kill(2).log(0).appliedIndex()).isLessThan(index);
         }

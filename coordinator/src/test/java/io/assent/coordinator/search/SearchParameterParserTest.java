@@ -6,7 +6,7 @@ import static io.assent.coordinator.search.SampleTransactions.transaction;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.assent.coordinator.leader.Listed;
+import io.assent.coordinator.leader.ListedTransaction;
 import io.assent.coordinator.leader.Situation;
 import io.assent.coordinator.leader.Transaction;
 import io.assent.coordinator.leader.Transaction.State;
@@ -44,7 +44,7 @@ class SearchParameterParserTest {
 
     private static boolean finds(String query) {
         SearchCriteria terms = read(query);
-        Listed listed = new Listed(
+        ListedTransaction listed = new ListedTransaction(
                 COMMITTING.id(),
                 COMMITTING.createdAt(),
                 () -> SampleTransactions.waiting(COMMITTING, Situation.Waits.ACKNOWLEDGEMENTS, 1));

@@ -58,7 +58,7 @@ class IssuerOutageTest {
                         "{\"issuer\":\"%s\",\"jwks_uri\":\"%s/keys\"}".formatted(namedIssuer, provider.baseUrl()))));
     }
 
-    private Callers callers(String keyRefresh, String outageTolerance) {
+    private CallerAuthenticator callers(String keyRefresh, String outageTolerance) {
         return TestSecurity.callers(TestSecurity.properties(
                 "jwt.issuer-uri=" + issuer,
                 "jwt.audience=assent",
@@ -86,7 +86,7 @@ class IssuerOutageTest {
 
     @Test
     void tokensStayValidWhileTheProviderIsDown(CapturedOutput output) throws JOSEException {
-        Callers callers = callers("1s", "24h");
+        CallerAuthenticator callers = callers("1s", "24h");
         String token = token("k1");
         assertThat(callers.identify(token)).isNotNull();
 
@@ -99,7 +99,7 @@ class IssuerOutageTest {
 
     @Test
     void validationFailsWith503OnceTheOutageToleranceHasPassed() throws JOSEException {
-        Callers callers = callers("1s", "0s");
+        CallerAuthenticator callers = callers("1s", "0s");
         String token = token("k1");
         assertThat(callers.identify(token)).isNotNull();
 
@@ -112,7 +112,7 @@ class IssuerOutageTest {
 
     @Test
     void unknownKeyIdsDoNotEachCauseADownload() throws JOSEException {
-        Callers callers = callers("5m", "24h");
+        CallerAuthenticator callers = callers("5m", "24h");
 
         for (int i = 0; i < 40; i++) {
             String forged = token("unknown-" + i);

@@ -33,12 +33,12 @@ public final class TestSecurity {
                 secret, secretFile, clients, participantSecret, null, List.of(), Map.of(), null, false, false);
     }
 
-    public static Callers callers(SecurityProperties properties) {
+    public static CallerAuthenticator callers(SecurityProperties properties) {
         return callers(properties, System::nanoTime);
     }
 
-    static Callers callers(SecurityProperties properties, LongSupplier nanos) {
-        return Callers.of(properties, new DefaultSslBundleRegistry(), nanos, Duration.ofSeconds(60));
+    static CallerAuthenticator callers(SecurityProperties properties, LongSupplier nanos) {
+        return CallerAuthenticator.of(properties, new DefaultSslBundleRegistry(), nanos, Duration.ofSeconds(60));
     }
 
     public static Credentials credentials(String... properties) {

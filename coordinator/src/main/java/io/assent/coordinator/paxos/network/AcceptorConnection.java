@@ -2,6 +2,7 @@ package io.assent.coordinator.paxos.network;
 
 import io.assent.coordinator.paxos.network.AcceptorJson.Calls;
 import io.assent.coordinator.paxos.network.AcceptorJson.Replies;
+import io.assent.coordinator.routing.NodeClient;
 import io.assent.protocol.AcceptorList;
 import io.assent.protocol.paxoscommit.AcceptorReply;
 import io.assent.protocol.paxoscommit.AcceptorRequest;

@@ -4,6 +4,8 @@ import io.assent.coordinator.paxos.network.AcceptorJson.Calls;
 import io.assent.coordinator.paxos.network.AcceptorJson.Replies;
 import io.assent.coordinator.routing.BufferedRequest;
 import io.assent.coordinator.routing.ClusterLayout;
+import io.assent.coordinator.routing.NodeClient;
+import io.assent.coordinator.routing.NodeIdentity;
 import io.assent.coordinator.routing.RefusedRequestException;
 import io.assent.coordinator.security.Caller;
 import io.assent.protocol.AcceptorId;
@@ -54,10 +56,10 @@ final class AcceptorController {
     private static final long REPLY_TIMEOUT_SECONDS = 5;
 
     private final ClusterLayout layout;
-    private final OwnAcceptors localAcceptors;
+    private final HostedAcceptors localAcceptors;
     private final AcceptorsByGroup acceptors;
 
-    AcceptorController(ClusterLayout layout, OwnAcceptors localAcceptors, AcceptorsByGroup acceptors) {
+    AcceptorController(ClusterLayout layout, HostedAcceptors localAcceptors, AcceptorsByGroup acceptors) {
         this.layout = layout;
         this.localAcceptors = localAcceptors;
         this.acceptors = acceptors;
@@ -167,21 +169,21 @@ final class AcceptorController {
      */
     @Hidden
     @GetMapping(NodeClient.IDENTITY)
-    IdentityForm identity() {
-        return new IdentityForm(
+    NodeIdentity identity() {
+        return new NodeIdentity(
                 layout.self().id(),
                 localAcceptors.all().stream().map(AcceptorController::identity).toList());
     }
 
-    private static IdentityForm.Group identity(OwnAcceptor acceptor) {
+    private static NodeIdentity.Group identity(OwnAcceptor acceptor) {
         AcceptorId self = acceptor.self();
-        return new IdentityForm.Group(
+        return new NodeIdentity.Group(
                 acceptor.group(),
                 acceptor.replica(),
                 self == null ? null : self.incarnationText(),
                 List.copyOf(acceptor.log().state().holders()),
                 acceptor.recordedIds().values().stream()
-                        .map(IdentityForm.Known::of)
+                        .map(NodeIdentity.Known::of)
                         .toList(),
                 acceptor.log().status().accepting() ? null : Boolean.TRUE);
     }

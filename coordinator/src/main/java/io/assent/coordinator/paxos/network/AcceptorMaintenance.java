@@ -32,7 +32,7 @@ final class AcceptorMaintenance {
     private static final int PAGE_SIZE = 512;
     private static final long TIMEOUT_SECONDS = 30;
 
-    private final OwnAcceptors acceptors;
+    private final HostedAcceptors acceptors;
     private final AcceptorMetrics metrics;
 
     /** The incarnation seen and the floor last passed to the acceptor, by group. */
@@ -40,7 +40,7 @@ final class AcceptorMaintenance {
 
     private record Progress(long incarnation, Horizon floor) {}
 
-    AcceptorMaintenance(OwnAcceptors acceptors, AcceptorMetrics metrics) {
+    AcceptorMaintenance(HostedAcceptors acceptors, AcceptorMetrics metrics) {
         this.acceptors = acceptors;
         this.metrics = metrics;
     }

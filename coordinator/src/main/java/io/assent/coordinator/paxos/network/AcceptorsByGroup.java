@@ -3,6 +3,7 @@ package io.assent.coordinator.paxos.network;
 import io.assent.coordinator.leader.Log;
 import io.assent.coordinator.paxos.Acceptors;
 import io.assent.coordinator.routing.ClusterLayout;
+import io.assent.coordinator.routing.NodeClient;
 import io.assent.coordinator.routing.OwnUrl;
 import java.util.Map;
 import java.util.Optional;
@@ -15,10 +16,10 @@ import org.springframework.stereotype.Component;
 public final class AcceptorsByGroup {
 
     private final Map<Integer, GroupAcceptors> byNumber = new ConcurrentHashMap<>();
-    private final OwnAcceptors own;
+    private final HostedAcceptors own;
     private final Function<OwnAcceptor, GroupAcceptors> factory;
 
-    AcceptorsByGroup(OwnAcceptors own, ClusterLayout layout, OwnUrl ownUrl, NodeClient client) {
+    AcceptorsByGroup(HostedAcceptors own, ClusterLayout layout, OwnUrl ownUrl, NodeClient client) {
         this.own = own;
         this.factory = acceptor -> new GroupAcceptors(acceptor, layout, ownUrl, client);
         own.all().forEach(acceptor -> byNumber.put(acceptor.group(), factory.apply(acceptor)));

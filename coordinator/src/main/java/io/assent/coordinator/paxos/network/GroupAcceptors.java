@@ -3,6 +3,7 @@ package io.assent.coordinator.paxos.network;
 import io.assent.coordinator.leader.Log;
 import io.assent.coordinator.paxos.Acceptors;
 import io.assent.coordinator.routing.ClusterLayout;
+import io.assent.coordinator.routing.NodeClient;
 import io.assent.coordinator.routing.OwnUrl;
 import io.assent.protocol.AcceptorId;
 import io.assent.protocol.AcceptorList;

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.assent.coordinator.routing.ClusterLayout;
 import io.assent.coordinator.routing.ClusterProperties;
+import io.assent.coordinator.routing.NodeClient;
 import io.assent.coordinator.routing.NodeProperties;
 import io.assent.coordinator.security.Credentials;
 import io.assent.protocol.AcceptorId;
@@ -57,7 +58,7 @@ class AcceptorMaintenanceTest {
     private final SimpleMeterRegistry meters = new SimpleMeterRegistry(SimpleConfig.DEFAULT, clock);
     private final AcceptorMetrics metrics = new AcceptorMetrics(meters);
     private NodeClient client;
-    private OwnAcceptors acceptors;
+    private HostedAcceptors acceptors;
     private AcceptorMaintenance maintenance;
 
     @BeforeEach
@@ -76,7 +77,7 @@ class AcceptorMaintenanceTest {
                 null);
         NodeProperties node = new NodeProperties("n1", data);
         client = new NodeClient(cluster, Credentials.none(), Tls.jvmDefault("unused"));
-        acceptors = new OwnAcceptors(
+        acceptors = new HostedAcceptors(
                 new ClusterLayout(node, cluster),
                 node,
                 () -> List.of(log),

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.net.httpserver.HttpServer;
 import io.assent.coordinator.routing.ClusterProperties;
+import io.assent.coordinator.routing.NodeClient;
+import io.assent.coordinator.routing.NodeIdentity;
 import io.assent.coordinator.security.Credentials;
 import io.assent.protocol.AcceptorId;
 import io.assent.protocol.AcceptorList;
@@ -238,7 +240,7 @@ class AcceptorWireTest {
                 + "'holders':['n1','n2'],'known':[{'replica':'n1','incarnation':'00000000000000cd'}]},"
                 + "{'group':4,'replica':null,'incarnation':'00000000000000ef','holders':null,'known':null}]}";
 
-        IdentityForm identity = client.identity(url()).join().orElseThrow();
+        NodeIdentity identity = client.identity(url()).join().orElseThrow();
 
         assertThat(path).isEqualTo("/v1/acceptor");
         assertThat(identity.acceptorOf(3)).contains(new AcceptorId("n2~1", 0xab));

@@ -1,8 +1,0 @@
-/**
- * Changes the nodes, replicas, groups and slots of a running cluster. The decisions are in {@code
- * io.assent.protocol.cluster}; this package stores the catalog, distributes it, and executes its steps.
- */
-@NullMarked
-package io.assent.coordinator.catalog;
-
-import org.jspecify.annotations.NullMarked;
