@@ -1,0 +1,96 @@
+package io.assent.coordinator.raft;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.lang.reflect.Method;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Properties;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.apache.ratis.server.RaftServer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.platform.commons.annotation.Testable;
+import org.junit.platform.commons.support.AnnotationSupport;
+
+/** Tests that {@code docs/internals/ratis.md} describes the version of Ratis and the code that are in use. */
+class RatisPageTest {
+
+    private static final Path PAGE = Path.of("../docs/internals/ratis.md");
+    private static final Path SOURCES = Path.of("src/main/java/io/assent/coordinator/raft");
+    private static final Pattern NAME = Pattern.compile("`([^`]+)`");
+    private static final Pattern REFLECTION =
+            Pattern.compile("java\\.lang\\.reflect|ReflectionUtils|FieldAccessor|setAccessible");
+    private static final int CLASSES = 1;
+    private static final int TESTS = 3;
+
+    @ParameterizedTest
+    @ValueSource(strings = {"ratis-common", "ratis-grpc", "ratis-proto", "ratis-server"})
+    void namesTheVersionOnTheClassPath(String artifact) throws IOException {
+        Properties pom = new Properties();
+        try (InputStream in = RaftServer.class.getResourceAsStream(
+                "/META-INF/maven/org.apache.ratis/" + artifact + "/pom.properties")) {
+            pom.load(in);
+        }
+        String version = pom.getProperty("version");
+
+        assertThat(Files.readString(PAGE))
+                .withFailMessage(
+                        "Check each row of %s against %s %s, then update its version.", PAGE, artifact, version)
+                .contains("**Ratis " + version + "**");
+    }
+
+    @Test
+    void everyRowNamesExistingClasses() throws IOException {
+        assertThat(namesIn(CLASSES))
+                .isNotEmpty()
+                .allSatisfy(name -> assertThat(SOURCES.resolve(name + ".java")).exists());
+    }
+
+    @Test
+    void everyRowNamesExistingTests() throws Exception {
+        for (String name : namesIn(TESTS)) {
+            String[] parts = name.split("#", 2);
+            Class<?> type = Class.forName(
+                    getClass().getPackageName() + "." + parts[0],
+                    false,
+                    getClass().getClassLoader());
+
+            assertThat(type.getDeclaredMethods())
+                    .as(name)
+                    .filteredOn(method -> AnnotationSupport.isAnnotated(method, Testable.class))
+                    .extracting(Method::getName)
+                    .contains(parts[1]);
+        }
+    }
+
+    @Test
+    void onlyRatisInternalsUsesReflection() throws IOException {
+        try (Stream<Path> files = Files.list(SOURCES)) {
+            for (Path file : files.toList()) {
+                assertThat(REFLECTION.matcher(Files.readString(file)).find())
+                        .as("%s uses reflection", file)
+                        .isEqualTo(file.endsWith("RatisInternals.java"));
+            }
+        }
+    }
+
+    /** Returns the names in a column of the table, and fails if a row has none. */
+    private static List<String> namesIn(int column) throws IOException {
+        List<String> cells = Files.readAllLines(PAGE).stream()
+                .filter(line -> line.startsWith("|"))
+                .skip(2)
+                .map(row -> row.split("\\|", -1)[column])
+                .toList();
+        assertThat(cells).allSatisfy(cell -> assertThat(cell).containsPattern(NAME));
+        return cells.stream()
+                .flatMap(cell -> NAME.matcher(cell).results())
+                .map(match -> match.group(1))
+                .toList();
+    }
+}
