@@ -1,4 +1,4 @@
-package io.assent.coordinator.catalog;
+package io.assent.coordinator.cluster.scaling;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
