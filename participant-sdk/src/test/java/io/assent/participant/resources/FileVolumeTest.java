@@ -13,6 +13,7 @@ import java.util.List;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.springframework.util.FileSystemUtils;
 
 /**
  * Tests {@code TransactionalFiles}, which stages file writes and deletions and applies them after the distributed
@@ -70,5 +71,27 @@ class FileVolumeTest {
                                 .run()
                                 .succeeded(),
                 "this user may not mount a file system");
+    }
+
+    @Test
+    void copyOfTheRootIsRejectedOnceItLacksAChange(@TempDir Path copy) throws IOException {
+        String database = "spring.datasource.url=" + RunningService.newH2Database();
+        try (RunningService original = new RunningService(List.of(), database, "assent.files.root=" + root)) {
+            write(original, "first");
+            FileSystemUtils.copyRecursively(root, copy);
+            try (RunningService other = new RunningService(
+                    List.of(), database, "assent.files.root=" + copy, "assent.actions.paused=true")) {
+                write(original, "second");
+
+                assertThatThrownBy(() -> write(other, "third")).hasMessageContaining("lacks committed changes");
+            }
+        }
+        assertThat(RunningService.startupFailure(List.of(), database, "assent.files.root=" + copy))
+                .hasMessageContaining("lacks committed changes");
+    }
+
+    private static void write(RunningService service, String name) {
+        service.commit(() -> service.bean(TransactionalFiles.class).write(name, new byte[1]));
+        service.awaitActions();
     }
 }

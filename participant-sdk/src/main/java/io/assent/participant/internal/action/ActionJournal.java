@@ -78,6 +78,9 @@ public interface ActionJournal {
      */
     String sharedValue(String name, Supplier<String> initial);
 
+    /** Replaces an existing shared value if the given one sorts after it. */
+    void raiseSharedValue(String name, String value);
+
     /** Writes the result inside the branch. */
     void writeResult(BranchAccess branch, Intent intent, String result);
 

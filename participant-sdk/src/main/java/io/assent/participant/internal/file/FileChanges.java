@@ -68,6 +68,7 @@ public final class FileChanges implements ActionHandler<FileChanges.Change, File
         try {
             Path directory = Files.createDirectory(area.directoryOf(id));
             Path file = directory.resolve(target.getFileName());
+            area.requireCurrent();
             boolean exists = exists(target);
             if (exists) {
                 FilePermissions.requireReplaceable(target, directory);
@@ -121,6 +122,7 @@ public final class FileChanges implements ActionHandler<FileChanges.Change, File
         Path target = root.resolve(change.path());
         try {
             Path file = area.directoryOf(id).resolve(target.getFileName());
+            area.requireCurrent();
             boolean deletes = staged.checksum() == null;
             boolean directory = Files.isDirectory(target);
             if (directory && !deletes) {
@@ -133,6 +135,7 @@ public final class FileChanges implements ActionHandler<FileChanges.Change, File
             if (Files.exists(parentOf(target))) {
                 DurableFiles.sync(parentOf(target));
             }
+            area.recordChange();
             area.remove(id);
         } catch (IOException e) {
             throw failure("replace", change, e);

@@ -37,16 +37,18 @@ public final class StagingArea implements SmartLifecycle {
 
     private final Path directory;
     private final @Nullable ActionJournal journal;
+    private final @Nullable VolumeRevision revision;
     private @Nullable ScheduledExecutorService cleaner;
 
-    private StagingArea(Path directory, @Nullable ActionJournal journal) {
+    private StagingArea(Path directory, @Nullable ActionJournal journal, @Nullable VolumeRevision revision) {
+        this.revision = revision;
         this.directory = directory;
         this.journal = journal;
     }
 
     /** Opens an area for tests that disable the SDK. */
     public static StagingArea withoutJournal(FileRoot root) {
-        return new StagingArea(root.staging().resolve(createVolume(root, "local")), null);
+        return new StagingArea(root.staging().resolve(createVolume(root, "local")), null, null);
     }
 
     /**
@@ -65,7 +67,29 @@ public final class StagingArea implements SmartLifecycle {
                     "Mount the same persistent volume in all instances. If you have moved the files, also move the"
                             + " directory .assent. To start with another directory, create the missing one in it.");
         }
-        return new StagingArea(directory, cleanUp ? journal : null);
+        VolumeRevision revision = new VolumeRevision(directory, journal);
+        try {
+            revision.requireCurrent();
+        } catch (IOException e) {
+            throw new StartupRefusedException(
+                    "Unable to use " + directory + ": " + e.getMessage(),
+                    "Check the volume that is mounted at assent.files.root.");
+        }
+        return new StagingArea(directory, cleanUp ? journal : null, revision);
+    }
+
+    /** Fails if the root is an outdated copy of the volume. */
+    void requireCurrent() throws IOException {
+        if (revision != null) {
+            revision.requireCurrent();
+        }
+    }
+
+    /** Records that a change has been applied, which outdates all copies of the volume. */
+    void recordChange() throws IOException {
+        if (revision != null) {
+            revision.advance();
+        }
     }
 
     private static String createVolume(FileRoot root, String name) {

@@ -125,6 +125,15 @@ final class DatabaseJournal implements ActionJournal {
     }
 
     @Override
+    public void raiseSharedValue(String name, String value) {
+        try {
+            ledger.raise(name, value);
+        } catch (SQLException e) {
+            throw failure("update \"" + name + "\" in assent_meta", e);
+        }
+    }
+
+    @Override
     public void writeResult(BranchAccess branch, Intent intent, String result) {
         try (Connection connection = ((BranchSession) branch).open(null)) {
             Sql.execute(

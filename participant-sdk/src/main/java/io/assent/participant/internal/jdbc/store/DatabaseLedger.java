@@ -174,18 +174,19 @@ public final class DatabaseLedger implements Ledger {
         try {
             String key = HORIZON + incarnation;
             computeIfAbsent(key, () -> horizon);
-            transactions.run(connection -> Sql.execute(
-                    connection,
-                    "UPDATE " + table + " SET meta_value = ? WHERE meta_key = ? AND meta_value < ?",
-                    horizon,
-                    key,
-                    horizon));
+            raise(key, horizon);
         } catch (SQLException e) {
             LOG.warn("Failed to persist a horizon: horizon={}", horizon, e);
             return false;
         }
         horizons.merge(incarnation, horizon, (one, other) -> one.compareTo(other) >= 0 ? one : other);
         return true;
+    }
+
+    /** Replaces the value of an existing entry if the given one sorts after it. */
+    public void raise(String key, String value) throws SQLException {
+        String update = "UPDATE " + table + " SET meta_value = ? WHERE meta_key = ? AND meta_value < ?";
+        transactions.run(connection -> Sql.execute(connection, update, value, key, value));
     }
 
     private static String incarnationOf(String id) {

@@ -1,0 +1,76 @@
+package io.assent.participant.internal.file;
+
+import io.assent.participant.internal.action.ActionJournal;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.Objects;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Tells the volume from an outdated copy, which has the same name.
+ *
+ * <p>Each applied change raises the number of the empty file {@code .assent/<volume>.<number>}, and then the same
+ * number in the database. A root whose number is lower than the database's therefore lacks a change.
+ *
+ * @param volume the directory {@code .assent/<volume>}
+ */
+record VolumeRevision(Path volume, ActionJournal journal) {
+
+    private static final String KEY = "file-revision";
+    private static final int DIGITS = 18;
+
+    /** Fails if this root lacks a change that an instance has applied. */
+    void requireCurrent() throws IOException {
+        long stored = Long.parseLong(journal.sharedValue(KEY, () -> format(0)));
+        if (read() < stored) {
+            throw new IOException("The directory in assent.files.root is a copy that lacks committed changes. Mount"
+                    + " the same volume in all instances. To accept a restored copy, create the empty file "
+                    + fileOf(stored));
+        }
+    }
+
+    /** Records that a change has been applied. */
+    void advance() throws IOException {
+        long current = read();
+        try {
+            if (current == 0) {
+                Files.write(fileOf(1), new byte[0]);
+            } else {
+                Files.move(fileOf(current), fileOf(current + 1), StandardCopyOption.ATOMIC_MOVE);
+            }
+        } catch (NoSuchFileException e) {
+            return; // Another change has just raised the number, which covers this one too.
+        }
+        DurableFiles.sync(staging());
+        journal.raiseSharedValue(KEY, format(current + 1));
+    }
+
+    private long read() throws IOException {
+        String pattern = Pattern.quote(volume.getFileName() + ".") + "\\d{" + DIGITS + "}";
+        try (Stream<Path> files = Files.list(staging())) {
+            return files.map(file -> String.valueOf(file.getFileName()))
+                    .filter(name -> name.matches(pattern))
+                    .mapToLong(name -> Long.parseLong(name.substring(name.length() - DIGITS)))
+                    .max()
+                    .orElse(0);
+        }
+    }
+
+    private Path staging() {
+        return Objects.requireNonNull(volume.getParent());
+    }
+
+    private Path fileOf(long number) {
+        return volume.resolveSibling(volume.getFileName() + "." + format(number));
+    }
+
+    /** Pads the number, because the database compares texts. */
+    private static String format(long number) {
+        String digits = Long.toString(number);
+        return "0".repeat(DIGITS - digits.length()) + digits;
+    }
+}
