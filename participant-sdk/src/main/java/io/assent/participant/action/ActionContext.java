@@ -4,7 +4,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Carries a thread-bound value, such as the tenant or the user, from the caller of an action to its confirm or cancel
- * call. Declare it as a bean. It applies to the application's handlers and to cache invalidations.
+ * call. Declare it as a bean. It also applies to cache invalidations and to after-commit callbacks.
  *
  * <p>The value is stored unencrypted with the action, under the bean's name, so it survives a restart.
  */

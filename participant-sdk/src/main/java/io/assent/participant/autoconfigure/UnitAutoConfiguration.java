@@ -1,5 +1,7 @@
 package io.assent.participant.autoconfigure;
 
+import io.assent.participant.action.ActionContext;
+import io.assent.participant.internal.action.CallerContext;
 import io.assent.participant.internal.advice.AnnotationPointcuts;
 import io.assent.participant.internal.advice.SpringTransactions;
 import io.assent.participant.internal.advice.TransactionalPositionAdvisor;
@@ -13,9 +15,12 @@ import io.assent.participant.internal.spring.OwnParticipants;
 import io.assent.participant.internal.spring.ProgrammaticTransactions;
 import io.assent.participant.internal.spring.TransactionalEvents;
 import io.assent.participant.internal.spring.UnitOfWorkTracker;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.Supplier;
 import org.springframework.aop.Advisor;
 import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.BeanPostProcessor;
@@ -25,6 +30,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Role;
+import org.springframework.core.task.TaskDecorator;
 import org.springframework.transaction.ConfigurableTransactionManager;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.support.AbstractPlatformTransactionManager;
@@ -41,9 +47,19 @@ public final class UnitAutoConfiguration {
     /** Looks up the participant's beans lazily, because these infrastructure beans are created before all others. */
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-    static UnitOfWorkTracker assentUnits(ObjectProvider<OwnParticipants> participants) {
+    static UnitOfWorkTracker assentUnits(ObjectProvider<OwnParticipants> participants, ListableBeanFactory beans) {
         return new UnitOfWorkTracker(
-                SingletonSupplier.of(() -> participants.getIfAvailable(() -> OwnParticipants.NONE)));
+                SingletonSupplier.of(() -> participants.getIfAvailable(() -> OwnParticipants.NONE)),
+                SingletonSupplier.of(() -> callbackDecorators(beans)));
+    }
+
+    private static List<TaskDecorator> callbackDecorators(ListableBeanFactory beans) {
+        List<TaskDecorator> decorators = new ArrayList<>(
+                beans.getBeanProvider(TaskDecorator.class).orderedStream().toList());
+        if (beans.getBeanNamesForType(ActionContext.class).length > 0) {
+            decorators.add(new CallerContext(beans)::carry);
+        }
+        return List.copyOf(decorators);
     }
 
     @Bean

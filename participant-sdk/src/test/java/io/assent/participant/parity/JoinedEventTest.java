@@ -57,7 +57,7 @@ class JoinedEventTest {
     void start() {
         application.registerBean(
                 TransactionalEvents.class,
-                () -> new TransactionalEvents(new UnitOfWorkTracker(() -> OwnParticipants.NONE)));
+                () -> new TransactionalEvents(new UnitOfWorkTracker(() -> OwnParticipants.NONE, List::of)));
         application.registerBean(Listener.class, () -> listener);
         application.refresh();
     }

@@ -86,13 +86,31 @@ public final class CallerContext {
                 .runWith(next.getValue().asString(), () -> bind(values, call));
     }
 
+    /** Returns a task that runs with this thread's present values, later and on any thread. */
+    public Runnable carry(Runnable task) {
+        String stored = prependTo("");
+        Thread caller = Thread.currentThread();
+        return () -> {
+            if (Thread.currentThread() != caller) {
+                runWith(stored, task);
+            } else if (stored.equals(prependTo(""))) {
+                task.run();
+            } else {
+                runOnOtherThread(stored, task); // Unbinding a value here would remove the caller's own.
+            }
+        };
+    }
+
     /**
      * Runs a call as an action of this thread would be confirmed: on another thread that has only the captured values.
      *
      * @throws java.util.concurrent.CompletionException if the call fails
      */
     public void rehearse(Runnable call) {
-        String stored = prependTo("");
+        runOnOtherThread(prependTo(""), call);
+    }
+
+    private void runOnOtherThread(String stored, Runnable call) {
         CompletableFuture.runAsync(
                         () -> runWith(stored, call), Thread.ofVirtual().inheritInheritableThreadLocals(false)::start)
                 .join();

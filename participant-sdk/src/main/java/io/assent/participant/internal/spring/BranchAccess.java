@@ -73,6 +73,9 @@ public interface BranchAccess {
     /** Returns whether a cancellation may have kept the application from resetting the state of the resource. */
     boolean mayHaveLeftState();
 
+    /** Returns whether the unit has selected a schema, a role or the like, as an application with tenants does. */
+    boolean hasSelectedData();
+
     /** Cancels the running statement and rejects further ones. */
     void cancel();
 

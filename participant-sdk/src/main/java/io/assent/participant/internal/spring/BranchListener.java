@@ -240,7 +240,7 @@ public final class BranchListener implements TransactionExecutionListener {
         }
         Runnable defer = () -> {
             deferCallbacks(unit);
-            unit.prepareCallbacks();
+            unit.prepareCallbacks(units.callbackDecorators());
         };
         defer.run();
         unit.access().expectCommit(defer); // An entity listener can register callbacks during the last flush.

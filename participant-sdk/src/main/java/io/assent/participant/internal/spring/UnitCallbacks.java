@@ -1,11 +1,20 @@
 package io.assent.participant.internal.spring;
 
+import io.assent.participant.TransactionContext;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.core.task.TaskDecorator;
+import org.springframework.core.task.support.CompositeTaskDecorator;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionSynchronizationUtils;
@@ -21,9 +30,19 @@ final class UnitCallbacks implements TransactionSynchronization {
     private static final Pattern LIBRARIES =
             Pattern.compile("org\\.(springframework|mybatis)\\.|io\\.assent\\.participant\\.internal\\.");
 
+    private static final Logger LOG = LoggerFactory.getLogger(UnitCallbacks.class);
+    private static final AtomicBoolean WARNED = new AtomicBoolean();
+
     private final List<TransactionSynchronization> callbacks = new ArrayList<>();
     private final Map<Object, Object> resources = new HashMap<>();
     private Set<Object> earlierKeys = Set.of();
+    private final Thread origin = Thread.currentThread();
+
+    /** Runs a callback with the values of the unit's thread. */
+    private Executor withThreadValues = Runnable::run;
+
+    /** Whether the unit seems to have a tenant that nothing carries to another thread. */
+    private boolean mayLoseTenant;
 
     void addAll(List<TransactionSynchronization> synchronizations) {
         callbacks.addAll(synchronizations);
@@ -33,12 +52,34 @@ final class UnitCallbacks implements TransactionSynchronization {
         return callbacks.isEmpty();
     }
 
-    /** Returns whether a callback of the application cleans up, as {@code afterCompletion} usually does. */
+    /** Captures this thread's values, except for the distributed transaction, which has ended when a callback runs. */
+    void carryThreadValues(List<TaskDecorator> decorators, boolean selectedData) {
+        mayLoseTenant = selectedData && decorators.isEmpty();
+        if (callbacks.isEmpty() || decorators.isEmpty()) {
+            return;
+        }
+        Queue<Runnable> due = new ArrayDeque<>(1);
+        TransactionContext.Scope suspended = TransactionContext.suspend();
+        try {
+            Runnable decorated = new CompositeTaskDecorator(decorators)
+                    .decorate(() -> due.remove().run());
+            withThreadValues = callback -> {
+                due.add(callback);
+                decorated.run();
+            };
+        } finally {
+            suspended.close();
+        }
+    }
+
+    /** Returns whether a callback may need the tenant, or cleans up, as {@code afterCompletion} usually does. */
     boolean mayNeedThisThread() {
-        return callbacks.stream()
-                .filter(callback ->
-                        !LIBRARIES.matcher(callback.getClass().getName()).lookingAt())
-                .anyMatch(ThreadAffinity::mayCleanUp);
+        return mayLoseTenant
+                || callbacks.stream()
+                        .filter(callback -> !LIBRARIES
+                                .matcher(callback.getClass().getName())
+                                .lookingAt())
+                        .anyMatch(ThreadAffinity::mayCleanUp);
     }
 
     /** Rejects callbacks that work only on this thread. */
@@ -75,9 +116,21 @@ final class UnitCallbacks implements TransactionSynchronization {
         List<Object> keys = List.copyOf(resources.keySet());
         swap(keys);
         try {
-            action.run();
+            if (Thread.currentThread() == origin) {
+                action.run();
+            } else {
+                warnIfTenantIsLost();
+                withThreadValues.execute(action);
+            }
         } finally {
             swap(keys);
+        }
+    }
+
+    private void warnIfTenantIsLost() {
+        if (mayLoseTenant && !WARNED.getAndSet(true)) {
+            LOG.warn("A transaction has selected a schema or role, but its after-commit callbacks run on a thread"
+                    + " without the caller's tenant. Declare an ActionContext bean for the tenant.");
         }
     }
 

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import org.springframework.core.task.TaskDecorator;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionExecution;
@@ -248,7 +249,8 @@ final class UnitOfWork implements LiveBranch.Unit {
     }
 
     /** Ensures that the callbacks can run after the outcome. Only a branch learns it if a response is lost. */
-    void prepareCallbacks() {
+    void prepareCallbacks(List<TaskDecorator> decorators) {
+        callbacks.carryThreadValues(decorators, access.hasSelectedData());
         if (!context.isInitiated()) {
             callbacks.requireAnyThread();
         } else if (!callbacks.isEmpty()) {

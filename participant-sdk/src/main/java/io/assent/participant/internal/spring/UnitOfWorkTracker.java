@@ -14,6 +14,7 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.springframework.core.task.TaskDecorator;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionExecution;
@@ -73,9 +74,20 @@ public final class UnitOfWorkTracker {
 
     private final Supplier<OwnParticipants> participants;
 
-    /** Creates an instance for one service. */
-    public UnitOfWorkTracker(Supplier<OwnParticipants> participants) {
+    private final Supplier<List<TaskDecorator>> callbackDecorators;
+
+    /**
+     * Creates an instance for one service.
+     *
+     * @param callbackDecorators carry a thread's values, such as the tenant, to its after-commit callbacks
+     */
+    public UnitOfWorkTracker(Supplier<OwnParticipants> participants, Supplier<List<TaskDecorator>> callbackDecorators) {
         this.participants = participants;
+        this.callbackDecorators = callbackDecorators;
+    }
+
+    List<TaskDecorator> callbackDecorators() {
+        return callbackDecorators.get();
     }
 
     OwnParticipants participants() {

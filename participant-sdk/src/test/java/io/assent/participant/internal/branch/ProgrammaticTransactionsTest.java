@@ -27,7 +27,8 @@ class ProgrammaticTransactionsTest {
     }
 
     private static AbstractPlatformTransactionManager observe(AbstractPlatformTransactionManager manager) {
-        return ProgrammaticTransactions.observe("manager", manager, new UnitOfWorkTracker(() -> OwnParticipants.NONE));
+        return ProgrammaticTransactions.observe(
+                "manager", manager, new UnitOfWorkTracker(() -> OwnParticipants.NONE, List::of));
     }
 
     @Test

@@ -453,6 +453,11 @@ public final class BranchSession implements BranchAccess {
     }
 
     @Override
+    public boolean hasSelectedData() {
+        return settings != null && settings.selectsData();
+    }
+
+    @Override
     public void cancel() {
         cancelled = true;
         Statement current = running;

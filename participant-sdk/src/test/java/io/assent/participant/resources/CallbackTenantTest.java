@@ -1,0 +1,72 @@
+package io.assent.participant.resources;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.assent.participant.TransactionContext;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.core.task.TaskDecorator;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/** Tests that after-commit callbacks have the tenant of their transaction, although they run after its request. */
+class CallbackTenantTest {
+
+    private final BlockingQueue<String> seen = new LinkedBlockingQueue<>();
+
+    static class Decorator implements TaskDecorator {
+        @Override
+        public Runnable decorate(Runnable task) {
+            assertThat(TransactionContext.current()).isNull();
+            String tenant = Tenant.current();
+            return () -> Tenant.as(tenant, task);
+        }
+    }
+
+    private void registerCallback() {
+        TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+            @Override
+            public void afterCommit() {
+                seen.add(String.valueOf(Tenant.current()));
+            }
+        });
+    }
+
+    private void write(RunningService service) {
+        service.shop().update("INSERT INTO item VALUES (?)", UUID.randomUUID().toString());
+        registerCallback();
+    }
+
+    @ParameterizedTest
+    @ValueSource(classes = {Tenant.class, Decorator.class})
+    void declaredTenantReachesTheCallbacks(Class<?> carrier) throws InterruptedException {
+        try (RunningService service = new RunningService(List.of(carrier))) {
+            Tenant.as("initiator", () -> service.commit(() -> service.work().shop(() -> write(service))));
+            assertThat(seen.poll(1, TimeUnit.MINUTES)).isEqualTo("initiator");
+
+            service.call(() -> Tenant.as("called", () -> service.work().shopBranch(() -> write(service))))
+                    .commit();
+            assertThat(seen.poll(1, TimeUnit.MINUTES)).isEqualTo("called");
+        }
+    }
+
+    @Test
+    void initiatorThatSelectsASchemaRunsTheCallbacksItself() throws InterruptedException {
+        try (RunningService service = new RunningService(List.of())) {
+            Tenant.as(
+                    "acme",
+                    () -> service.commit(() -> service.work().shop(() -> {
+                        service.shop().execute("SET SCHEMA PUBLIC");
+                        write(service);
+                    })));
+
+            assertThat(seen.poll(1, TimeUnit.MINUTES)).isEqualTo("acme");
+        }
+    }
+}
