@@ -4,6 +4,7 @@ import io.assent.participant.internal.spring.AbortedPublications;
 import io.assent.participant.internal.spring.BranchWork;
 import io.assent.participant.internal.spring.ExternalizedEvents;
 import io.assent.participant.internal.spring.UnitOfWorkTracker;
+import io.assent.participant.internal.spring.UnreadablePublications;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import java.util.function.Supplier;
@@ -25,6 +26,7 @@ import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Role;
+import org.springframework.core.env.Environment;
 import org.springframework.modulith.events.EventExternalizationConfiguration;
 import org.springframework.modulith.events.EventPublication.Status;
 import org.springframework.modulith.events.core.EventPublicationRegistry;
@@ -51,8 +53,16 @@ public final class ModulithAutoConfiguration {
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
     static Advisor assentAbortedPublicationsAdvisor(
-            ObjectProvider<EventPublicationRegistry> registry, UnitOfWorkTracker units) {
-        AbortedPublications advice = new AbortedPublications(registry::getObject, units);
+            ObjectProvider<EventPublicationRegistry> registry, UnitOfWorkTracker units, Environment environment) {
+        AbortedPublications advice = new AbortedPublications(
+                registry::getObject, units, environment.containsProperty("spring.modulith.events.jdbc.schema"));
+        return new DefaultPointcutAdvisor(advice, advice);
+    }
+
+    @Bean
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    static Advisor assentUnreadablePublicationsAdvisor() {
+        UnreadablePublications advice = new UnreadablePublications();
         return new DefaultPointcutAdvisor(advice, advice);
     }
 

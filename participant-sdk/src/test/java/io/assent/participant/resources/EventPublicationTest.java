@@ -370,4 +370,31 @@ class EventPublicationTest {
 
         assertThat(output.toString().substring(before)).contains("spring.modulith.events.staleness.published");
     }
+
+    @Test
+    void storedEventWithARenamedPropertyIsHeldWhileOthersAreResubmitted(CapturedOutput output) {
+        service.commit(() -> List.of("failing renamed", "failing reduced").forEach(this::publish));
+        RunningService.eventually().until(this::publications, List.of("FAILED", "FAILED")::equals);
+        String change = "UPDATE event_publication SET serialized_event = ? WHERE serialized_event LIKE ?";
+        service.shop().update(change, "{\"number\":\"7\"}", "%renamed%");
+        service.shop().update(change, "{\"id\":\"8\",\"removed\":1}", "%reduced%");
+
+        service.bean(FailedEventPublications.class).resubmit(ResubmissionOptions.defaults());
+
+        RunningService.eventually().until(this::publications, List.of("FAILED")::equals);
+        assertThat(output).contains("would lose its property \"number\"");
+        service.shop().update("DELETE FROM event_publication");
+        awaitReceived("8");
+    }
+
+    @Test
+    void warnsOfAnEventThatMayBeStoredInATenantsSchema(CapturedOutput output) {
+        service.commit(() -> service.work().shop(() -> {
+            service.shop().execute("SET SCHEMA PUBLIC");
+            publish("tenant");
+        }));
+
+        awaitReceived("tenant");
+        assertThat(output).contains("Set spring.modulith.events.jdbc.schema");
+    }
 }
