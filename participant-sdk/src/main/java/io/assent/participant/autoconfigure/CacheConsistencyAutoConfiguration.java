@@ -6,7 +6,6 @@ import io.assent.participant.internal.cache.CachePostProcessor;
 import io.assent.participant.internal.cache.VersionedCacheMetrics;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import java.util.Set;
-import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.BeanDefinition;
@@ -46,7 +45,7 @@ public final class CacheConsistencyAutoConfiguration {
 
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-    static CachePostProcessor assentCachePostProcessor(Environment environment, BeanFactory beans) {
+    static CachePostProcessor assentCachePostProcessor(Environment environment, ListableBeanFactory beans) {
         return new CachePostProcessor(names(environment), beans);
     }
 

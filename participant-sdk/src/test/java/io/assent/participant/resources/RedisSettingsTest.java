@@ -18,6 +18,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -40,8 +41,10 @@ import org.springframework.boot.cache.metrics.RedisCacheMeterBinderProvider;
 import org.springframework.cache.Cache;
 import org.springframework.cache.CacheManager;
 import org.springframework.cache.annotation.Cacheable;
+import org.springframework.cache.annotation.CachingConfigurer;
 import org.springframework.cache.annotation.EnableCaching;
 import org.springframework.cache.caffeine.CaffeineCacheManager;
+import org.springframework.cache.interceptor.CacheResolver;
 import org.springframework.cache.support.NoOpCacheManager;
 import org.springframework.context.annotation.Bean;
 import org.springframework.data.redis.cache.RedisCacheConfiguration;
@@ -174,7 +177,7 @@ class RedisSettingsTest {
 
         @Override
         public Cache getCache(String name) {
-            return shared.getCache(Tenant.current() + "-" + name);
+            return shared.getCache(Objects.requireNonNull(Tenant.current(), "No tenant") + "-" + name);
         }
 
         @Override
@@ -344,6 +347,57 @@ class RedisSettingsTest {
                     assertThat(next.bean(Switchable.class).find(key, stored)).isEqualTo(stored);
                 }
             }
+        }
+    }
+
+    static class ResolverByTenant implements CachingConfigurer {
+        @Override
+        public CacheResolver cacheResolver() {
+            return invocation -> List.of(manager.getCache("acme-items"));
+        }
+    }
+
+    @Test
+    void resolverThatBypassesAListedCacheIsRejected() {
+        try (RunningService service = start(bounded(), Switchable.class, ResolverByTenant.class)) {
+            assertThatThrownBy(() -> service.bean(Switchable.class).find(key, 1))
+                    .hasMessageContaining("returned the cache \"acme-items\"");
+        }
+    }
+
+    @Test
+    void localTransactionEvictsAgainForTheTenantOfTheEviction() {
+        CacheManager caches = with(DEFAULTS.computePrefixWith(name -> Tenant.current() + name))
+                .build();
+        try (RunningService service = start(caches, Tenant.class)) {
+            service.work().shop(() -> {
+                Tenant.as("acme", () -> items(service).evict(key));
+                CompletableFuture.runAsync(() ->
+                                Tenant.as("acme", () -> items(service).get(key, () -> "old")))
+                        .join();
+            });
+
+            Tenant.as(
+                    "acme",
+                    () -> assertThat(items(service).get(key, () -> "new")).isEqualTo("new"));
+        }
+    }
+
+    @Test
+    void pendingEvictionReachesARenamedManager() {
+        manager = with(DEFAULTS).build();
+        String database = "spring.datasource.url=" + RunningService.newH2Database();
+        try (RunningService first =
+                new RunningService(List.of(Caches.class), LISTED, database, "assent.actions.paused=true")) {
+            items(first).get(key, () -> "old");
+            first.call(() -> first.work().shopBranch(() -> items(first).evict(key)))
+                    .commit();
+            first.shop().update("UPDATE assent_action SET argument_json = REPLACE(argument_json, 'caches', 'old')");
+        }
+        try (RunningService next = new RunningService(List.of(Caches.class), LISTED, database)) {
+            next.awaitActions();
+
+            assertThat(items(next).get(key, () -> "new")).isEqualTo("new");
         }
     }
 }

@@ -8,14 +8,18 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.cache.Cache;
 import org.springframework.cache.CacheManager;
 import org.springframework.cache.annotation.AnnotationCacheOperationSource;
 import org.springframework.cache.concurrent.ConcurrentMapCache;
+import org.springframework.cache.interceptor.CacheAspectSupport;
 import org.springframework.cache.interceptor.CacheOperation;
 import org.springframework.cache.interceptor.CacheOperationSource;
+import org.springframework.cache.interceptor.CacheResolver;
 import org.springframework.cache.interceptor.CacheableOperation;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
@@ -24,6 +28,7 @@ import org.springframework.util.StringUtils;
 /** Fails the startup if a configured cache would grow without a limit, never be filled, or miss an invalidation. */
 public final class CacheChecks implements SmartInitializingSingleton {
 
+    private static final Logger LOG = LoggerFactory.getLogger(CacheChecks.class);
     private static final ClassLoader LOADER = CacheChecks.class.getClassLoader();
 
     private static final boolean CAFFEINE = ClassUtils.isPresent("com.github.benmanes.caffeine.cache.Cache", LOADER);
@@ -46,12 +51,33 @@ public final class CacheChecks implements SmartInitializingSingleton {
 
     @Override
     public void afterSingletonsInstantiated() {
-        names.forEach(this::checkCache);
+        names.forEach(this::checkCacheIfAvailable);
+        for (CacheAspectSupport aspect :
+                beans.getBeansOfType(CacheAspectSupport.class).values()) {
+            CacheResolver configured = aspect.getCacheResolver(); // A CachingConfigurer's need not be a bean.
+            if (configured != null) {
+                aspect.setCacheResolver(new CheckedCacheResolver(configured, names));
+            }
+        }
         for (String bean : beans.getBeanNamesForType(Object.class, true, false)) {
             Class<?> type = beans.getType(bean, false);
             if (type != null && operations.isCandidateClass(type)) {
                 checkMethods(ClassUtils.getUserClass(type));
             }
+        }
+    }
+
+    private void checkCacheIfAvailable(String name) {
+        try {
+            checkCache(name);
+        } catch (StartupRefusedException e) {
+            throw e;
+        } catch (RuntimeException e) {
+            LOG.warn(
+                    "Unable to check a cache at startup, probably because it needs a tenant. Ensure that its entries"
+                            + " expire and are not read from a replica: cache={} cause={}",
+                    name,
+                    e.toString());
         }
     }
 

@@ -83,7 +83,16 @@ public final class CacheInvalidation implements ActionHandler<CacheInvalidation.
     }
 
     private void invalidate(Entry entry) {
-        Cache cache = cacheOf(entry);
+        if (beans.containsBean(entry.manager())) {
+            invalidate(cacheOf(entry), entry);
+        } else { // Another release has given the manager another name.
+            beans.getBeansOfType(CacheManager.class)
+                    .values()
+                    .forEach(manager -> invalidate(manager.getCache(entry.cache()), entry));
+        }
+    }
+
+    private static void invalidate(@Nullable Cache cache, Entry entry) {
         if (cache instanceof VersionedCache versioned) {
             versioned.versions().remove(entry.key());
         } else if (cache != null) {

@@ -3,17 +3,21 @@ package io.assent.participant.internal.cache;
 import io.assent.participant.StartupRefusedException;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.action.ActionRunner;
+import io.assent.participant.internal.action.CallerContext;
 import io.assent.participant.internal.action.JournaledActions;
+import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.Set;
 import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.ProxyFactory;
-import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.cache.Cache;
 import org.springframework.cache.CacheManager;
+import org.springframework.cache.interceptor.CacheOperationInvocationContext;
+import org.springframework.cache.interceptor.CacheResolver;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.function.SingletonSupplier;
 
@@ -24,11 +28,13 @@ public final class CachePostProcessor implements BeanPostProcessor {
     private static final String VERSIONS_SUFFIX = "-versions";
 
     private final Set<String> names;
+    private final CallerContext context;
     private final Supplier<ActionRunner> actions;
     private final Supplier<CacheInvalidation> handler;
 
     /** Creates the post-processor. It looks up the other beans on first use. */
-    public CachePostProcessor(Set<String> names, BeanFactory beans) {
+    public CachePostProcessor(Set<String> names, ListableBeanFactory beans) {
+        this.context = new CallerContext(beans);
         this.names = Set.copyOf(names);
         this.actions = SingletonSupplier.of(() -> beans.getBean(ActionRunner.class));
         this.handler = SingletonSupplier.of(() -> beans.getBean(CacheInvalidation.class));
@@ -36,20 +42,37 @@ public final class CachePostProcessor implements BeanPostProcessor {
 
     @Override
     public Object postProcessAfterInitialization(Object bean, String beanName) {
+        if (bean instanceof CacheResolver resolver && !(bean instanceof CacheManager)) {
+            return checked(resolver);
+        }
         if (!(bean instanceof CacheManager manager)) {
             return bean;
         }
-        ProxyFactory proxy = new ProxyFactory(manager);
-        Class<?> type = manager.getClass();
-        proxy.setProxyTargetClass(!Modifier.isFinal(type.getModifiers())
-                && !Modifier.isFinal(
-                        ClassUtils.getMethod(type, "getCache", String.class).getModifiers()));
+        ProxyFactory proxy = proxyOf(manager, ClassUtils.getMethod(manager.getClass(), "getCache", String.class));
         proxy.addAdvice((MethodInterceptor) call -> call.getMethod().getName().equals("getCache")
                         && call.getArguments()[0] instanceof String name
                         && names.contains(name)
                 ? versioned(manager, beanName, name)
                 : call.proceed());
         return proxy.getProxy(CachePostProcessor.class.getClassLoader());
+    }
+
+    private Object checked(CacheResolver resolver) {
+        Method resolve =
+                ClassUtils.getMethod(resolver.getClass(), "resolveCaches", CacheOperationInvocationContext.class);
+        CacheResolver checked = new CheckedCacheResolver(resolver, names);
+        ProxyFactory proxy = proxyOf(resolver, resolve);
+        proxy.addAdvice((MethodInterceptor) call -> call.getMethod().getName().equals(resolve.getName())
+                        && call.getArguments()[0] instanceof CacheOperationInvocationContext<?> invocation
+                ? checked.resolveCaches(invocation)
+                : call.proceed());
+        return proxy.getProxy(CachePostProcessor.class.getClassLoader());
+    }
+
+    private static ProxyFactory proxyOf(Object target, Method intercepted) {
+        ProxyFactory proxy = new ProxyFactory(target);
+        proxy.setProxyTargetClass(!Modifier.isFinal(target.getClass().getModifiers() | intercepted.getModifiers()));
+        return proxy;
     }
 
     private @Nullable Cache versioned(CacheManager manager, String managerName, String name) {
@@ -70,6 +93,11 @@ public final class CachePostProcessor implements BeanPostProcessor {
                 return TransactionContext.current() != null
                         && actions.get() instanceof JournaledActions journaled
                         && journaled.isInDistributedTransaction();
+            }
+
+            @Override
+            public Runnable carry(Runnable task) {
+                return context.carry(task);
             }
 
             @Override

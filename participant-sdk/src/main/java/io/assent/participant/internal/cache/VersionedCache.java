@@ -43,6 +43,9 @@ final class VersionedCache implements Cache {
 
         /** Removes a version, or all if the key is null, after the distributed transaction has ended. */
         void record(Versions versions, @Nullable String key);
+
+        /** Returns a task that later runs for the present tenant. */
+        Runnable carry(Runnable task);
     }
 
     private final Cache values;
@@ -199,10 +202,11 @@ final class VersionedCache implements Cache {
         // Another thread can load the old value again until a local transaction has committed.
         if (TransactionSynchronizationManager.isActualTransactionActive()
                 && TransactionSynchronizationManager.isSynchronizationActive()) {
+            Runnable removal = invalidations.carry(() -> versions.remove(key));
             TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
                 @Override
                 public void afterCompletion(int status) {
-                    versions.remove(key);
+                    removal.run();
                 }
             });
         }
