@@ -15,8 +15,7 @@ import io.assent.participant.internal.spring.OwnParticipants;
 import io.assent.participant.internal.spring.ProgrammaticTransactions;
 import io.assent.participant.internal.spring.TransactionalEvents;
 import io.assent.participant.internal.spring.UnitOfWorkTracker;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.Optional;
 import java.util.function.Supplier;
 import org.springframework.aop.Advisor;
 import org.springframework.beans.factory.BeanFactory;
@@ -50,16 +49,13 @@ public final class UnitAutoConfiguration {
     static UnitOfWorkTracker assentUnits(ObjectProvider<OwnParticipants> participants, ListableBeanFactory beans) {
         return new UnitOfWorkTracker(
                 SingletonSupplier.of(() -> participants.getIfAvailable(() -> OwnParticipants.NONE)),
-                SingletonSupplier.of(() -> callbackDecorators(beans)));
+                SingletonSupplier.of(() -> contextCarrier(beans)));
     }
 
-    private static List<TaskDecorator> callbackDecorators(ListableBeanFactory beans) {
-        List<TaskDecorator> decorators = new ArrayList<>(
-                beans.getBeanProvider(TaskDecorator.class).orderedStream().toList());
-        if (beans.getBeanNamesForType(ActionContext.class).length > 0) {
-            decorators.add(new CallerContext(beans)::carry);
-        }
-        return List.copyOf(decorators);
+    private static Optional<TaskDecorator> contextCarrier(ListableBeanFactory beans) {
+        return beans.getBeanNamesForType(ActionContext.class).length == 0
+                ? Optional.empty()
+                : Optional.of(new CallerContext(beans)::carry);
     }
 
     @Bean

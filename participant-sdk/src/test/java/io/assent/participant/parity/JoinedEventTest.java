@@ -17,6 +17,7 @@ import io.assent.protocol.Protocol;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
@@ -57,7 +58,7 @@ class JoinedEventTest {
     void start() {
         application.registerBean(
                 TransactionalEvents.class,
-                () -> new TransactionalEvents(new UnitOfWorkTracker(() -> OwnParticipants.NONE, List::of)));
+                () -> new TransactionalEvents(new UnitOfWorkTracker(() -> OwnParticipants.NONE, Optional::empty)));
         application.registerBean(Listener.class, () -> listener);
         application.refresh();
     }

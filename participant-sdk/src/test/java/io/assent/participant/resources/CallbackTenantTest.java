@@ -2,16 +2,12 @@ package io.assent.participant.resources;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.assent.participant.TransactionContext;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
-import org.springframework.core.task.TaskDecorator;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
@@ -19,15 +15,6 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 class CallbackTenantTest {
 
     private final BlockingQueue<String> seen = new LinkedBlockingQueue<>();
-
-    static class Decorator implements TaskDecorator {
-        @Override
-        public Runnable decorate(Runnable task) {
-            assertThat(TransactionContext.current()).isNull();
-            String tenant = Tenant.current();
-            return () -> Tenant.as(tenant, task);
-        }
-    }
 
     private void registerCallback() {
         TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
@@ -43,10 +30,9 @@ class CallbackTenantTest {
         registerCallback();
     }
 
-    @ParameterizedTest
-    @ValueSource(classes = {Tenant.class, Decorator.class})
-    void declaredTenantReachesTheCallbacks(Class<?> carrier) throws InterruptedException {
-        try (RunningService service = new RunningService(List.of(carrier))) {
+    @Test
+    void declaredTenantReachesTheCallbacks() throws InterruptedException {
+        try (RunningService service = new RunningService(List.of(Tenant.class))) {
             Tenant.as("initiator", () -> service.commit(() -> service.work().shop(() -> write(service))));
             assertThat(seen.poll(1, TimeUnit.MINUTES)).isEqualTo("initiator");
 

@@ -94,4 +94,22 @@ class FileVolumeTest {
         service.commit(() -> service.bean(TransactionalFiles.class).write(name, new byte[1]));
         service.awaitActions();
     }
+
+    @Test
+    void continuesAStoredRevision() throws IOException {
+        String[] settings = {"spring.datasource.url=" + RunningService.newH2Database(), "assent.files.root=" + root};
+        try (RunningService first = new RunningService(List.of(), settings[0])) {
+            first.shop()
+                    .update("INSERT INTO assent_meta VALUES ('file-volume', 'v'), ('file-revision',"
+                            + " '000000000000000009')");
+        }
+        Files.createDirectories(root.resolve(".assent/v"));
+        Files.createFile(root.resolve(".assent/v.000000000000000009"));
+
+        try (RunningService next = new RunningService(List.of(), settings)) {
+            write(next, "file");
+        }
+
+        assertThat(root.resolve(".assent").toFile().list()).containsOnly("v", "v.000000000000000010");
+    }
 }

@@ -361,7 +361,7 @@ class RedisSettingsTest {
     void resolverThatBypassesAListedCacheIsRejected() {
         try (RunningService service = start(bounded(), Switchable.class, ResolverByTenant.class)) {
             assertThatThrownBy(() -> service.bean(Switchable.class).find(key, 1))
-                    .hasMessageContaining("returned the cache \"acme-items\"");
+                    .hasMessageContaining("CacheResolver returned [acme-items]");
         }
     }
 

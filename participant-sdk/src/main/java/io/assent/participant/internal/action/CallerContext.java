@@ -6,6 +6,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ListableBeanFactory;
 import tools.jackson.core.json.JsonWriteFeature;
 import tools.jackson.databind.JsonNode;
@@ -20,6 +22,7 @@ import tools.jackson.databind.node.ObjectNode;
  */
 public final class CallerContext {
 
+    private static final Logger LOG = LoggerFactory.getLogger(CallerContext.class);
     private static final String MARK = "@";
     private static final int MAX_LENGTH = 16_384;
     private static final JsonMapper JSON =
@@ -88,17 +91,27 @@ public final class CallerContext {
 
     /** Returns a task that runs with this thread's present values, later and on any thread. */
     public Runnable carry(Runnable task) {
-        String stored = prependTo("");
+        String stored = captureIfAvailable();
         Thread caller = Thread.currentThread();
         return () -> {
             if (Thread.currentThread() != caller) {
                 runWith(stored, task);
-            } else if (stored.equals(prependTo(""))) {
+            } else if (stored.equals(captureIfAvailable())) {
                 task.run();
             } else {
                 runOnOtherThread(stored, task); // Unbinding a value here would remove the caller's own.
             }
         };
+    }
+
+    /** A context may throw on a thread without its value, such as a scheduler's, where the task would lack it too. */
+    private String captureIfAvailable() {
+        try {
+            return prependTo("");
+        } catch (RuntimeException e) {
+            LOG.warn("An ActionContext failed to capture its value. It must return null if there is none", e);
+            return "";
+        }
     }
 
     /**

@@ -26,7 +26,7 @@ record VolumeRevision(Path volume, ActionJournal journal) {
     /** Fails if this root lacks a change that an instance has applied. */
     void requireCurrent() throws IOException {
         long stored = Long.parseLong(journal.sharedValue(KEY, () -> format(0)));
-        if (read() < stored) {
+        if (read() < stored && readAfresh() < stored) {
             throw new IOException("The directory in assent.files.root is a copy that lacks committed changes. Mount"
                     + " the same volume in all instances. To accept a restored copy, create the empty file "
                     + fileOf(stored));
@@ -47,6 +47,12 @@ record VolumeRevision(Path volume, ActionJournal journal) {
         }
         DurableFiles.sync(staging());
         journal.raiseSharedValue(KEY, format(current + 1));
+    }
+
+    /** Changes the directory first, so that the client of a network file system discards its cached listing. */
+    private long readAfresh() throws IOException {
+        Files.delete(Files.createTempFile(staging(), "probe", null));
+        return read();
     }
 
     private long read() throws IOException {

@@ -240,7 +240,7 @@ public final class BranchListener implements TransactionExecutionListener {
         }
         Runnable defer = () -> {
             deferCallbacks(unit);
-            unit.prepareCallbacks(units.callbackDecorators());
+            unit.prepareCallbacks(units.contextCarrier());
         };
         defer.run();
         unit.access().expectCommit(defer); // An entity listener can register callbacks during the last flush.

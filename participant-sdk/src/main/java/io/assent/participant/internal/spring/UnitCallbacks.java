@@ -1,20 +1,19 @@
 package io.assent.participant.internal.spring;
 
-import io.assent.participant.TransactionContext;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Queue;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.core.task.TaskDecorator;
-import org.springframework.core.task.support.CompositeTaskDecorator;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionSynchronizationUtils;
@@ -52,23 +51,17 @@ final class UnitCallbacks implements TransactionSynchronization {
         return callbacks.isEmpty();
     }
 
-    /** Captures this thread's values, except for the distributed transaction, which has ended when a callback runs. */
-    void carryThreadValues(List<TaskDecorator> decorators, boolean selectedData) {
-        mayLoseTenant = selectedData && decorators.isEmpty();
-        if (callbacks.isEmpty() || decorators.isEmpty()) {
-            return;
-        }
-        Queue<Runnable> due = new ArrayDeque<>(1);
-        TransactionContext.Scope suspended = TransactionContext.suspend();
-        try {
-            Runnable decorated = new CompositeTaskDecorator(decorators)
-                    .decorate(() -> due.remove().run());
+    /** Captures this thread's values, if the application has declared how to carry them. */
+    void carryThreadValues(Optional<TaskDecorator> carrier, boolean selectedData) {
+        mayLoseTenant = selectedData && carrier.isEmpty();
+        if (!callbacks.isEmpty() && carrier.isPresent()) {
+            AtomicReference<Runnable> due = new AtomicReference<>(() -> {});
+            Runnable carried = carrier.get()
+                    .decorate(() -> Objects.requireNonNull(due.get()).run());
             withThreadValues = callback -> {
-                due.add(callback);
-                decorated.run();
+                due.set(callback);
+                carried.run();
             };
-        } finally {
-            suspended.close();
         }
     }
 

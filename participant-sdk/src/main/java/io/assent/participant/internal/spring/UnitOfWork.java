@@ -6,6 +6,7 @@ import io.assent.participant.internal.branch.LiveBranch;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.task.TaskDecorator;
 import org.springframework.transaction.IllegalTransactionStateException;
@@ -249,8 +250,8 @@ final class UnitOfWork implements LiveBranch.Unit {
     }
 
     /** Ensures that the callbacks can run after the outcome. Only a branch learns it if a response is lost. */
-    void prepareCallbacks(List<TaskDecorator> decorators) {
-        callbacks.carryThreadValues(decorators, access.hasSelectedData());
+    void prepareCallbacks(Optional<TaskDecorator> carrier) {
+        callbacks.carryThreadValues(carrier, access.hasSelectedData());
         if (!context.isInitiated()) {
             callbacks.requireAnyThread();
         } else if (!callbacks.isEmpty()) {

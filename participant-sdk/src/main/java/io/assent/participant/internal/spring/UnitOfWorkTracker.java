@@ -74,20 +74,20 @@ public final class UnitOfWorkTracker {
 
     private final Supplier<OwnParticipants> participants;
 
-    private final Supplier<List<TaskDecorator>> callbackDecorators;
+    private final Supplier<Optional<TaskDecorator>> contextCarrier;
 
     /**
      * Creates an instance for one service.
      *
-     * @param callbackDecorators carry a thread's values, such as the tenant, to its after-commit callbacks
+     * @param contextCarrier carries a thread's values, such as the tenant, to its after-commit callbacks
      */
-    public UnitOfWorkTracker(Supplier<OwnParticipants> participants, Supplier<List<TaskDecorator>> callbackDecorators) {
+    public UnitOfWorkTracker(Supplier<OwnParticipants> participants, Supplier<Optional<TaskDecorator>> contextCarrier) {
         this.participants = participants;
-        this.callbackDecorators = callbackDecorators;
+        this.contextCarrier = contextCarrier;
     }
 
-    List<TaskDecorator> callbackDecorators() {
-        return callbackDecorators.get();
+    Optional<TaskDecorator> contextCarrier() {
+        return contextCarrier.get();
     }
 
     OwnParticipants participants() {

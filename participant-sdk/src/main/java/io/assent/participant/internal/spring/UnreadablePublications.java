@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
@@ -90,11 +91,13 @@ public final class UnreadablePublications extends StaticMethodMatcherPointcut im
         List<JsonNode> added = read.propertyStream()
                 .filter(property -> !stored.has(property.getKey()))
                 .map(Map.Entry::getValue)
-                .toList();
+                .collect(Collectors.toCollection(ArrayList::new));
         stored.forEachEntry((name, value) -> {
             if (read.has(name)) {
                 requireNoRename(value, read.path(name));
-            } else if (!value.isNull() && !added.isEmpty() && !added.contains(value)) {
+            } else if (!value.isNull()
+                    && !added.remove(value)
+                    && added.stream().anyMatch(UnreadablePublications::isDefault)) {
                 throw new IllegalStateException("The event would lose its property \"" + name + "\"");
             }
         });
@@ -106,6 +109,10 @@ public final class UnreadablePublications extends StaticMethodMatcherPointcut im
                 requireNoRename(before.get(i), after.get(i));
             }
         }
+    }
+
+    private static boolean isDefault(JsonNode value) {
+        return value.toString().matches("null|false|0(\\.0+)?|\"\"|\\[]|\\{}");
     }
 
     private static List<JsonNode> changedElements(JsonNode array, JsonNode other) {

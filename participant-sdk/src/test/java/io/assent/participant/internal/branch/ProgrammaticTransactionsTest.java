@@ -7,6 +7,7 @@ import io.assent.participant.internal.spring.OwnParticipants;
 import io.assent.participant.internal.spring.ProgrammaticTransactions;
 import io.assent.participant.internal.spring.UnitOfWorkTracker;
 import java.util.List;
+import java.util.Optional;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
@@ -28,7 +29,7 @@ class ProgrammaticTransactionsTest {
 
     private static AbstractPlatformTransactionManager observe(AbstractPlatformTransactionManager manager) {
         return ProgrammaticTransactions.observe(
-                "manager", manager, new UnitOfWorkTracker(() -> OwnParticipants.NONE, List::of));
+                "manager", manager, new UnitOfWorkTracker(() -> OwnParticipants.NONE, Optional::empty));
     }
 
     @Test
