@@ -25,6 +25,7 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Bean;
 import org.springframework.core.io.ClassPathResource;
 import org.springframework.jdbc.datasource.init.ResourceDatabasePopulator;
+import org.springframework.scheduling.annotation.Async;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionStatus;
@@ -190,5 +191,19 @@ class ActionReleaseTest {
             service.awaitActions();
             assertThat(service.bean(Payment.class).calls).containsOnly("confirm 700 for null", "cancel 300 for null");
         }
+    }
+
+    static class AsynchronousPayment extends Payment {
+        @Async
+        @Override
+        public void confirm(UUID id, Charge charge, Void result) {
+            throw new IllegalStateException("The provider is unavailable");
+        }
+    }
+
+    @Test
+    void startupFailsIfAHandlerIsAsynchronous() {
+        assertThat(RunningService.startupFailure(List.of(AsynchronousPayment.class)))
+                .hasMessageContaining("@Async");
     }
 }

@@ -9,8 +9,11 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.AopProxyUtils;
+import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.scheduling.annotation.Async;
 import org.springframework.util.function.SingletonSupplier;
 import tools.jackson.databind.JavaType;
 import tools.jackson.databind.json.JsonMapper;
@@ -82,6 +85,12 @@ public final class ActionHandlers implements SmartInitializingSingleton {
             throw unusable(name, "has a name of more than " + MAX_NAME_LENGTH + " characters", "Shorten the name.");
         }
         ActionHandler<Object, @Nullable Object> bean = beans.getBean(name, ActionHandler.class);
+        if (isAsynchronous(AopProxyUtils.ultimateTargetClass(bean))) {
+            throw unusable(
+                    name,
+                    "has @Async, so a failed call would count as successful",
+                    "Remove the annotation. The SDK already calls confirm and cancel on its own threads.");
+        }
         JavaType[] types = json.getTypeFactory()
                 .findTypeParameters(json.constructType(AopProxyUtils.ultimateTargetClass(bean)), ActionHandler.class);
         if (types.length != 2 || Arrays.stream(types).anyMatch(JavaType::isJavaLangObject)) {
@@ -98,6 +107,13 @@ public final class ActionHandlers implements SmartInitializingSingleton {
                 new JsonCodec(json, types[1], "The result of the action \"" + name + "\""),
                 new CallerContext(beans),
                 interceptors);
+    }
+
+    private static boolean isAsynchronous(Class<?> type) {
+        return AnnotatedElementUtils.hasAnnotation(type, Async.class)
+                || Arrays.stream(ActionHandler.class.getMethods())
+                        .map(method -> AopUtils.getMostSpecificMethod(method, type))
+                        .anyMatch(method -> AnnotatedElementUtils.hasAnnotation(method, Async.class));
     }
 
     private static StartupRefusedException unusable(String name, String problem, String remedy) {
