@@ -10,6 +10,7 @@ import io.assent.participant.internal.file.StagingArea;
 import io.assent.protocol.Member;
 import io.assent.protocol.SystemTest;
 import io.assent.protocol.Vote;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -246,5 +247,16 @@ class H2FileTest extends FileContract {
                 .map(event -> Path.of(String.valueOf(event.getString("path"))))
                 .filter(path -> path.startsWith(real))
                 .toList();
+    }
+
+    @Test
+    void retryWithAConsumedStreamIsRejected() {
+        InputStream upload = new ByteArrayInputStream(new byte[10]);
+        service.abort(() -> files.write("upload", upload));
+        service.awaitActions();
+
+        assertThatThrownBy(() -> service.commit(() -> files.write("upload", upload)))
+                .hasMessageContaining("has consumed the stream");
+        assertThat(root.resolve("upload")).doesNotExist();
     }
 }

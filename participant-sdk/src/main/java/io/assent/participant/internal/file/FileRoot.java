@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
@@ -62,7 +63,15 @@ public final class FileRoot {
             throw invalid(
                     path.substring(0, 40) + "...", "has more than " + MAX_PATH_LENGTH + " characters", "Shorten it");
         }
-        Path relative = root.getFileSystem().getPath(path);
+        Path relative;
+        try {
+            relative = root.getFileSystem().getPath(path);
+        } catch (InvalidPathException e) {
+            throw invalid(
+                    path,
+                    "is not valid here (" + e.getReason() + ")",
+                    "Choose another name, or run the JVM with a UTF-8 locale");
+        }
         if (relative.getRoot() != null) {
             throw invalid(path, "is absolute", "Pass a path relative to assent.files.root");
         }

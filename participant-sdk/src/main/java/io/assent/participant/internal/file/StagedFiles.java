@@ -5,19 +5,30 @@ import io.assent.participant.file.TransactionalFiles;
 import io.assent.participant.internal.action.ActionRunner;
 import io.assent.protocol.api.Sha256;
 import java.io.ByteArrayInputStream;
+import java.io.IOException;
 import java.io.InputStream;
+import java.io.PushbackInputStream;
 import java.nio.file.Path;
 import java.text.Normalizer;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.HexFormat;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.Set;
+import java.util.WeakHashMap;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Runs each change of a file as an action that locks the file's path. */
 public final class StagedFiles implements TransactionalFiles {
 
+    /** The stream of an archive delivers one entry after another, and an entry may be empty. */
+    private static final Pattern ARCHIVE = Pattern.compile("Zip|Jar|Archive");
+
+    private final Set<InputStream> consumed =
+            Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
     private final FileRoot root;
     private final FileChanges changes;
     private final ActionRunner actions;
@@ -33,7 +44,22 @@ public final class StagedFiles implements TransactionalFiles {
 
     @Override
     public void write(String path, InputStream content) {
-        run(path, target -> content);
+        run(path, target -> requireUnconsumed(content));
+    }
+
+    /** A retried transaction passes the request's stream again, and would otherwise commit an empty file. */
+    private InputStream requireUnconsumed(InputStream content) throws IOException {
+        PushbackInputStream checked = new PushbackInputStream(content);
+        int first = checked.read();
+        if (first >= 0) {
+            checked.unread(first);
+            consumed.add(content);
+        } else if (consumed.contains(content)
+                && !ARCHIVE.matcher(content.getClass().getSimpleName()).find()) {
+            throw new IOException("An earlier write has consumed the stream. If the transaction may be retried, open a"
+                    + " new stream for each attempt, or pass a byte array.");
+        }
+        return checked;
     }
 
     @Override
