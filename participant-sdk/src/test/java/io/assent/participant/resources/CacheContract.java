@@ -66,6 +66,11 @@ abstract class CacheContract {
         @CacheEvict(cacheNames = "items", key = "#id")
         public void evict(String id) {}
 
+        @CacheEvict(cacheNames = "items", key = "#id")
+        public CompletableFuture<String> evictAfter(String id, CompletableFuture<String> result) {
+            return result;
+        }
+
         @CacheEvict(cacheNames = "items", allEntries = true)
         public void evictAll() {}
 

@@ -119,4 +119,63 @@ class CaffeineCacheTest extends CacheContract {
             assertThat(cached.exists(id, () -> true)).isTrue();
         }
     }
+
+    static class Loading {
+        @Bean
+        CaffeineCacheManager caches() {
+            CaffeineCacheManager caches = new CaffeineCacheManager();
+            caches.setCacheLoader(key -> 1);
+            return caches;
+        }
+    }
+
+    @Test
+    void startupFailsIfAConsistentCacheHasALoader() {
+        assertThat(RunningService.startupFailure(List.of(Loading.class), NAMES)).hasMessageContaining("CacheLoader");
+    }
+
+    @Test
+    void loaderMayReadItsOwnCache() {
+        Cache cache = service.bean(CaffeineCacheManager.class).getCache("items");
+
+        assertThat(depth(cache, 200)).isEqualTo(200);
+        assertThat(cache.get(id + 100, Integer.class)).isEqualTo(100);
+    }
+
+    private int depth(Cache cache, int level) {
+        return level == 0 ? 0 : cache.get(id + level, () -> depth(cache, level - 1) + 1);
+    }
+
+    @Test
+    void nativeKeysCanBeEvictedByPatternOnlyOutsideADistributedTransaction() {
+        Cache cache = service.bean(CaffeineCacheManager.class).getCache("items");
+        Runnable byPattern = () -> ((com.github.benmanes.caffeine.cache.Cache<?, ?>) cache.getNativeCache())
+                .asMap().keySet().stream()
+                        .filter(key -> key.toString().startsWith(id))
+                        .forEach(cache::evict);
+        cache.get(id, () -> "old");
+
+        assertThatThrownBy(() -> service.commit(byPattern)).hasMessageContaining("allEntries = true");
+        byPattern.run();
+
+        assertThat(cache.get(id)).isNull();
+    }
+
+    @Test
+    void evictionByAnAsynchronousMethodIsRepeatedAfterTheCommit() {
+        RunningService.Call call = service.call(() -> service.work().shopBranch(() -> {
+            insert();
+            CompletableFuture<String> result = new CompletableFuture<>();
+            CompletableFuture<String> evicted = items.evictAfter(id, result);
+            CompletableFuture.runAsync(() -> result.complete("done"), Thread::startVirtualThread)
+                    .join();
+            evicted.join();
+        }));
+        assertThat(read()).isFalse();
+
+        call.commit();
+        service.awaitActions();
+
+        assertThat(read()).isTrue();
+    }
 }

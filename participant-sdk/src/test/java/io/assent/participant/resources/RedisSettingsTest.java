@@ -229,10 +229,11 @@ class RedisSettingsTest {
         AtomicBoolean loses = new AtomicBoolean(true);
         ProxyFactory writer =
                 new ProxyFactory(RedisCacheWriter.create(connections, settings -> settings.immediateWrites()));
-        writer.addAdvice((MethodInterceptor)
-                call -> call.getMethod().getName().matches("evictIfPresent|invalidate") && loses.getAndSet(false)
-                        ? (Object) false
-                        : call.proceed());
+        writer.addAdvice((MethodInterceptor) call -> call.getMethod().getName().matches("evictIfPresent|invalidate")
+                        && !new String((byte[]) call.getArguments()[1], UTF_8).contains("assent-probe")
+                        && loses.getAndSet(false)
+                ? (Object) false
+                : call.proceed());
         try (RunningService service = start(new RedisCacheManager((RedisCacheWriter) writer.getProxy(), DEFAULTS))) {
             items(service).get(key, () -> "old");
 
@@ -398,6 +399,31 @@ class RedisSettingsTest {
             next.awaitActions();
 
             assertThat(items(next).get(key, () -> "new")).isEqualTo("new");
+        }
+    }
+
+    @Test
+    void invalidationIsRetriedWhileADecoratorHidesAnOutage() {
+        AtomicBoolean down = new AtomicBoolean();
+        ProxyFactory writer =
+                new ProxyFactory(RedisCacheWriter.create(connections, settings -> settings.immediateWrites()));
+        writer.addAdvice((MethodInterceptor) call -> !down.get()
+                ? call.proceed()
+                : call.getMethod().getReturnType() == boolean.class ? Boolean.FALSE : null);
+        try (RunningService service = start(RedisCacheManager.builder((RedisCacheWriter) writer.getProxy())
+                .cacheDefaults(DEFAULTS)
+                .build())) {
+            items(service).get(key, () -> "old");
+            RunningService.Call call = service.call(
+                    () -> service.work().shopBranch(() -> items(service).evict(key)));
+            down.set(true);
+            call.commit();
+            RunningService.eventually()
+                    .until(() -> service.actions().stream().allMatch(action -> action.lastError() != null));
+            down.set(false);
+            service.awaitActions();
+
+            assertThat(items(service).get(key, () -> "new")).isEqualTo("new");
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.assent.participant.internal.cache;
 
+import com.github.benmanes.caffeine.cache.LoadingCache;
 import io.assent.participant.StartupRefusedException;
 import io.assent.participant.internal.advice.AnnotationPointcuts;
 import java.lang.reflect.Method;
@@ -54,6 +55,7 @@ public final class CacheChecks implements SmartInitializingSingleton {
         names.forEach(this::checkCacheIfAvailable);
         for (CacheAspectSupport aspect :
                 beans.getBeansOfType(CacheAspectSupport.class).values()) {
+            aspect.afterSingletonsInstantiated(); // Creates the default resolver, unless that has happened.
             CacheResolver configured = aspect.getCacheResolver(); // A CachingConfigurer's need not be a bean.
             if (configured != null) {
                 aspect.setCacheResolver(new CheckedCacheResolver(configured, names));
@@ -100,6 +102,12 @@ public final class CacheChecks implements SmartInitializingSingleton {
         for (Cache cache : caches.stream()
                 .flatMap(both -> Stream.of(both.values(), both.versions().cache()))
                 .toList()) {
+            if (CAFFEINE && Caffeine.hasLoader(cache)) {
+                throw unusable(
+                        cache.getName(),
+                        "it has a CacheLoader, which would receive the SDK's keys instead of the application's",
+                        "Remove the loader and refreshAfterWrite, and load values with @Cacheable.");
+            }
             if (active && isUnlimited(cache)) {
                 throw unusable(
                         cache.getName(),
@@ -118,6 +126,9 @@ public final class CacheChecks implements SmartInitializingSingleton {
 
     /** A separate class, which is loaded only if the library is present. */
     private static final class Caffeine {
+        static boolean hasLoader(Cache cache) {
+            return cache.getNativeCache() instanceof LoadingCache;
+        }
 
         static boolean isUnlimited(Cache cache) {
             return cache.getNativeCache() instanceof com.github.benmanes.caffeine.cache.Cache<?, ?> caffeine
@@ -166,6 +177,12 @@ public final class CacheChecks implements SmartInitializingSingleton {
             if (!read.isSync()) {
                 throw unusable(name, where + " would never fill it", "Add sync = true to its @Cacheable annotation.");
             }
+        } else if (StringUtils.hasText(operation.getCacheManager())
+                && CheckedCacheResolver.evictsLater(operation, method)) {
+            throw unusable(
+                    name,
+                    where + " would invalidate it on the thread that completes its result",
+                    "Use @CacheEvict with beforeInvocation = true.");
         } else if (AnnotationPointcuts.isDistributed(method, type)) {
             throw unusable(
                     name,

@@ -94,7 +94,9 @@ public final class CacheInvalidation implements ActionHandler<CacheInvalidation.
 
     private static void invalidate(@Nullable Cache cache, Entry entry) {
         if (cache instanceof VersionedCache versioned) {
+            versioned.versions().requireAvailable();
             versioned.versions().remove(entry.key());
+            versioned.versions().requireAvailable();
         } else if (cache != null) {
             cache.invalidate(); // This instance no longer lists the cache, but others may.
         }

@@ -1,6 +1,9 @@
 package io.assent.participant.internal.cache;
 
+import io.assent.participant.TransactionContext;
 import java.util.Optional;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import org.springframework.cache.Cache;
 import org.springframework.cache.interceptor.SimpleKey;
 import org.springframework.util.ClassUtils;
@@ -11,21 +14,23 @@ interface CacheProvider {
 
     CacheProvider UNKNOWN = new CacheProvider() {};
 
-    /** Caffeine compares keys with {@code equals}, and equal keys can have different texts, as sets do. */
-    CacheProvider CAFFEINE = new CacheProvider() {
-        @Override
-        public String textOf(Object key) {
-            return key instanceof String || key instanceof Number ? key.toString() : "#" + key.hashCode();
-        }
-    };
-
     boolean HAS_REDIS = ClassUtils.isPresent(
             "org.springframework.data.redis.cache.RedisCache", CacheProvider.class.getClassLoader());
 
     static CacheProvider of(Cache cache) {
+        // The cache may decorate a listed one, which withholds its native cache from a transaction.
+        TransactionContext.Scope suspended = TransactionContext.suspend();
+        try {
+            return identify(cache);
+        } finally {
+            suspended.close();
+        }
+    }
+
+    private static CacheProvider identify(Cache cache) {
         if (cache.getClass().getName().startsWith("org.springframework.cache.")
                 && cache.getNativeCache().getClass().getName().startsWith("com.github.benmanes.caffeine.")) {
-            return CAFFEINE;
+            return new CaffeineProvider();
         }
         return HAS_REDIS ? RedisProvider.of(cache) : UNKNOWN;
     }
@@ -51,6 +56,16 @@ interface CacheProvider {
      */
     default Optional<Object> location() {
         return Optional.empty();
+    }
+
+    /** Returns the stored value, after loading and storing it if necessary. */
+    default <T> @Nullable T load(Cache cache, Object key, Callable<T> loader) {
+        return cache.get(key, loader);
+    }
+
+    /** Returns whether application code could report an outage of the cache's server as a miss. */
+    default boolean mayHideOutage() {
+        return false;
     }
 
     /** Removes all entries. */

@@ -1,18 +1,30 @@
 package io.assent.participant.internal.cache;
 
+import io.assent.participant.TransactionContext;
+import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 import org.springframework.cache.Cache;
+import org.springframework.cache.interceptor.BasicOperation;
+import org.springframework.cache.interceptor.CacheEvictOperation;
 import org.springframework.cache.interceptor.CacheOperationInvocationContext;
+import org.springframework.cache.interceptor.CachePutOperation;
 import org.springframework.cache.interceptor.CacheResolver;
 import org.springframework.cache.support.NoOpCache;
+import org.springframework.core.KotlinDetector;
+import org.springframework.core.ReactiveAdapterRegistry;
 import org.springframework.util.ReflectionUtils;
 
-/** Rejects a resolver of the application that replaces a listed cache with one that the SDK does not invalidate. */
+/**
+ * Rejects a resolver of the application that replaces a listed cache with one that the SDK does not invalidate. It also
+ * records the evictions of asynchronous methods, because only a resolver sees their calls on the transaction's thread.
+ */
 record CheckedCacheResolver(CacheResolver resolver, Set<String> names) implements CacheResolver {
 
     private static final int MAX_DECORATORS = 5;
@@ -34,7 +46,22 @@ record CheckedCacheResolver(CacheResolver resolver, Set<String> names) implement
                             + ", which could keep stale values. Obtain the cache from a CacheManager bean by its"
                             + " listed name, and select a tenant's cache inside that manager.");
         }
+        if (TransactionContext.current() != null && evictsLater(invocation.getOperation(), invocation.getMethod())) {
+            // The key is unknown here, and the thread that completes the result has no transaction.
+            caches.stream().filter(cache -> isConsistent(cache, MAX_DECORATORS)).forEach(Cache::clear);
+        }
         return caches;
+    }
+
+    /** Returns whether Spring applies an eviction or a put only when the method's asynchronous result completes. */
+    static boolean evictsLater(BasicOperation operation, Method method) {
+        boolean afterInvocation = operation instanceof CachePutOperation
+                || (operation instanceof CacheEvictOperation eviction && !eviction.isBeforeInvocation());
+        return afterInvocation
+                && (Future.class.isAssignableFrom(method.getReturnType())
+                        || CompletionStage.class.isAssignableFrom(method.getReturnType())
+                        || KotlinDetector.isSuspendingFunction(method)
+                        || ReactiveAdapterRegistry.getSharedInstance().getAdapter(method.getReturnType()) != null);
     }
 
     /** Looks into the fields of a decorator, because Spring's interface cannot unwrap one. */

@@ -51,10 +51,18 @@ record RedisProvider(RedisCacheWriter writer, @Nullable RedisCache redis) implem
         }
     }
 
-    /** Redis applies the key converters to the elements of a list, but not to those of a {@code SimpleKey}. */
+    /**
+     * Redis applies the key converters to the elements of a list, but not to those of a {@code SimpleKey}. The key
+     * comes first, so that a pattern for its prefix still matches.
+     */
     @Override
     public Object valueKey(String version, Object key) {
-        return List.of(version, key);
+        return List.of(key, version);
+    }
+
+    @Override
+    public boolean mayHideOutage() {
+        return location().isEmpty();
     }
 
     @Override

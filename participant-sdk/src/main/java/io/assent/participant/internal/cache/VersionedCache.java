@@ -13,6 +13,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.cache.Cache;
+import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ClassUtils;
@@ -75,6 +76,11 @@ final class VersionedCache implements Cache {
 
     @Override
     public Object getNativeCache() {
+        if (invalidations.isInDistributedTransaction()) {
+            throw new IllegalTransactionStateException("The native cache of \"" + getName() + "\" is unavailable in a"
+                    + " distributed transaction, because an eviction there would not wait for the commit. Evict"
+                    + " each key through the Cache, or use allEntries = true.");
+        }
         return values.getNativeCache();
     }
 
@@ -134,7 +140,7 @@ final class VersionedCache implements Cache {
     private <T> @Nullable T load(Object versioned, Callable<T> loader) {
         AtomicBoolean loadedNull = new AtomicBoolean();
         try {
-            return values.get(versioned, () -> {
+            return provider.load(values, versioned, () -> {
                 T value = loader.call();
                 loadedNull.set(value == null);
                 return value;

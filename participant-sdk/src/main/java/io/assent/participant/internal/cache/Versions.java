@@ -62,6 +62,19 @@ record Versions(Cache cache, CacheProvider provider) {
         }
     }
 
+    /** Fails if the cache does not retain an entry, in which case it may also have ignored a removal. */
+    void requireAvailable() {
+        if (provider.mayHideOutage()) {
+            String probe = newProbe();
+            boolean retained = obtain(probe).equals(find(probe));
+            cache.evictIfPresent(probe);
+            if (!retained) {
+                throw new IllegalStateException(
+                        "The cache \"" + cache.getName() + "\" does not retain entries. Check its server.");
+            }
+        }
+    }
+
     /**
      * Returns whether another thread reaches the same entries as this one.
      *
