@@ -1,10 +1,10 @@
 package io.assent.participant.autoconfigure;
 
+import io.assent.participant.internal.event.StoredEventChecks;
 import io.assent.participant.internal.spring.AbortedPublications;
 import io.assent.participant.internal.spring.BranchWork;
 import io.assent.participant.internal.spring.ExternalizedEvents;
 import io.assent.participant.internal.spring.UnitOfWorkTracker;
-import io.assent.participant.internal.spring.UnreadablePublications;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import java.util.function.Supplier;
@@ -61,8 +61,8 @@ public final class ModulithAutoConfiguration {
 
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-    static Advisor assentUnreadablePublicationsAdvisor() {
-        UnreadablePublications advice = new UnreadablePublications();
+    static Advisor assentStoredEventChecksAdvisor() {
+        StoredEventChecks advice = new StoredEventChecks();
         return new DefaultPointcutAdvisor(advice, advice);
     }
 

@@ -15,6 +15,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.nio.file.Path;
+import java.time.OffsetDateTime;
 import java.util.Collections;
 import java.util.List;
 import java.util.Set;
@@ -74,6 +75,8 @@ class EventPublicationTest {
 
     record Sold(String id) {}
 
+    record Noted(Object detail, OffsetDateTime time) {}
+
     @Externalized("orders")
     record Shipped(String id) {}
 
@@ -128,6 +131,11 @@ class EventPublicationTest {
             Assert.state(!event.id().startsWith("undeliverable"), "The topic does not exist");
             Assert.state(!attempted.add(event.id()) || !event.id().startsWith("failing"), "The broker is unavailable");
             received.add(event.id());
+        }
+
+        @ApplicationModuleListener
+        public void note(Noted event) {
+            received.add(event.detail().toString());
         }
 
         public List<String> received() {
@@ -396,5 +404,16 @@ class EventPublicationTest {
 
         awaitReceived("tenant");
         assertThat(output).contains("Set spring.modulith.events.jdbc.schema");
+    }
+
+    @Test
+    void eventThatWouldBeResubmittedWithOtherContentIsRejected() {
+        OffsetDateTime time = OffsetDateTime.parse("2026-01-01T10:00+02:00");
+
+        assertThatThrownBy(() -> service.commit(() -> service.context().publishEvent(new Noted(new Sold("1"), time))))
+                .hasMessageContaining("value.detail is a");
+        service.commit(() -> service.context().publishEvent(new Noted(7L, time)));
+
+        awaitReceived("7");
     }
 }

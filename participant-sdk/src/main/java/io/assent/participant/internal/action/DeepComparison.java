@@ -20,6 +20,7 @@ import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.Set;
 import java.util.SortedSet;
+import java.util.function.BiPredicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -33,23 +34,28 @@ import tools.jackson.databind.JsonNode;
  * Compares a value with its copy from JSON, field by field and including classes. The application's {@code equals}
  * methods are not trusted, because they often ignore fields. A list, set or map may change its implementation.
  */
-final class DeepComparison {
+public final class DeepComparison {
 
     /** The pairs that are equal or being compared, so that a cycle ends. */
     private final IdentityHashMap<Object, Object> assumedEqual = new IdentityHashMap<>();
 
-    private DeepComparison() {}
+    private final BiPredicate<Object, Object> tolerated;
+
+    /** Creates a comparison that also accepts the pairs of a value and its copy that the predicate selects. */
+    public DeepComparison(BiPredicate<Object, Object> tolerated) {
+        this.tolerated = tolerated;
+    }
 
     /** Describes the first difference, without the values themselves. */
-    static Optional<String> findDifference(@Nullable Object value, @Nullable Object copy, Class<?> declared) {
-        return new DeepComparison().compare("value", value, copy, declared);
+    public Optional<String> findDifference(@Nullable Object value, @Nullable Object copy, Class<?> declared) {
+        return compare("value", value, copy, declared);
     }
 
     private Optional<String> compare(String path, @Nullable Object value, @Nullable Object copy, Class<?> declared) {
         if (value == null || copy == null) {
             return changedUnless(value == copy, path);
         }
-        if (value == copy || assumedEqual.put(value, copy) == copy) {
+        if (value == copy || tolerated.test(value, copy) || assumedEqual.put(value, copy) == copy) {
             return Optional.empty();
         }
         Optional<String> difference = compareContent(path, value, copy, declared);

@@ -63,7 +63,8 @@ record JsonCodec(JsonMapper json, JavaType type, String description) {
             Object copy = json.readerFor(type).withHandler(properties).readValue(text);
             // This comes first, because it lets the copy's getters initialize the same lazy fields as the value's.
             List<String> lost = findLost(properties, text, copy);
-            Optional<String> difference = DeepComparison.findDifference(value, copy, type.getRawClass());
+            Optional<String> difference =
+                    new DeepComparison((one, other) -> false).findDifference(value, copy, type.getRawClass());
             if (difference.isPresent() || !lost.isEmpty()) {
                 throw new IllegalArgumentException(description + " loses data in JSON: "
                         + difference.orElse("the properties " + lost + " would not be read back")

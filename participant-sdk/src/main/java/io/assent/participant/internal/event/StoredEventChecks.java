@@ -1,10 +1,16 @@
-package io.assent.participant.internal.spring;
+package io.assent.participant.internal.event;
 
+import io.assent.participant.TransactionContext;
+import io.assent.participant.internal.action.DeepComparison;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
+import java.time.OffsetDateTime;
+import java.time.ZonedDateTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.aopalliance.intercept.MethodInterceptor;
@@ -20,18 +26,19 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Withholds a stored event from resubmission if this release cannot read it in full. Spring Modulith would deliver a
- * renamed property as null. The event stays in the registry, where it counts as undelivered.
+ * Ensures that Spring Modulith resubmits the event that was published. A distributed transaction cannot publish an
+ * event that its serializer would change. A stored event that this release cannot read in full is withheld from
+ * resubmission, and stays in the registry as undelivered.
  */
-public final class UnreadablePublications extends StaticMethodMatcherPointcut implements MethodInterceptor {
+public final class StoredEventChecks extends StaticMethodMatcherPointcut implements MethodInterceptor {
 
-    private static final Logger LOG = LoggerFactory.getLogger(UnreadablePublications.class);
+    private static final Logger LOG = LoggerFactory.getLogger(StoredEventChecks.class);
 
     /** Set while a publication is read for its check, because only the serializer sees the stored text. */
     private static final ThreadLocal<@Nullable Boolean> CHECKING = new ThreadLocal<>();
 
     /** Creates the advice, which is also its own pointcut. */
-    public UnreadablePublications() {
+    public StoredEventChecks() {
         setClassFilter(type -> !Modifier.isFinal(type.getModifiers())
                 && (EventPublicationRepository.class.isAssignableFrom(type)
                         || EventSerializer.class.isAssignableFrom(type)));
@@ -39,14 +46,21 @@ public final class UnreadablePublications extends StaticMethodMatcherPointcut im
 
     @Override
     public boolean matches(Method method, Class<?> targetClass) {
-        return method.getName().matches("deserialize|find(Failed|Incomplete)Publications(PublishedBefore)?");
+        return method.getName().matches("(de)?serialize|find(Failed|Incomplete)Publications(PublishedBefore)?");
     }
 
     @Override
     public @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
         Object result = invocation.proceed();
         if (invocation.getThis() instanceof EventSerializer serializer) {
-            if (CHECKING.get() != null
+            if (invocation.getMethod().getName().equals("serialize")) {
+                if (TransactionContext.current() != null) {
+                    requireFaithful(
+                            Objects.requireNonNull(invocation.getArguments()[0]),
+                            Objects.requireNonNull(result),
+                            serializer);
+                }
+            } else if (CHECKING.get() != null
                     && result != null
                     && invocation.getArguments()[0] instanceof String stored
                     && stored.startsWith("{")) {
@@ -58,6 +72,32 @@ public final class UnreadablePublications extends StaticMethodMatcherPointcut im
             return result;
         }
         return result instanceof List<?> publications ? readable(publications) : result;
+    }
+
+    private static void requireFaithful(Object event, Object stored, EventSerializer serializer) {
+        Optional<String> difference;
+        try {
+            difference = new DeepComparison(StoredEventChecks::isEquivalent)
+                    .findDifference(event, serializer.deserialize(stored, event.getClass()), event.getClass());
+        } catch (RuntimeException e) {
+            difference = Optional.of(e.toString());
+        }
+        if (difference.isPresent()) {
+            throw new IllegalArgumentException("The event " + event.getClass().getName()
+                    + " could not be resubmitted unchanged: " + difference.get()
+                    + ". Use a record whose components have exact types, annotate a type that has subclasses with"
+                    + " @JsonTypeInfo, or exclude a field with @JsonIgnore.");
+        }
+    }
+
+    /** Tolerates the changes that a mapper makes by default: the zone of a time, and the class of a number. */
+    private static boolean isEquivalent(Object value, Object copy) {
+        return switch (value) {
+            case OffsetDateTime time -> copy instanceof OffsetDateTime other && time.isEqual(other);
+            case ZonedDateTime time -> copy instanceof ZonedDateTime other && time.isEqual(other);
+            case Number number -> copy instanceof Number && number.toString().equals(copy.toString());
+            default -> false;
+        };
     }
 
     private static List<Object> readable(List<?> publications) {
@@ -97,7 +137,7 @@ public final class UnreadablePublications extends StaticMethodMatcherPointcut im
                 requireNoRename(value, read.path(name));
             } else if (!value.isNull()
                     && !added.remove(value)
-                    && added.stream().anyMatch(UnreadablePublications::isDefault)) {
+                    && added.stream().anyMatch(StoredEventChecks::isDefault)) {
                 throw new IllegalStateException("The event would lose its property \"" + name + "\"");
             }
         });
