@@ -2,6 +2,7 @@ package io.assent.system.documentation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.sun.net.httpserver.HttpServer;
 import io.assent.launcher.ChildProcess;
 import io.assent.launcher.Command;
 import io.assent.launcher.Polling;
@@ -13,9 +14,14 @@ import io.assent.system.ServerGroup;
 import io.assent.system.TestJars;
 import io.assent.system.Timeouts;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -57,13 +63,17 @@ class DocumentedClientsIT {
 
     @BeforeEach
     void startParticipant() {
+        startParticipant(coordinator);
+    }
+
+    private void startParticipant(String coordinators) {
         int port = Ports.free();
         stock = "http://127.0.0.1:" + port;
         List<String> command = List.of(
                 "python3",
                 EXAMPLES.resolve("participant.py").toString(),
                 Integer.toString(port),
-                coordinator,
+                coordinators,
                 directory.resolve("stock.db").toString());
         participant = new ChildProcess("participant", command, directory);
         participant.start();
@@ -95,9 +105,10 @@ class DocumentedClientsIT {
         assertThat(sendMessage(id, "PREPARE", 1, 1, "stock")).contains("YES");
 
         // The kill comes first, so that only the restarted participant can learn the outcome.
+        // It restarts on another port, where no ABORT reaches it.
         participant.kill();
         PlainHttp.post(coordinator + "/v1/transactions/" + id + "/abort", "{}");
-        participant.start();
+        startParticipant(coordinator);
 
         Polling.until("the stock is free again", Timeouts.CONDITION, () -> freeStock() == 100);
         assertThat(participant.isAlive()).isTrue();
@@ -158,6 +169,113 @@ class DocumentedClientsIT {
                 .contains("\"replies\": []");
 
         assertThat(PlainHttp.get(stock).body()).isEqualTo("{\"free\": 95, \"sold\": 5}");
+    }
+
+    @Test
+    void transactionAbortsIfTheInitiatorNeverSawTheBranchHeader() throws Exception {
+        String id = begin();
+        assertThat(reserve(id).statusCode()).isEqualTo(200);
+
+        HttpResponse<String> commit =
+                PlainHttp.post(coordinator + "/v1/transactions/" + id + "/commit", "{\"branches\":[]}");
+
+        assertThat(commit.statusCode()).isEqualTo(409);
+        assertThat(commit.body()).contains("BRANCH_MISMATCH");
+    }
+
+    @Test
+    void participantReservesNothingIfItCannotEnlist() throws Exception {
+        String id = begin();
+        PlainHttp.post(coordinator + "/v1/transactions/" + id + "/abort", "{}");
+
+        assertThat(reserve(id).statusCode()).isEqualTo(503);
+        assertThat(freeStock()).isEqualTo(100);
+    }
+
+    @Test
+    void participantRejectsMissingAndMalformedIdsAndStillRecovers() throws Exception {
+        String id = begin();
+        assertThat(reserve(id).statusCode()).isEqualTo(200);
+
+        assertThat(PlainHttp.post(stock + "/reserve", "{\"quantity\":5}").statusCode())
+                .isEqualTo(400);
+        assertThat(reserve(id + "0").statusCode()).isEqualTo(400);
+        assertThat(sendMessage("order-1", "ABORT", 1, 0, "stock")).contains("\"replies\": []");
+
+        // On another port, the participant receives no ABORT and has to look up the outcome.
+        restartOnAnotherPort(coordinator);
+        PlainHttp.post(coordinator + "/v1/transactions/" + id + "/abort", "{}");
+        Polling.until("the stock is free again", Timeouts.CONDITION, () -> freeStock() == 100);
+    }
+
+    @Test
+    void participantReservesTheQuantityOfAChunkedBody() throws Exception {
+        String response = Command.of(
+                        "curl",
+                        "-isS",
+                        stock + "/reserve",
+                        "-H",
+                        "Transfer-Encoding: chunked",
+                        "-H",
+                        "Assent-Transaction: " + begin(),
+                        "-d",
+                        "{\"quantity\":5}")
+                .output();
+
+        assertThat(response).contains("Assent-Branch: \"stock\"");
+        assertThat(freeStock()).isEqualTo(95);
+    }
+
+    @Test
+    void participantRejectsACallWithoutAnIntegerQuantity() throws Exception {
+        String id = begin();
+
+        for (String body : List.of("", "{\"amount\":5}", "{\"quantity\":1.5}", "{\"messages\":[]}")) {
+            assertThat(PlainHttp.post(stock + "/reserve", body, "Assent-Transaction", id)
+                            .statusCode())
+                    .as(body)
+                    .isEqualTo(400);
+        }
+        assertThat(freeStock()).isEqualTo(100);
+    }
+
+    @Test
+    void participantNeitherVotesYesNorAcknowledgesACommitForAnUnknownBranch() throws Exception {
+        assertThat(sendMessage(begin(), "PREPARE", 1, 0, "stock")).contains("NO");
+        assertThat(sendMessage(begin(), "COMMIT", 1, 1, "stock")).contains("\"replies\": []");
+    }
+
+    @Test
+    void participantStillRecoversAfterTruncatedAndMalformedLookupResponses() throws Exception {
+        String id = begin();
+        reserve(id);
+        assertThat(sendMessage(id, "PREPARE", 1, 1, "stock")).contains("YES");
+        String valid = "{\"outcomes\":[{\"transaction\":\"" + id + "\",\"outcome\":\"ABORTED\"}]}";
+        String truncated = valid.substring(0, 20);
+        Queue<String> faults = new ConcurrentLinkedQueue<>(List.of(truncated, "<html>", "{}"));
+        HttpServer gateway = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        gateway.createContext("/", exchange -> {
+            try (exchange) {
+                String body = faults.isEmpty() ? valid : faults.remove();
+                exchange.sendResponseHeaders(200, body.equals(truncated) ? valid.length() : body.length());
+                exchange.getResponseBody().write(body.getBytes(StandardCharsets.UTF_8));
+                exchange.getResponseBody().flush();
+            }
+        });
+        gateway.start();
+        try {
+            String url = "http://127.0.0.1:" + gateway.getAddress().getPort();
+            restartOnAnotherPort(url + "," + url);
+
+            Polling.until("the stock is free again", Timeouts.CONDITION, () -> freeStock() == 100);
+        } finally {
+            gateway.stop(0);
+        }
+    }
+
+    private void restartOnAnotherPort(String coordinators) {
+        participant.kill();
+        startParticipant(coordinators);
     }
 
     private String begin() throws IOException {
