@@ -12,6 +12,8 @@ import io.assent.protocol.TransactionId;
 import io.assent.protocol.message.Message;
 import io.assent.protocol.message.MessageBatch;
 import io.assent.protocol.message.MessageForm;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -24,6 +26,7 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Bean;
 import org.springframework.core.io.ClassPathResource;
+import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.init.ResourceDatabasePopulator;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.transaction.PlatformTransactionManager;
@@ -205,5 +208,37 @@ class ActionReleaseTest {
     void startupFailsIfAHandlerIsAsynchronous() {
         assertThat(RunningService.startupFailure(List.of(AsynchronousPayment.class)))
                 .hasMessageContaining("@Async");
+    }
+
+    static class RecordingPayment extends Payment {
+        private JdbcTemplate jdbc;
+
+        @Override
+        public Void reserve(UUID id, Charge charge) {
+            jdbc.update("INSERT INTO item VALUES ('reserved')");
+            return null;
+        }
+
+        @Override
+        public void confirm(UUID id, Charge charge, Void result) {
+            jdbc.update("MERGE INTO item KEY (id) VALUES ('confirmed')");
+        }
+    }
+
+    @Test
+    void handlersStatementsCommitAlthoughThePoolDisablesAutoCommit() throws SQLException {
+        try (RunningService service =
+                new RunningService(List.of(RecordingPayment.class), "spring.datasource.hikari.auto-commit=false")) {
+            try (Connection pooled = service.shop().getDataSource().getConnection()) {
+                assertThat(pooled.getAutoCommit()).isFalse();
+            }
+            service.bean(RecordingPayment.class).jdbc = service.shop();
+
+            service.commit(() -> charge(service, 1));
+            service.awaitActions();
+
+            assertThat(service.shop().queryForList("SELECT id FROM item", String.class))
+                    .containsOnly("reserved", "confirmed");
+        }
     }
 }

@@ -65,7 +65,7 @@ record NamedHandler(
 
     private void call(int next, Step step, UUID id, Runnable method) {
         if (next == interceptors.size()) {
-            method.run();
+            HandlerThread.run(method);
         } else {
             interceptors.get(next).intercept(name, step, id, () -> call(next + 1, step, id, method));
         }

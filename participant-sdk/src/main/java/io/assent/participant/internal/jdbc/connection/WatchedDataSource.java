@@ -146,7 +146,7 @@ public final class WatchedDataSource {
 
     private Connection connection(@Nullable Object[] login) throws SQLException {
         ConnectionSource pool = login.length == 0
-                ? target::getConnection
+                ? () -> HandlerAutoCommit.apply(target.getConnection())
                 : () -> target.getConnection((String) login[0], (String) login[1]);
         Owner own = owner;
         if (own == null) {

@@ -1,0 +1,28 @@
+package io.assent.participant.internal.action;
+
+import org.jspecify.annotations.Nullable;
+
+/** Marks a thread while it runs a method of an action handler. */
+public final class HandlerThread {
+
+    private static final ThreadLocal<@Nullable Boolean> MARK = new ThreadLocal<>();
+
+    private HandlerThread() {}
+
+    /** Returns whether the current thread runs a handler. */
+    public static boolean isCurrent() {
+        return MARK.get() != null;
+    }
+
+    static void run(Runnable method) {
+        boolean outermost = !isCurrent();
+        MARK.set(true);
+        try {
+            method.run();
+        } finally {
+            if (outermost) {
+                MARK.remove();
+            }
+        }
+    }
+}

@@ -1,0 +1,48 @@
+package io.assent.participant.internal.jdbc.connection;
+
+import io.assent.participant.internal.action.HandlerThread;
+import java.sql.Connection;
+import java.sql.SQLException;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.jdbc.datasource.DataSourceUtils;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/**
+ * Commits the statements that an action handler runs through Spring without a transaction. A pool whose auto-commit is
+ * disabled would roll them back.
+ */
+final class HandlerAutoCommit {
+
+    private HandlerAutoCommit() {}
+
+    /** Returns the connection, in auto-commit mode until it is closed if it is for such statements. */
+    static Connection apply(Connection connection) throws SQLException {
+        if (!HandlerThread.isCurrent()
+                || TransactionSynchronizationManager.isActualTransactionActive()
+                || connection.getAutoCommit()
+                || !isForTemplate()) {
+            return connection;
+        }
+        connection.setAutoCommit(true);
+        ProxyFactory proxy = new ProxyFactory();
+        proxy.setTarget(connection);
+        proxy.addInterface(Connection.class);
+        proxy.addAdvice((MethodInterceptor) call -> {
+            if (call.getMethod().getName().equals("close") && !connection.isClosed()) {
+                try (connection) {
+                    connection.setAutoCommit(false);
+                }
+                return null;
+            }
+            return call.proceed();
+        });
+        return (Connection) proxy.getProxy(HandlerAutoCommit.class.getClassLoader());
+    }
+
+    /** A transaction manager, and code that commits by itself, obtain their connections directly. */
+    private static boolean isForTemplate() {
+        return StackWalker.getInstance()
+                .walk(frames -> frames.anyMatch(frame -> frame.getClassName().equals(DataSourceUtils.class.getName())));
+    }
+}
