@@ -23,6 +23,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import jdk.jfr.Recording;
@@ -33,6 +34,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.FileSystemUtils;
 
 /**
@@ -258,5 +261,30 @@ class H2FileTest extends FileContract {
         assertThatThrownBy(() -> service.commit(() -> files.write("upload", upload)))
                 .hasMessageContaining("has consumed the stream");
         assertThat(root.resolve("upload")).doesNotExist();
+    }
+
+    @Test
+    void callbackWaitsForAChangeThatNeedsRetries() throws IOException {
+        Path directory = Files.createDirectory(root.resolve("pruned"));
+        CompletableFuture<Boolean> sawFile = new CompletableFuture<>();
+        RunningService.Call call = service.call(() -> service.work().shopBranch(() -> {
+            write("pruned/file", "new");
+            TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+                @Override
+                public void afterCommit() {
+                    sawFile.complete(Files.exists(directory.resolve("file")));
+                }
+            });
+        }));
+        Files.delete(directory);
+        call.commit();
+        RunningService.eventually()
+                .until(() -> service.actions().stream()
+                        .anyMatch(action -> action.attempts() > 1
+                                && String.valueOf(action.lastError()).contains("Create it again")));
+
+        Files.createDirectory(directory);
+
+        assertThat(sawFile.join()).isTrue();
     }
 }

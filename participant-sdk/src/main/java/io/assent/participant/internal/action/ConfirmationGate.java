@@ -1,5 +1,6 @@
 package io.assent.participant.internal.action;
 
+import io.assent.participant.Deadline;
 import io.assent.participant.internal.branch.CommitGate;
 import io.assent.protocol.HeuristicKind;
 import io.assent.protocol.TransactionId;
@@ -7,6 +8,8 @@ import io.assent.protocol.message.Reply;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.locks.LockSupport;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -19,6 +22,9 @@ public final class ConfirmationGate implements CommitGate {
     /** Short, because the request that carries the COMMIT waits too. */
     private static final Duration MAX_WAIT = Duration.ofSeconds(1);
 
+    private static final Duration MAX_DATA_WAIT = Duration.ofSeconds(30);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
+    private static final Set<String> DATA_HANDLERS = Set.of("assentFiles", "assentCaches");
     private static final Logger LOG = LoggerFactory.getLogger(ConfirmationGate.class);
 
     private final ActionJournal journal;
@@ -54,10 +60,33 @@ public final class ConfirmationGate implements CommitGate {
     @Override
     public void await(TransactionId transaction) {
         try {
-            KeyedTasks.await(worker.complete(unconfirmed(transaction)), maxWait);
+            List<PendingAction> unconfirmed = unconfirmed(transaction);
+            KeyedTasks.await(worker.complete(unconfirmed), maxWait);
+            if (changeData(unconfirmed)) {
+                awaitData(transaction);
+            }
         } catch (RuntimeException e) {
             LOG.warn("Callbacks may run before the actions are confirmed: transaction={}", transaction, e);
         }
+    }
+
+    /** Waits longer for files and caches, because a callback that reads them would act on their old content. */
+    private void awaitData(TransactionId transaction) {
+        Deadline until = Deadline.in(MAX_DATA_WAIT);
+        for (List<PendingAction> left = unconfirmed(transaction); changeData(left); left = unconfirmed(transaction)) {
+            if (until.isOver() || !worker.isRunning() || worker.status().paused()) {
+                LOG.warn(
+                        "Callbacks run before the changes of files and caches are applied: transaction={}",
+                        transaction);
+                return;
+            }
+            KeyedTasks.await(worker.complete(left), maxWait);
+            LockSupport.parkNanos(POLL_INTERVAL.toNanos());
+        }
+    }
+
+    private static boolean changeData(List<PendingAction> actions) {
+        return actions.stream().anyMatch(action -> !action.failed() && DATA_HANDLERS.contains(action.handler()));
     }
 
     private List<PendingAction> unconfirmed(TransactionId transaction) {

@@ -153,7 +153,8 @@ public final class FileChanges implements ActionHandler<FileChanges.Change, File
                             && (Files.notExists(parentOf(target)) || Files.exists(target))
                     : Files.exists(file);
             if (unapplied) {
-                throw e; // A directory is missing, or was until a moment ago. The change is retried.
+                throw new IOException(
+                        "Its directory is missing. Create it again or mount it. The change is retried.", e);
             }
             requireApplied(change, target, staged);
         }
