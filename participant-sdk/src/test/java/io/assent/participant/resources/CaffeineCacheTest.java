@@ -139,7 +139,29 @@ class CaffeineCacheTest extends CacheContract {
         Cache cache = service.bean(CaffeineCacheManager.class).getCache("items");
 
         assertThat(depth(cache, 200)).isEqualTo(200);
-        assertThat(cache.get(id + 100, Integer.class)).isEqualTo(100);
+        assertThat(cache.get(id + 200, Integer.class)).isEqualTo(200);
+    }
+
+    @Test
+    void derivedValueIsNotBuiltFromAnEntryThatAwaitsItsInvalidation() {
+        Cache cache = service.bean(CaffeineCacheManager.class).getCache("items");
+        cache.get(id, () -> "old");
+
+        assertThat(cache.get(id + "-derived", () -> cache.get(id, () -> "new"))).isEqualTo("new");
+    }
+
+    @Test
+    void resetOfAllCachesIsRepeatedAfterTheCommit() {
+        RunningService.Call call = service.call(() -> service.work().shopBranch(() -> {
+            insert();
+            service.bean(CaffeineCacheManager.class).resetCaches();
+        }));
+        assertThat(read()).isFalse();
+
+        call.commit();
+        service.awaitActions();
+
+        assertThat(read()).isTrue();
     }
 
     private int depth(Cache cache, int level) {

@@ -20,8 +20,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.aopalliance.intercept.MethodInterceptor;
@@ -45,6 +47,7 @@ import org.springframework.cache.annotation.CachingConfigurer;
 import org.springframework.cache.annotation.EnableCaching;
 import org.springframework.cache.caffeine.CaffeineCacheManager;
 import org.springframework.cache.interceptor.CacheResolver;
+import org.springframework.cache.support.CompositeCacheManager;
 import org.springframework.cache.support.NoOpCacheManager;
 import org.springframework.context.annotation.Bean;
 import org.springframework.data.redis.cache.RedisCacheConfiguration;
@@ -425,5 +428,33 @@ class RedisSettingsTest {
 
             assertThat(items(service).get(key, () -> "new")).isEqualTo("new");
         }
+    }
+
+    @Test
+    void timeToLiveIsComputedFromTheApplicationsKeyAndValue() {
+        List<String> seen = new CopyOnWriteArrayList<>();
+        RedisCacheConfiguration byEntry = DEFAULTS.entryTtl((own, value) -> {
+            seen.add(own + "=" + value);
+            return Duration.ofHours(1);
+        });
+        try (RunningService service =
+                start(with(DEFAULTS).withCacheConfiguration("items", byEntry).build())) {
+            items(service).get(key, () -> "first");
+
+            assertThat(items(service).get(key, () -> "second")).isEqualTo("first");
+            assertThat(seen).containsExactly(key + "=first");
+        }
+    }
+
+    @Test
+    void startupFailsIfTheVersionsOfARedisCacheAreLocal() {
+        RedisCacheManager fixed = with(DEFAULTS)
+                .initialCacheNames(Set.of("items"))
+                .disableCreateOnMissingCache()
+                .build();
+        fixed.initializeCaches();
+        manager = new CompositeCacheManager(fixed, bounded());
+
+        assertThat(RunningService.startupFailure(List.of(Caches.class), LISTED)).hasMessageContaining("another store");
     }
 }

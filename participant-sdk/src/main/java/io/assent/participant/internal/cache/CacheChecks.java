@@ -22,6 +22,7 @@ import org.springframework.cache.interceptor.CacheOperation;
 import org.springframework.cache.interceptor.CacheOperationSource;
 import org.springframework.cache.interceptor.CacheResolver;
 import org.springframework.cache.interceptor.CacheableOperation;
+import org.springframework.cache.support.NoOpCache;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 import org.springframework.util.StringUtils;
@@ -95,6 +96,7 @@ public final class CacheChecks implements SmartInitializingSingleton {
                     "Add @EnableCaching and spring-boot-starter-cache, and check the names in assent.cache.names.");
         }
         if (active) {
+            caches.forEach(CacheChecks::checkPair);
             caches.stream()
                     .map(VersionedCache::versions)
                     .forEach(versions -> versions.provider().checkForVersions(versions.cache()));
@@ -118,6 +120,23 @@ public final class CacheChecks implements SmartInitializingSingleton {
         }
     }
 
+    private static void checkPair(VersionedCache cache) {
+        Versions versions = cache.versions();
+        if ((CacheProvider.of(cache.values()).isShared() && !versions.provider().isShared())
+                || (versions.cache() instanceof NoOpCache && !(cache.values() instanceof NoOpCache))) {
+            throw unusable(
+                    cache.getName(),
+                    "its versions are in another store, so other instances would miss its invalidations",
+                    "Declare the cache \"" + versions.cache().getName() + "\" in the same cache manager.");
+        }
+        if (CAFFEINE && Caffeine.hasExpiry(cache.values())) {
+            LOG.warn(
+                    "The Expiry of a listed cache receives the SDK's keys. It must depend only on the value or on"
+                            + " the key's toString: cache={}",
+                    cache.getName());
+        }
+    }
+
     private static boolean isUnlimited(Cache cache) {
         return cache instanceof ConcurrentMapCache
                 || CacheProvider.of(cache).isUnlimited()
@@ -126,6 +145,11 @@ public final class CacheChecks implements SmartInitializingSingleton {
 
     /** A separate class, which is loaded only if the library is present. */
     private static final class Caffeine {
+        static boolean hasExpiry(Cache cache) {
+            return cache.getNativeCache() instanceof com.github.benmanes.caffeine.cache.Cache<?, ?> caffeine
+                    && caffeine.policy().expireVariably().isPresent();
+        }
+
         static boolean hasLoader(Cache cache) {
             return cache.getNativeCache() instanceof LoadingCache;
         }

@@ -7,6 +7,7 @@ import io.assent.participant.internal.action.CallerContext;
 import io.assent.participant.internal.action.JournaledActions;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInterceptor;
@@ -54,6 +55,13 @@ public final class CachePostProcessor implements BeanPostProcessor {
                         && names.contains(name)
                 ? versioned(manager, beanName, name)
                 : call.proceed());
+        proxy.addAdvice((MethodInterceptor) call -> {
+            if (call.getMethod().getName().equals("resetCaches")) {
+                names.forEach(name ->
+                        Optional.ofNullable(versioned(manager, beanName, name)).ifPresent(Cache::clear));
+            }
+            return call.proceed();
+        });
         return proxy.getProxy(CachePostProcessor.class.getClassLoader());
     }
 

@@ -68,6 +68,11 @@ interface CacheProvider {
         return false;
     }
 
+    /** Returns whether the entries are known to be on a server. */
+    default boolean isShared() {
+        return false;
+    }
+
     /** Removes all entries. */
     default void clear(Cache cache) {
         cache.invalidate();

@@ -4,8 +4,10 @@ import io.lettuce.core.ReadFrom;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.support.AopUtils;
@@ -58,6 +60,41 @@ record RedisProvider(RedisCacheWriter writer, @Nullable RedisCache redis) implem
     @Override
     public Object valueKey(String version, Object key) {
         return List.of(key, version);
+    }
+
+    /** A function for the time to live must see the application's key, and the value, which only a put passes. */
+    @Override
+    @SuppressWarnings("unchecked") // The caller knows the type, as with any cache.
+    public <T> @Nullable T load(Cache cache, Object key, Callable<T> loader) {
+        RedisCache plain = redis;
+        if (plain == null
+                || !isSprings(plain)
+                || plain.getCacheConfiguration().getTtlFunction() instanceof FixedDurationTtlFunction) {
+            return cache.get(key, loader);
+        }
+        RedisCacheConfiguration settings = plain.getCacheConfiguration();
+        Object own = Objects.requireNonNull(((List<?>) key).getFirst());
+        Cache view = new RedisCache(
+                plain.getName(),
+                writer,
+                settings.entryTtl((ignored, value) -> settings.getTtlFunction().getTimeToLive(own, value))) {};
+        Cache.ValueWrapper cached = view.get(key);
+        if (cached != null) {
+            return (T) cached.get();
+        }
+        T value;
+        try {
+            value = loader.call();
+        } catch (Exception e) {
+            throw new Cache.ValueRetrievalException(own, loader, e);
+        }
+        view.put(key, value);
+        return value;
+    }
+
+    @Override
+    public boolean isShared() {
+        return true;
     }
 
     @Override

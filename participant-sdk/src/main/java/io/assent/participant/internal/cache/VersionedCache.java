@@ -1,7 +1,9 @@
 package io.assent.participant.internal.cache;
 
 import io.assent.participant.TransactionContext;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -35,6 +37,12 @@ final class VersionedCache implements Cache {
             return type.isArray() || ClassUtils.getMethod(type, "toString").getDeclaringClass() != Object.class;
         }
     };
+
+    /**
+     * The results of the loads inside this thread's outermost one. They bypass the caches, because invalidations are
+     * applied in any order, so the outer value could otherwise be rebuilt from an outdated inner one.
+     */
+    private static final ThreadLocal<@Nullable Map<Object, @Nullable Object>> NESTED_LOADS = new ThreadLocal<>();
 
     /** Decides when an invalidation takes effect. */
     interface Invalidations {
@@ -99,11 +107,19 @@ final class VersionedCache implements Cache {
     @Override
     @SuppressWarnings("unchecked") // The caller knows the type, as with any cache.
     public <T> @Nullable T get(Object key, Callable<T> loader) {
-        if (mayFill()) {
+        Map<Object, @Nullable Object> nested = NESTED_LOADS.get();
+        if (mayFill() && nested == null) {
             return load(versioned(key), loader);
         }
         ValueWrapper cached = get(key);
         try {
+            if (nested != null && mayFill()) {
+                Object versioned = versioned(key);
+                if (!nested.containsKey(versioned)) {
+                    nested.put(versioned, loader.call());
+                }
+                return (T) nested.get(versioned);
+            }
             return cached != null ? (T) cached.get() : loader.call();
         } catch (Exception e) {
             throw new ValueRetrievalException(key, loader, e);
@@ -117,7 +133,7 @@ final class VersionedCache implements Cache {
 
     @Override
     public <T> CompletableFuture<T> retrieve(Object key, Supplier<CompletableFuture<T>> loader) {
-        if (!mayFill()) {
+        if (!mayFill() || NESTED_LOADS.get() != null) {
             return loader.get();
         }
         AtomicReference<@Nullable CompletableFuture<T>> started = new AtomicReference<>();
@@ -141,9 +157,14 @@ final class VersionedCache implements Cache {
         AtomicBoolean loadedNull = new AtomicBoolean();
         try {
             return provider.load(values, versioned, () -> {
-                T value = loader.call();
-                loadedNull.set(value == null);
-                return value;
+                NESTED_LOADS.set(new HashMap<>());
+                try {
+                    T value = loader.call();
+                    loadedNull.set(value == null);
+                    return value;
+                } finally {
+                    NESTED_LOADS.remove();
+                }
             });
         } catch (IllegalArgumentException | ValueRetrievalException e) {
             if (loadedNull.get()) {
@@ -155,7 +176,7 @@ final class VersionedCache implements Cache {
 
     /** Returns the key under which the value is stored, or null if there is none or this thread must not read it. */
     private @Nullable Object readableKey(Object key) {
-        if (invalidations.isInDistributedTransaction()) {
+        if (invalidations.isInDistributedTransaction() || NESTED_LOADS.get() != null) {
             return null;
         }
         StringBuilder all = new StringBuilder();
@@ -224,7 +245,8 @@ final class VersionedCache implements Cache {
      * by which the cache tells keys apart, and instances with an earlier SDK know only that of {@code toString}.
      */
     private List<String> texts(Object key) {
-        Stream<String> own = HAS_TEXT.get(key.getClass()) ? Stream.of(provider.textOf(key)) : Stream.empty();
+        Stream<String> own =
+                HAS_TEXT.get(key.getClass()) ? Stream.of(versions.provider().textOf(key)) : Stream.empty();
         List<String> texts = Stream.concat(own, provider.convert(key).stream())
                 .map(text -> text.substring(0, Math.min(text.length(), MAX_KEY_LENGTH)))
                 .distinct()
