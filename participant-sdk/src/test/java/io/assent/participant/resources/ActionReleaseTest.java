@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.assent.participant.action.ActionHandler;
 import io.assent.participant.action.Actions;
+import io.assent.participant.action.PermanentActionException;
+import io.assent.participant.internal.action.ActionInterceptor;
+import io.assent.participant.internal.action.PendingAction;
 import io.assent.participant.internal.branch.ParticipantMessages;
 import io.assent.protocol.Member;
 import io.assent.protocol.SystemTest;
@@ -12,10 +15,13 @@ import io.assent.protocol.TransactionId;
 import io.assent.protocol.message.Message;
 import io.assent.protocol.message.MessageBatch;
 import io.assent.protocol.message.MessageForm;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
@@ -239,6 +245,37 @@ class ActionReleaseTest {
 
             assertThat(service.shop().queryForList("SELECT id FROM item", String.class))
                     .containsOnly("reserved", "confirmed");
+        }
+    }
+
+    @Retention(RetentionPolicy.RUNTIME)
+    @interface CircuitBreaker {
+        String fallbackMethod();
+    }
+
+    static class PaymentWithFallback extends Payment {
+        @CircuitBreaker(fallbackMethod = "ignore")
+        @Override
+        public void cancel(UUID id, Charge charge) {}
+    }
+
+    @Test
+    void startupFailsIfAFallbackWouldHideAFailedCall() {
+        assertThat(RunningService.startupFailure(List.of(PaymentWithFallback.class)))
+                .hasMessageContaining("fallback");
+    }
+
+    @Test
+    void wrappedPermanentFailureIsNotRetried() {
+        try (RunningService service = new RunningService(List.of(First.class))) {
+            service.bean(RunningService.Steps.class).next(ActionInterceptor.Step.CONFIRM, confirm -> {
+                throw new CompletionException(new PermanentActionException("The hold has expired"));
+            });
+
+            service.call(() -> service.work().shopBranch(() -> charge(service, 1)))
+                    .commit();
+
+            RunningService.eventually().until(() -> service.actions().stream().anyMatch(PendingAction::failed));
         }
     }
 }

@@ -14,6 +14,7 @@ import org.springframework.core.NestedExceptionUtils;
  */
 final class ActionCompletion {
 
+    private static final int MAX_CAUSES = 20;
     private static final Logger LOG = LoggerFactory.getLogger(ActionCompletion.class);
 
     private final ActionJournal journal;
@@ -56,8 +57,19 @@ final class ActionCompletion {
         }
     }
 
+    /** A future or a retry library may have wrapped the handler's exception. */
+    private static boolean isPermanent(Throwable failure) {
+        Throwable cause = failure;
+        for (int depth = 0; cause != null && depth < MAX_CAUSES; depth++, cause = cause.getCause()) {
+            if (cause instanceof PermanentActionException) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     private void recordFailure(PendingAction action, String step, Throwable failure) {
-        boolean permanent = failure instanceof PermanentActionException;
+        boolean permanent = isPermanent(failure);
         String details = "step=" + step + " handler=" + action.handler() + " action=" + action.id() + " transaction="
                 + action.transaction() + " attempts=" + (action.attempts() + 1);
         if (permanent) {

@@ -2,18 +2,23 @@ package io.assent.participant.internal.action;
 
 import io.assent.participant.StartupRefusedException;
 import io.assent.participant.action.ActionHandler;
+import java.lang.annotation.Annotation;
+import java.lang.reflect.AnnotatedElement;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;
-import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.core.annotation.MergedAnnotation;
+import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.scheduling.annotation.Async;
+import org.springframework.util.ReflectionUtils;
 import org.springframework.util.function.SingletonSupplier;
 import tools.jackson.databind.JavaType;
 import tools.jackson.databind.json.JsonMapper;
@@ -79,7 +84,7 @@ public final class ActionHandlers implements SmartInitializingSingleton {
     @SuppressWarnings("unchecked") // Values are converted to the handler's declared types.
     private NamedHandler describe(String name) {
         if (!beans.isSingleton(name)) {
-            throw unusable(name, "is not a singleton", "Remove its @Scope annotation.");
+            throw unusable(name, "is not a singleton", "Remove its @Scope or @RefreshScope annotation.");
         }
         if (name.length() > MAX_NAME_LENGTH) {
             throw unusable(name, "has a name of more than " + MAX_NAME_LENGTH + " characters", "Shorten the name.");
@@ -90,6 +95,12 @@ public final class ActionHandlers implements SmartInitializingSingleton {
                     name,
                     "has @Async, so a failed call would count as successful",
                     "Remove the annotation. The SDK already calls confirm and cancel on its own threads.");
+        }
+        if (hasFallback(AopProxyUtils.ultimateTargetClass(bean))) {
+            throw unusable(
+                    name,
+                    "has a fallback for confirm or cancel, so a failed call would count as successful",
+                    "Remove the fallback. The SDK retries both methods until they succeed.");
         }
         JavaType[] types = json.getTypeFactory()
                 .findTypeParameters(json.constructType(AopProxyUtils.ultimateTargetClass(bean)), ActionHandler.class);
@@ -110,10 +121,31 @@ public final class ActionHandlers implements SmartInitializingSingleton {
     }
 
     private static boolean isAsynchronous(Class<?> type) {
-        return AnnotatedElementUtils.hasAnnotation(type, Async.class)
-                || Arrays.stream(ActionHandler.class.getMethods())
-                        .map(method -> AopUtils.getMostSpecificMethod(method, type))
-                        .anyMatch(method -> AnnotatedElementUtils.hasAnnotation(method, Async.class));
+        return annotationsOf(type, "reserve|confirm|cancel")
+                .anyMatch(annotation -> annotation.getType().equals(Async.class));
+    }
+
+    /** Recognizes the fallbacks of Resilience4j, Sentinel and Spring Retry. */
+    private static boolean hasFallback(Class<?> type) {
+        boolean recovers = Arrays.stream(ReflectionUtils.getAllDeclaredMethods(type))
+                .anyMatch(method -> method.getReturnType() == void.class
+                        && MergedAnnotations.from(method).isPresent("org.springframework.retry.annotation.Recover"));
+        return annotationsOf(type, "confirm|cancel")
+                .anyMatch(annotation -> (recovers
+                                && annotation.getType().getSimpleName().equals("Retryable"))
+                        || Stream.of("fallbackMethod", "fallback")
+                                .anyMatch(name -> annotation.getValue(name).orElse("") instanceof String method
+                                        && !method.isEmpty()));
+    }
+
+    /** Returns the annotations of a handler's class and of those of its methods whose names match. */
+    private static Stream<MergedAnnotation<Annotation>> annotationsOf(Class<?> type, String names) {
+        Stream<AnnotatedElement> methods = Arrays.stream(ActionHandler.class.getMethods())
+                .filter(method -> method.getName().matches(names))
+                .map(method -> AopUtils.getMostSpecificMethod(method, type));
+        return Stream.concat(Stream.<AnnotatedElement>of(type), methods)
+                .flatMap(element ->
+                        MergedAnnotations.from(element, MergedAnnotations.SearchStrategy.TYPE_HIERARCHY).stream());
     }
 
     private static StartupRefusedException unusable(String name, String problem, String remedy) {
