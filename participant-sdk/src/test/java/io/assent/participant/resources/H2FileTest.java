@@ -34,9 +34,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.mock.web.MockHttpServletRequest;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.FileSystemUtils;
+import org.springframework.web.context.request.RequestContextHolder;
+import org.springframework.web.context.request.ServletRequestAttributes;
 
 /**
  * Tests {@code TransactionalFiles}, which stages file writes and deletions and applies them after the distributed
@@ -286,5 +289,20 @@ class H2FileTest extends FileContract {
         Files.createDirectory(directory);
 
         assertThat(sawFile.join()).isTrue();
+    }
+
+    @Test
+    void requestBodyThatTheFrameworkHasReadIsRejected() throws IOException {
+        MockHttpServletRequest request = new MockHttpServletRequest();
+        request.setContent(new byte[10]);
+        InputStream body = request.getInputStream();
+        body.skipNBytes(10);
+        RequestContextHolder.setRequestAttributes(new ServletRequestAttributes(request));
+        try {
+            assertThatThrownBy(() -> service.commit(() -> files.write("form", body)))
+                    .hasMessageContaining("has already been read");
+        } finally {
+            RequestContextHolder.resetRequestAttributes();
+        }
     }
 }

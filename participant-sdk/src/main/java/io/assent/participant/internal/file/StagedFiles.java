@@ -4,6 +4,7 @@ import io.assent.participant.file.FileConflictException;
 import io.assent.participant.file.TransactionalFiles;
 import io.assent.participant.internal.action.ActionRunner;
 import io.assent.protocol.api.Sha256;
+import jakarta.servlet.ServletInputStream;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -20,9 +21,16 @@ import java.util.WeakHashMap;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.StringUtils;
+import org.springframework.web.context.request.RequestContextHolder;
+import org.springframework.web.context.request.ServletRequestAttributes;
 
 /** Runs each change of a file as an action that locks the file's path. */
 public final class StagedFiles implements TransactionalFiles {
+
+    private static final boolean HAS_SERVLETS =
+            ClassUtils.isPresent("jakarta.servlet.ServletInputStream", StagedFiles.class.getClassLoader());
 
     /** The stream of an archive delivers one entry after another, and an entry may be empty. */
     private static final Pattern ARCHIVE = Pattern.compile("Zip|Jar|Archive");
@@ -59,7 +67,22 @@ public final class StagedFiles implements TransactionalFiles {
             throw new IOException("An earlier write has consumed the stream. If the transaction may be retried, open a"
                     + " new stream for each attempt, or pass a byte array.");
         }
+        if (first < 0 && HAS_SERVLETS && Servlets.isConsumedBody(content)) {
+            throw new IOException("The request's body has already been read, as a form or a multipart request is. Send"
+                    + " the content as application/octet-stream, or accept a MultipartFile.");
+        }
         return checked;
+    }
+
+    /** A separate class, which is loaded only if the library is present. */
+    private static final class Servlets {
+        static boolean isConsumedBody(InputStream empty) {
+            return empty instanceof ServletInputStream
+                    && RequestContextHolder.getRequestAttributes() instanceof ServletRequestAttributes current
+                    && (current.getRequest().getContentLengthLong() > 0
+                            || StringUtils.startsWithIgnoreCase(
+                                    current.getRequest().getContentType(), "multipart/"));
+        }
     }
 
     @Override
@@ -94,7 +117,8 @@ public final class StagedFiles implements TransactionalFiles {
     private static RuntimeException conflict(String path, boolean ownTransaction) {
         return ownTransaction
                 ? new IllegalStateException("This transaction has already attempted to change the file \"" + path
-                        + "\". Change each file once, with its final content.")
+                        + "\". Change each file once, with its final content. Names that differ only in letter"
+                        + " case count as one file.")
                 : new FileConflictException(path);
     }
 }
