@@ -457,4 +457,30 @@ class RedisSettingsTest {
 
         assertThat(RunningService.startupFailure(List.of(Caches.class), LISTED)).hasMessageContaining("another store");
     }
+
+    @Test
+    void clearsACacheWhosePrefixHasWildcards() {
+        try (RunningService service =
+                start(with(DEFAULTS.prefixCacheNameWith("[prod]")).build())) {
+            items(service).get(key, () -> "old");
+
+            service.commit(() -> items(service).clear());
+
+            assertThat(items(service).get(key, () -> "new")).isEqualTo("new");
+        }
+    }
+
+    @Test
+    void keysThatCannotBeClearedSafelyAreRejected() {
+        manager = with(DEFAULTS.disableKeyPrefix()).build();
+        assertThat(RunningService.startupFailure(List.of(Caches.class), LISTED)).hasMessageContaining("no key prefix");
+
+        SerializationPair<String> withLength = SerializationPair.just(
+                bytes -> UTF_8.decode(bytes).toString(), text -> UTF_8.encode(text.length() + text));
+        try (RunningService service =
+                start(with(DEFAULTS.serializeKeysWith(withLength)).build())) {
+            assertThatThrownBy(() -> service.commit(() -> items(service).clear()))
+                    .hasMessageContaining("cannot be cleared");
+        }
+    }
 }

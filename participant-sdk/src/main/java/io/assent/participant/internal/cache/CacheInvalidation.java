@@ -35,6 +35,10 @@ public final class CacheInvalidation implements ActionHandler<CacheInvalidation.
 
     /** Checks that the invalidation will reach the caller's entries, although it runs on another thread. */
     void requireReachable(Versions own, Entry entry) {
+        if (entry.key() == null && !own.provider().canClear()) {
+            throw new IllegalStateException("The cache \"" + own.cache().getName() + "\" cannot be cleared, because no"
+                    + " pattern matches its serialized keys. Serialize them with RedisSerializer.string().");
+        }
         try {
             if (!own.isSharedWith(test -> holdsOnOtherThread(entry, test))) {
                 throw dependsOnThread(entry, null);

@@ -73,6 +73,11 @@ interface CacheProvider {
         return false;
     }
 
+    /** Returns false if the cache is known to be unable to find all of its entries. */
+    default boolean canClear() {
+        return true;
+    }
+
     /** Removes all entries. */
     default void clear(Cache cache) {
         cache.invalidate();

@@ -3,11 +3,13 @@ package io.assent.participant.internal.cache;
 import io.lettuce.core.ReadFrom;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Callable;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.support.AopUtils;
@@ -33,6 +35,7 @@ import org.springframework.data.redis.util.ByteUtils;
 record RedisProvider(RedisCacheWriter writer, @Nullable RedisCache redis) implements CacheProvider {
 
     private static final int SCAN_BATCH_SIZE = 1_000;
+    private static final Pattern WILDCARD = Pattern.compile("[*?\\[\\]\\\\]");
 
     static CacheProvider of(Cache cache) {
         Cache target = cache instanceof TransactionAwareCacheDecorator decorator ? decorator.getTargetCache() : cache;
@@ -107,14 +110,19 @@ record RedisProvider(RedisCacheWriter writer, @Nullable RedisCache redis) implem
         RedisCache cache = redis;
         return cache == null || !isSprings(cache) || !hasPlainKeys(cache)
                 ? Optional.empty()
-                : connections().filter(RedisProvider::isSprings).map(factory -> List.of(factory, patternOf(cache)));
+                : connections()
+                        .filter(RedisProvider::isSprings)
+                        .map(factory -> List.of(factory, ByteBuffer.wrap(serialize(cache, prefixOf(cache)))));
     }
 
-    /** Returns the pattern of all keys of the cache. */
-    private static ByteBuffer patternOf(RedisCache cache) {
+    private static String prefixOf(RedisCache cache) {
         RedisCacheConfiguration settings = cache.getCacheConfiguration();
-        String prefix = settings.usePrefix() ? settings.getKeyPrefixFor(cache.getName()) : "";
-        return settings.getKeySerializationPair().write(prefix + "*");
+        return settings.usePrefix() ? settings.getKeyPrefixFor(cache.getName()) : "";
+    }
+
+    private static byte[] serialize(RedisCache cache, String key) {
+        return ByteUtils.getBytes(
+                cache.getCacheConfiguration().getKeySerializationPair().write(key));
     }
 
     private static boolean hasPlainKeys(RedisCache cache) {
@@ -140,17 +148,35 @@ record RedisProvider(RedisCacheWriter writer, @Nullable RedisCache redis) implem
     /** Falls back to SCAN, because many servers deny the KEYS command that Spring uses by default. */
     @Override
     public void clear(Cache cache) {
-        try {
+        RedisCache plain = redis;
+        if (plain == null || location().isEmpty()) {
             cache.invalidate();
-        } catch (DataAccessException e) {
-            RedisCache plain = redis;
-            if (plain == null || location().isEmpty()) {
-                throw e;
+        } else if (WILDCARD.matcher(prefixOf(plain)).find()) {
+            clearByScan(plain); // Spring does not escape the prefix.
+        } else {
+            try {
+                cache.invalidate();
+            } catch (DataAccessException e) {
+                clearByScan(plain);
             }
-            byte[] pattern = ByteUtils.getBytes(patternOf(plain));
-            writer.execute(connection ->
-                    BatchStrategies.scan(SCAN_BATCH_SIZE).cleanCache(connection, plain.getName(), pattern));
         }
+    }
+
+    private void clearByScan(RedisCache cache) {
+        byte[] pattern = serialize(cache, WILDCARD.matcher(prefixOf(cache)).replaceAll("\\\\$0") + "*");
+        writer.execute(
+                connection -> BatchStrategies.scan(SCAN_BATCH_SIZE).cleanCache(connection, cache.getName(), pattern));
+    }
+
+    @Override
+    public boolean canClear() {
+        RedisCache cache = redis;
+        if (cache == null) {
+            return true;
+        }
+        byte[] pattern = serialize(cache, prefixOf(cache) + "*");
+        int firstDifference = Arrays.mismatch(pattern, serialize(cache, prefixOf(cache) + "key"));
+        return firstDifference >= 0 && firstDifference < pattern.length && pattern[firstDifference] == '*';
     }
 
     @Override
@@ -163,6 +189,12 @@ record RedisProvider(RedisCacheWriter writer, @Nullable RedisCache redis) implem
 
     @Override
     public void checkForVersions(Cache cache) {
+        if (settings().filter(settings -> !settings.usePrefix()).isPresent()) {
+            throw CacheChecks.unusable(
+                    cache.getName(),
+                    "it has no key prefix, so it would overwrite and delete other keys",
+                    "Give it a configuration with a key prefix.");
+        }
         if (settings()
                 .filter(settings -> !storesStrings(settings.getValueSerializationPair()))
                 .isPresent()) {
