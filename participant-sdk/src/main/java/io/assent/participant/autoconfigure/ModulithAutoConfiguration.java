@@ -1,5 +1,6 @@
 package io.assent.participant.autoconfigure;
 
+import io.assent.participant.internal.event.ListenerChecks;
 import io.assent.participant.internal.event.StoredEventChecks;
 import io.assent.participant.internal.spring.AbortedPublications;
 import io.assent.participant.internal.spring.BranchWork;
@@ -26,6 +27,7 @@ import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Role;
+import org.springframework.context.support.AbstractApplicationContext;
 import org.springframework.core.env.Environment;
 import org.springframework.modulith.events.EventExternalizationConfiguration;
 import org.springframework.modulith.events.EventPublication.Status;
@@ -73,6 +75,11 @@ public final class ModulithAutoConfiguration {
             UnitOfWorkTracker units, ObjectProvider<EventExternalizationConfiguration> routing) {
         Supplier<EventExternalizationConfiguration> selection = SingletonSupplier.of(routing::getObject);
         return new ExternalizedEvents(units, event -> selection.get().supports(event));
+    }
+
+    @Bean
+    SmartInitializingSingleton assentListenerChecks(AbstractApplicationContext context) {
+        return () -> ListenerChecks.check(context.getApplicationListeners());
     }
 
     /** Republishing at startup is not enough, because it cannot see the publications of a prepared branch. */

@@ -55,9 +55,11 @@ import org.springframework.test.util.AopTestUtils;
 import org.springframework.test.util.ReflectionTestUtils;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.event.TransactionalEventListener;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 import org.springframework.util.Assert;
+import reactor.core.publisher.Mono;
 
 /** Tests that Spring Modulith delivers an event if and only if its distributed transaction commits. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -415,5 +417,22 @@ class EventPublicationTest {
         service.commit(() -> service.context().publishEvent(new Noted(7L, time)));
 
         awaitReceived("7");
+    }
+
+    static class InheritingListener extends Listener {}
+
+    static class ReactiveListener {
+        @TransactionalEventListener
+        public Mono<Void> on(Sold event) {
+            return Mono.empty();
+        }
+    }
+
+    @Test
+    void startupFailsIfAListenersFailedEventsWouldBeLost() {
+        assertThat(RunningService.startupFailure(List.of(Listener.class, InheritingListener.class), MODULITH))
+                .hasMessageContaining("Several listeners have the ID");
+        assertThat(RunningService.startupFailure(List.of(ReactiveListener.class), MODULITH))
+                .hasMessageContaining("returns a publisher");
     }
 }
