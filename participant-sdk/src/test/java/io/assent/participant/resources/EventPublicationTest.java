@@ -14,6 +14,7 @@ import io.assent.protocol.TransactionId;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.math.BigDecimal;
 import java.nio.file.Path;
 import java.time.OffsetDateTime;
 import java.util.Collections;
@@ -414,9 +415,9 @@ class EventPublicationTest {
 
         assertThatThrownBy(() -> service.commit(() -> service.context().publishEvent(new Noted(new Sold("1"), time))))
                 .hasMessageContaining("value.detail is a");
-        service.commit(() -> service.context().publishEvent(new Noted(7L, time)));
+        service.commit(() -> service.context().publishEvent(new Noted(new BigDecimal("7.50"), time)));
 
-        awaitReceived("7");
+        awaitReceived("7.50");
     }
 
     static class InheritingListener extends Listener {}

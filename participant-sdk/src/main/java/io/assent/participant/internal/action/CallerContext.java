@@ -6,6 +6,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ListableBeanFactory;
@@ -37,10 +39,14 @@ public final class CallerContext {
 
     /** Returns the argument, preceded by this thread's values. */
     String prependTo(String argument) {
+        return prependTo(argument, ActionContext::capture);
+    }
+
+    private String prependTo(String argument, Function<ActionContext, @Nullable String> capture) {
         ObjectNode values = JSON.createObjectNode();
         beans.getBeansOfType(ActionContext.class)
                 .forEach((name, context) ->
-                        Optional.ofNullable(context.capture()).ifPresent(value -> values.put(name, value)));
+                        Optional.ofNullable(capture.apply(context)).ifPresent(value -> values.put(name, value)));
         if (values.isEmpty()) {
             return argument;
         }
@@ -106,12 +112,14 @@ public final class CallerContext {
 
     /** A context may throw on a thread without its value, such as a scheduler's, where the task would lack it too. */
     private String captureIfAvailable() {
-        try {
-            return prependTo("");
-        } catch (RuntimeException e) {
-            LOG.warn("An ActionContext failed to capture its value. It must return null if there is none", e);
-            return "";
-        }
+        return prependTo("", context -> {
+            try {
+                return context.capture();
+            } catch (RuntimeException e) {
+                LOG.warn("An ActionContext failed to capture its value. It must return null if there is none", e);
+                return null;
+            }
+        });
     }
 
     /**

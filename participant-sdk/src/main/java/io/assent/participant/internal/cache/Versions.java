@@ -7,6 +7,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.cache.Cache;
 
@@ -64,15 +65,17 @@ record Versions(Cache cache, CacheProvider provider) {
 
     /** Fails if the cache does not retain an entry, in which case it may also have ignored a removal. */
     void requireAvailable() {
-        if (provider.mayHideOutage()) {
-            String probe = newProbe();
-            boolean retained = obtain(probe).equals(find(probe));
-            cache.evictIfPresent(probe);
-            if (!retained) {
-                throw new IllegalStateException(
-                        "The cache \"" + cache.getName() + "\" does not retain entries. Check its server.");
-            }
+        if (provider.mayHideOutage() && IntStream.range(0, PROBE_ATTEMPTS).noneMatch(attempt -> retainsProbe())) {
+            throw new IllegalStateException(
+                    "The cache \"" + cache.getName() + "\" does not retain entries. Check its server.");
         }
+    }
+
+    private boolean retainsProbe() {
+        String probe = newProbe();
+        boolean retained = obtain(probe).equals(find(probe));
+        cache.evictIfPresent(probe);
+        return retained;
     }
 
     /**

@@ -4,6 +4,7 @@ import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.action.DeepComparison;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
+import java.math.BigDecimal;
 import java.time.OffsetDateTime;
 import java.time.ZonedDateTime;
 import java.util.ArrayList;
@@ -95,7 +96,11 @@ public final class StoredEventChecks extends StaticMethodMatcherPointcut impleme
         return switch (value) {
             case OffsetDateTime time -> copy instanceof OffsetDateTime other && time.isEqual(other);
             case ZonedDateTime time -> copy instanceof ZonedDateTime other && time.isEqual(other);
-            case Number number -> copy instanceof Number && number.toString().equals(copy.toString());
+            case Number number ->
+                copy instanceof Number
+                        && (number.toString().equals(copy.toString())
+                                || (number instanceof BigDecimal exact
+                                        && exact.compareTo(new BigDecimal(copy.toString())) == 0));
             default -> false;
         };
     }

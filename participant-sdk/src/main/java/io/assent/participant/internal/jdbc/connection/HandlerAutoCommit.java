@@ -3,9 +3,9 @@ package io.assent.participant.internal.jdbc.connection;
 import io.assent.participant.internal.action.HandlerThread;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.regex.Pattern;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.springframework.aop.framework.ProxyFactory;
-import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
@@ -13,6 +13,11 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * disabled would roll them back.
  */
 final class HandlerAutoCommit {
+
+    /** The frames of libraries that run statements and never commit. */
+    private static final Pattern TEMPLATE =
+            Pattern.compile("org\\.springframework\\.jdbc\\.core\\.JdbcTemplate\\(.*StatementCallback"
+                    + "|org\\.mybatis\\.spring\\.|org\\.jooq\\.impl\\.AbstractQuery\\(");
 
     private HandlerAutoCommit() {}
 
@@ -42,7 +47,8 @@ final class HandlerAutoCommit {
 
     /** A transaction manager, and code that commits by itself, obtain their connections directly. */
     private static boolean isForTemplate() {
-        return StackWalker.getInstance()
-                .walk(frames -> frames.anyMatch(frame -> frame.getClassName().equals(DataSourceUtils.class.getName())));
+        return StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE)
+                .walk(frames -> frames.anyMatch(frame -> TEMPLATE.matcher(frame.getClassName() + frame.getDescriptor())
+                        .lookingAt()));
     }
 }
