@@ -101,7 +101,7 @@
         <spotless-maven-plugin.version>3.11.0</spotless-maven-plugin.version>
 
         <!-- What "check" complains about, "mvn spotless:apply" rewrites, and where Maven runs on a JDK before 21,
-             "mvn -pl launcher verify -DskipTests -Dformat=apply"; either takes -DspotlessFiles=<regex of paths>. -->
+             "mvn -pl launcher verify -Dlint -DskipTests -Dformat=apply"; either takes -DspotlessFiles=<regex of paths>. -->
         <format>check</format>
 
         <!-- Set by modules whose tests have Mockito on the class path. -->
@@ -116,8 +116,6 @@
 
         <!-- The default tier leaves out the tests marked @SystemTest or @FullTierTest. See the profiles "system" and "full". -->
         <excludedGroups>system,full</excludedGroups>
-
-        <classes.directory>classes</classes.directory>
     </properties>
 
     <dependencyManagement>
@@ -344,7 +342,6 @@
     </dependencyManagement>
 
     <build>
-        <outputDirectory>${project.build.directory}/${classes.directory}</outputDirectory>
         <pluginManagement>
             <plugins>
                 <plugin>
@@ -358,6 +355,16 @@
                     <configuration>
                         <parameters>true</parameters>
                         <annotationProcessorPathsUseDepMgmt>true</annotationProcessorPathsUseDepMgmt>
+                        <!-- A toolchain and the -J options, which Error Prone also needs, require a separate process. -->
+                        <fork>true</fork>
+                        <compilerArgs>
+                            <!-- The compiler's process is too short-lived to repay the optimising JIT compiler. -->
+                            <arg>-J-XX:TieredStopAtLevel=1</arg>
+                            <arg>-J-XX:+UseSerialGC</arg>
+                            <arg>-J-XX:MetaspaceSize=256m</arg>
+                            <arg>-J-XX:+IgnoreUnrecognizedVMOptions</arg>
+                            <arg>-J-XX:+UseTransparentHugePages</arg>
+                        </compilerArgs>
                     </configuration>
                 </plugin>
                 <plugin>
@@ -494,44 +501,12 @@
                     </execution>
                 </executions>
             </plugin>
-            <plugin>
-                <groupId>org.apache.maven.plugins</groupId>
-                <artifactId>maven-checkstyle-plugin</artifactId>
-                <executions>
-                    <execution>
-                        <id>sizes-of-main-code</id>
-                        <phase>verify</phase>
-                        <goals>
-                            <goal>check</goal>
-                        </goals>
-                        <configuration>
-                            <configLocation>${maven.multiModuleProjectDirectory}/config/checkstyle/main.xml</configLocation>
-                            <sourceDirectories>
-                                <sourceDirectory>${project.build.sourceDirectory}</sourceDirectory>
-                            </sourceDirectories>
-                        </configuration>
-                    </execution>
-                    <execution>
-                        <id>sizes-of-tests</id>
-                        <phase>verify</phase>
-                        <goals>
-                            <goal>check</goal>
-                        </goals>
-                        <configuration>
-                            <configLocation>${maven.multiModuleProjectDirectory}/config/checkstyle/test.xml</configLocation>
-                            <sourceDirectories>
-                                <sourceDirectory>${project.build.testSourceDirectory}</sourceDirectory>
-                            </sourceDirectories>
-                        </configuration>
-                    </execution>
-                </executions>
-            </plugin>
         </plugins>
     </build>
 
     <profiles>
         <profile>
-            <!-- The second test tier: only the tests marked @SystemTest. The default tier has done the static checks. -->
+            <!-- The second test tier: only the tests marked @SystemTest. -->
             <id>system</id>
             <properties>
                 <groups>system</groups>
@@ -540,9 +515,6 @@
                 <excludedGroups>full</excludedGroups>
                 <test.forks>2</test.forks>
                 <maven.source.skip>true</maven.source.skip>
-                <checkstyle.skip>true</checkstyle.skip>
-                <spotless.check.skip>true</spotless.check.skip>
-                <exec.skip>true</exec.skip>
             </properties>
         </profile>
         <profile>
@@ -554,9 +526,6 @@
                 <excludedGroups/>
                 <test.timeoutSeconds>14400</test.timeoutSeconds>
                 <maven.source.skip>true</maven.source.skip>
-                <checkstyle.skip>true</checkstyle.skip>
-                <spotless.check.skip>true</spotless.check.skip>
-                <exec.skip>true</exec.skip>
             </properties>
             <build>
                 <pluginManagement>
@@ -587,23 +556,11 @@
             </build>
         </profile>
         <profile>
-            <!-- A build with -Dmaven.test.skip, such as that of ./demo, also skips the static analysis. Its classes go to
-                 a separate directory, because a later "mvn verify" would take them for up to date and not analyse them. -->
-            <id>no-tests</id>
+            <!-- With -Dlint: Error Prone, NullAway and Checkstyle. Other profiles add the formatter. -->
+            <id>lint</id>
             <activation>
                 <property>
-                    <name>maven.test.skip</name>
-                </property>
-            </activation>
-            <properties>
-                <classes.directory>unchecked-classes</classes.directory>
-            </properties>
-        </profile>
-        <profile>
-            <id>static-analysis</id>
-            <activation>
-                <property>
-                    <name>!maven.test.skip</name>
+                    <name>lint</name>
                 </property>
             </activation>
             <build>
@@ -613,8 +570,6 @@
                             <groupId>org.apache.maven.plugins</groupId>
                             <artifactId>maven-compiler-plugin</artifactId>
                             <configuration>
-                                <!-- Error Prone needs the compiler's internals (-J below), so the compiler has its own process. -->
-                                <fork>true</fork>
                                 <annotationProcessorPaths>
                                     <path>
                                         <groupId>com.google.errorprone</groupId>
@@ -627,7 +582,7 @@
                                         <version>${nullaway.version}</version>
                                     </path>
                                 </annotationProcessorPaths>
-                                <compilerArgs>
+                                <compilerArgs combine.children="append">
                                     <!-- Off: processing (annotations that only the container reads have no processor), classfile
                                          (libraries refer to annotations that they do not ship), path (a module may have
                                          no sources yet, a library's manifest may name files that are not there), serial (nothing
@@ -638,12 +593,6 @@
                                     <arg>--should-stop=ifError=FLOW</arg>
                                     <!-- NullAway reads type annotations of class files; JDK 21 keeps them only when asked. -->
                                     <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-                                    <!-- The compiler's process is too short-lived to repay the optimising JIT compiler. -->
-                                    <arg>-J-XX:TieredStopAtLevel=1</arg>
-                                    <arg>-J-XX:+UseSerialGC</arg>
-                                    <arg>-J-XX:MetaspaceSize=256m</arg>
-                                    <arg>-J-XX:+IgnoreUnrecognizedVMOptions</arg>
-                                    <arg>-J-XX:+UseTransparentHugePages</arg>
                                     <!-- Guava inside Error Prone uses Unsafe; JDK 24 and later would warn on every build. -->
                                     <arg>-J-Dsun.misc.unsafe.memory.access=allow</arg>
                                     <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
@@ -679,12 +628,74 @@
                         </plugin>
                     </plugins>
                 </pluginManagement>
+                <plugins>
+                    <plugin>
+                        <groupId>org.apache.maven.plugins</groupId>
+                        <artifactId>maven-clean-plugin</artifactId>
+                        <executions>
+                            <execution>
+                                <!-- The compiler would not analyse classes that a build without -Dlint left up to date. -->
+                                <id>force-compilation</id>
+                                <phase>initialize</phase>
+                                <goals>
+                                    <goal>clean</goal>
+                                </goals>
+                                <configuration>
+                                    <excludeDefaultDirectories>true</excludeDefaultDirectories>
+                                    <filesets>
+                                        <fileset>
+                                            <directory>${project.build.outputDirectory}</directory>
+                                        </fileset>
+                                        <fileset>
+                                            <directory>${project.build.testOutputDirectory}</directory>
+                                        </fileset>
+                                    </filesets>
+                                </configuration>
+                            </execution>
+                        </executions>
+                    </plugin>
+                    <plugin>
+                        <groupId>org.apache.maven.plugins</groupId>
+                        <artifactId>maven-checkstyle-plugin</artifactId>
+                        <executions>
+                            <execution>
+                                <id>sizes-of-main-code</id>
+                                <phase>verify</phase>
+                                <goals>
+                                    <goal>check</goal>
+                                </goals>
+                                <configuration>
+                                    <configLocation>${maven.multiModuleProjectDirectory}/config/checkstyle/main.xml</configLocation>
+                                    <sourceDirectories>
+                                        <sourceDirectory>${project.build.sourceDirectory}</sourceDirectory>
+                                    </sourceDirectories>
+                                </configuration>
+                            </execution>
+                            <execution>
+                                <id>sizes-of-tests</id>
+                                <phase>verify</phase>
+                                <goals>
+                                    <goal>check</goal>
+                                </goals>
+                                <configuration>
+                                    <configLocation>${maven.multiModuleProjectDirectory}/config/checkstyle/test.xml</configLocation>
+                                    <sourceDirectories>
+                                        <sourceDirectory>${project.build.testSourceDirectory}</sourceDirectory>
+                                    </sourceDirectories>
+                                </configuration>
+                            </execution>
+                        </executions>
+                    </plugin>
+                </plugins>
             </build>
         </profile>
         <profile>
             <id>maven-runs-on-the-language-level</id>
             <activation>
                 <jdk>[21,)</jdk>
+                <property>
+                    <name>lint</name>
+                </property>
             </activation>
             <build>
                 <plugins>

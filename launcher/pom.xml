@@ -53,6 +53,9 @@
             <id>maven-runs-on-an-older-jdk</id>
             <activation>
                 <jdk>(,21)</jdk>
+                <property>
+                    <name>lint</name>
+                </property>
             </activation>
             <build>
                 <plugins>
