@@ -1,6 +1,7 @@
 # Run "mvn package" first.
 # The coordinator:  docker build -t assent-coordinator .
 # The sample bank:  docker build -t assent-bank --build-arg JAR=sample-bank/target/assent-bank.jar .
+# The resolver:     docker build -t assent-resolver --build-arg JAR=resolver/target/assent-resolver.jar .
 FROM eclipse-temurin:25-jre AS layers
 ARG JAR=coordinator/target/assent-coordinator.jar
 COPY ${JAR} /assent.jar
@@ -14,8 +15,8 @@ COPY --from=layers /layers/dependencies/ /assent/
 COPY --from=layers /layers/snapshot-dependencies/ /assent/
 COPY --from=layers /layers/application/ /assent/
 COPY deploy/jvm.options /assent/options
-# A training run creates an ahead-of-time class cache, which halves the startup time. The sample bank has no
-# training run and gets no cache.
+# A training run creates an ahead-of-time class cache, which halves the startup time. Only the coordinator has
+# a training run and gets a cache.
 # With AOTAdapterCaching, the cache would hold machine code that crashes on a processor with fewer features.
 RUN if java @/assent/options -XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching -XX:AOTCacheOutput=/assent/assent.aot \
         -cp /assent/assent.jar io.assent.coordinator.TrainingRun; \

@@ -1,6 +1,7 @@
 # Three coordinators and two sample banks, configured like "./demo --database postgres+mariadb".
 # Run "mvn package" first, and then "docker-compose up".
 # "docker-compose --profile monitoring up" adds Prometheus (127.0.0.1:9090) and Grafana (127.0.0.1:3000).
+# "docker-compose --profile resolver up" adds a database (127.0.0.1:5433) and its resolver for a service of your own.
 # Each coordinator's volume holds its log, its store and its acceptor records. Delete all three volumes or none.
 # The default secrets are for evaluation only. To override them, set ASSENT_SECRET (at least 32 characters) and BANK_PASSWORD.
 
@@ -45,7 +46,7 @@ x-nodes: &nodes
   ASSENT_CLUSTER_NODES_2_ID: n3
   ASSENT_CLUSTER_NODES_2_URL: http://coordinator-3:8080
   ASSENT_CLUSTER_NODES_2_RAFT: coordinator-3:9080
-  ASSENT_DELIVERY_ALLOWED_HOSTS: bank-a,bank-b
+  ASSENT_DELIVERY_ALLOWED_HOSTS: bank-a,bank-b,wallet-resolver
   # Replicates without TLS, because the Raft port is not published. Elsewhere, set assent.raft.ssl-bundle.
   ASSENT_RAFT_OPEN: "true"
   SERVER_ADDRESS: 0.0.0.0
@@ -79,7 +80,7 @@ services:
     ports: ["127.0.0.1:8083:8080"]
     volumes: ["./coordinator/target/assent-coordinator.jar:/assent-coordinator.jar:ro", "n3:/data"]
 
-  database-a:
+  database-a: &postgres
     image: postgres:17
     # Each prepared branch takes one slot. The default of 0 disables prepared transactions.
     command: ["postgres", "-c", "max_prepared_transactions=64"]
@@ -134,6 +135,21 @@ services:
       coordinator-3: {condition: service_started}
       database-b: {condition: service_healthy}
 
+  wallet-database:
+    <<: *postgres
+    profiles: ["resolver"]
+    ports: ["127.0.0.1:5433:5432"]
+    volumes: ["wallet-database:/var/lib/postgresql/data"]
+
+  wallet-resolver:
+    <<: *bank
+    profiles: ["resolver"]
+    command: ["java", "-jar", "/assent-resolver.jar", "--server.port=8080", "--spring.datasource.url=jdbc:postgresql://wallet-database:5432/bank", "--spring.datasource.username=bank", "--assent.participant.id=wallet", "--assent.participant.url=http://wallet-resolver:8080"]
+    environment: *participant
+    volumes: ["./resolver/target/assent-resolver.jar:/assent-resolver.jar:ro"]
+    depends_on:
+      wallet-database: {condition: service_healthy}
+
   prometheus:
     image: prom/prometheus:v3.5.0
     profiles: ["monitoring"]
@@ -160,4 +176,5 @@ volumes:
   n3:
   database-a:
   database-b:
+  wallet-database:
   prometheus:

@@ -45,6 +45,7 @@
         <module>coordinator</module>
         <module>cli</module>
         <module>participant-sdk</module>
+        <module>resolver</module>
         <module>test-support</module>
         <module>sample-bank</module>
         <module>sample-bank-tests</module>

@@ -2,6 +2,7 @@ package io.assent.participant;
 
 import io.assent.protocol.Member;
 import io.assent.protocol.participant.BranchEvent.FactsRead;
+import io.assent.protocol.participant.BranchEvent.FoundPrepared;
 import io.assent.protocol.participant.BranchEvent.Obstacle;
 import io.assent.protocol.participant.BranchEvent.PrepareResult;
 import io.assent.protocol.participant.BranchEvent.TombstoneResult;
@@ -99,4 +100,9 @@ public interface ResourceBranch {
 
     /** Reads, in this order, whether the branch is prepared, whether the decision is known, and the branch's row. */
     FactsRead readFacts();
+
+    /** Describes this branch after a scan has listed it as prepared. By default, its work is unknown. */
+    default FoundPrepared foundPrepared() {
+        return new FoundPrepared(null, null);
+    }
 }

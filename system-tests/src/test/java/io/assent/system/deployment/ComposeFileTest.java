@@ -64,6 +64,20 @@ class ComposeFileTest {
     }
 
     @Test
+    void coordinatorsMayCallTheResolverAndShareItsSecret() throws IOException {
+        JsonNode compose = JsonMapper.shared().valueToTree(new Yaml().load(Files.readString(FILE)));
+        JsonNode resolver = compose.at("/services/wallet-resolver");
+        JsonNode coordinator = compose.at("/services/coordinator-1/environment");
+
+        assertThat(resolver.path("command").toString())
+                .contains("--server.port=8080", "--assent.participant.url=http://wallet-resolver:8080");
+        assertThat(coordinator.path("ASSENT_DELIVERY_ALLOWED_HOSTS").asString()).contains("wallet-resolver");
+        assertThat(resolver.at("/environment/ASSENT_SECURITY_SECRET"))
+                .isEqualTo(coordinator.required("ASSENT_SECURITY_SECRET"));
+        assertThat(compose.at("/services/wallet-database/command").toString()).contains("max_prepared_transactions");
+    }
+
+    @Test
     @SystemTest
     void dockerComposeAcceptsTheFile() {
         new RequiredProgram("docker-compose", "docker-compose").check("-f", FILE.toString(), "config", "--quiet");
@@ -126,7 +140,7 @@ class ComposeFileTest {
                 .filter(service -> service.path("image").asString().startsWith("eclipse-temurin"))
                 .map(service -> service.at("/healthcheck/test"))
                 .toList();
-        assertThat(checks).hasSize(5).containsOnly(checks.getFirst());
+        assertThat(checks).hasSize(6).containsOnly(checks.getFirst());
         assertThat(checks.getFirst().toString().replace("$$", ""))
                 .as("Compose would substitute a single $")
                 .doesNotContain("$");

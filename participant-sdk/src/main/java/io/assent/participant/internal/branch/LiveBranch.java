@@ -365,7 +365,7 @@ public final class LiveBranch {
     /** Records that the resource lists the branch as prepared. If that is new, an outcome lookup is due at once. */
     void foundPrepared() {
         boolean known = state.isInDoubt();
-        dispatch(new BranchEvent.FoundPrepared(null, null));
+        dispatch(resource.foundPrepared());
         if (!known) {
             inDoubt().ifPresent(LookupBackoff::makeDue);
         }

@@ -5,6 +5,7 @@ import io.assent.participant.ResourceBranch;
 import io.assent.protocol.Member;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.participant.BranchEvent.FactsRead;
+import io.assent.protocol.participant.BranchEvent.FoundPrepared;
 import io.assent.protocol.participant.BranchEvent.Obstacle;
 import io.assent.protocol.participant.BranchEvent.PrepareResult;
 import io.assent.protocol.participant.BranchEvent.TombstoneResult;
@@ -137,6 +138,11 @@ final class ObservedBranch implements ResourceBranch {
     @Override
     public boolean writeKnown(List<Member> members) {
         return branch.writeKnown(members);
+    }
+
+    @Override
+    public FoundPrepared foundPrepared() {
+        return branch.foundPrepared();
     }
 
     @Override

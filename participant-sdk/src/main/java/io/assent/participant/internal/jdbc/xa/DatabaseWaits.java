@@ -168,7 +168,7 @@ public final class DatabaseWaits implements WaitSource {
     }
 
     /** Follows the waits of the sessions to the blockers that do not wait in this database. */
-    private static List<BlockedSession> heads(List<String> sessions, Map<String, List<BlockedSession>> byWaiter) {
+    public static List<BlockedSession> heads(List<String> sessions, Map<String, List<BlockedSession>> byWaiter) {
         List<BlockedSession> heads = new ArrayList<>();
         Set<String> visited = new HashSet<>(sessions);
         Deque<String> pending = new ArrayDeque<>(sessions);

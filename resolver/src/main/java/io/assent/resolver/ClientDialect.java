@@ -1,0 +1,30 @@
+package io.assent.resolver;
+
+import io.assent.participant.facts.Dialect;
+import java.sql.Connection;
+import java.sql.SQLException;
+
+/** The engine-specific operations that the resolver needs in addition to the SDK's dialect. */
+interface ClientDialect {
+
+    static ClientDialect of(Dialect dialect) {
+        return dialect.name().equals("postgresql") ? new PostgresClientDialect() : new MySqlClientDialect();
+    }
+
+    /** Fails startup if clients could not prepare branches on this server. */
+    void checkServer(Connection connection) throws SQLException;
+
+    /** Records which clients this resolver can serve, and fails startup if another instance has promised more. */
+    default void claim(Connection connection) throws SQLException {}
+
+    /** Returns the class path location of the script that creates the routines. */
+    String script();
+
+    boolean hasRoutines(Connection connection) throws SQLException;
+
+    /** Returns a query for the session, transaction ID and age in milliseconds of each open branch. */
+    String openBranchesQuery();
+
+    /** Cancels the running statement of a session. */
+    void cancel(Connection connection, long session) throws SQLException;
+}

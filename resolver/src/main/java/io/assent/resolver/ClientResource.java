@@ -1,0 +1,41 @@
+package io.assent.resolver;
+
+import io.assent.participant.BranchResource;
+import io.assent.participant.ResourceBranch;
+import io.assent.participant.facts.Dialect;
+import io.assent.protocol.TransactionId;
+import java.util.Set;
+
+/** A database whose branches are {@linkplain ClientBranch prepared by clients}. */
+record ClientResource(BranchResource database, Dialect.Prepared binding) implements BranchResource {
+
+    @Override
+    public String participant() {
+        return database.participant();
+    }
+
+    @Override
+    public boolean onePhase() {
+        return false;
+    }
+
+    @Override
+    public int capacity() {
+        return database.capacity();
+    }
+
+    @Override
+    public ResourceBranch branch(TransactionId transaction) {
+        return new ClientBranch(database.branch(transaction), binding);
+    }
+
+    @Override
+    public Set<TransactionId> prepared() {
+        return database.prepared();
+    }
+
+    @Override
+    public void forget(String horizon) {
+        database.forget(horizon);
+    }
+}

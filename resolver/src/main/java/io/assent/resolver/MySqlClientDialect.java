@@ -1,0 +1,48 @@
+package io.assent.resolver;
+
+import io.assent.participant.StartupRefusedException;
+import io.assent.participant.internal.jdbc.sql.Sql;
+import java.sql.Connection;
+import java.sql.SQLException;
+
+/** The client dialect for MySQL and MariaDB. */
+final class MySqlClientDialect implements ClientDialect {
+
+    @Override
+    public void checkServer(Connection connection) throws SQLException {
+        if (Sql.number(connection, "SELECT DATABASE() IS NULL") != 0) {
+            throw new StartupRefusedException(
+                    "spring.datasource.url names no database.", "Add the name of the service's database to the URL.");
+        }
+        String attached = "SHOW GLOBAL VARIABLES WHERE Variable_name = 'xa_detach_on_prepare' AND Value = 'OFF'";
+        if (Sql.text(connection, attached).isPresent()) {
+            throw new StartupRefusedException(
+                    "MySQL keeps a prepared branch on the client's connection, where the resolver cannot complete it.",
+                    "Run SET PERSIST xa_detach_on_prepare = ON, and restart the service.");
+        }
+    }
+
+    @Override
+    public String script() {
+        return "routines/mysql.sql";
+    }
+
+    @Override
+    public boolean hasRoutines(Connection connection) throws SQLException {
+        return Sql.number(connection, """
+                SELECT COUNT(*) FROM information_schema.routines WHERE routine_schema = DATABASE()
+                AND routine_name IN ('assent_enter', 'assent_leave', 'assent_reset')""") == 3;
+    }
+
+    @Override
+    public String openBranchesQuery() {
+        return """
+                SELECT session_id, transaction_id, TIMESTAMPDIFF(MICROSECOND, opened_at, UTC_TIMESTAMP(3)) DIV 1000
+                FROM assent_session""";
+    }
+
+    @Override
+    public void cancel(Connection connection, long session) throws SQLException {
+        Sql.execute(connection, "KILL QUERY " + session);
+    }
+}

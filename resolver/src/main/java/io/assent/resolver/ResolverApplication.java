@@ -1,0 +1,37 @@
+package io.assent.resolver;
+
+import io.assent.participant.internal.branch.CommitGate;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.boot.SpringApplication;
+import org.springframework.boot.autoconfigure.SpringBootApplication;
+import org.springframework.context.annotation.Bean;
+
+/**
+ * Serves the participant endpoint for one database whose branches are prepared by other processes.
+ *
+ * <p>The SDK provides the endpoint, authentication, recovery, horizons and metrics. The resolver adds the SQL routines
+ * that guard a client's branch, and derives votes and waits from the database. It keeps no state of its own, so any
+ * number of instances can serve one database.
+ */
+@SpringBootApplication(proxyBeanMethods = false)
+public final class ResolverApplication {
+
+    private ResolverApplication() {}
+
+    public static void main(String[] arguments) {
+        SpringApplication application = new SpringApplication(ResolverApplication.class);
+        application.addInitializers(new RequiredSettings());
+        application.run(arguments);
+    }
+
+    @Bean
+    static DatabaseSetup databaseSetup(BeanFactory beans) {
+        return new DatabaseSetup(beans);
+    }
+
+    /** Clients have no actions. Without this bean, the SDK would look for their table before each commit. */
+    @Bean
+    static CommitGate assentCommitGate() {
+        return CommitGate.OPEN;
+    }
+}

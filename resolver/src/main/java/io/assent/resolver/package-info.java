@@ -1,0 +1,5 @@
+/** The resolver, which runs the participant SDK for branches that thin clients have prepared. */
+@NullMarked
+package io.assent.resolver;
+
+import org.jspecify.annotations.NullMarked;
