@@ -92,6 +92,31 @@
                 </dependency>
                 <dependency>
                     <groupId>io.assent</groupId>
+                    <artifactId>assent-resolver</artifactId>
+                    <version>${project.version}</version>
+                    <type>pom</type>
+                    <exclusions>
+                        <exclusion>
+                            <groupId>*</groupId>
+                            <artifactId>*</artifactId>
+                        </exclusion>
+                    </exclusions>
+                    <scope>test</scope>
+                </dependency>
+                <dependency>
+                    <groupId>io.assent</groupId>
+                    <artifactId>assent-participant-sdk</artifactId>
+                    <version>${project.version}</version>
+                    <type>test-jar</type>
+                    <scope>test</scope>
+                </dependency>
+                <dependency>
+                    <groupId>com.mysql</groupId>
+                    <artifactId>mysql-connector-j</artifactId>
+                    <scope>test</scope>
+                </dependency>
+                <dependency>
+                    <groupId>io.assent</groupId>
                     <artifactId>assent-coordinator</artifactId>
                     <version>${project.version}</version>
                     <type>pom</type>

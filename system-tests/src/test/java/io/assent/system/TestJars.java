@@ -32,6 +32,7 @@ public final class TestJars {
     public static final Path COORDINATOR_CRASH_POINTS = module("coordinator", "assent-coordinator-crash-points.jar");
     public static final Path BANK = module("sample-bank", "assent-bank.jar");
     public static final Path BANK_CRASH_POINTS = module("sample-bank", "assent-bank-crash-points.jar");
+    public static final Path RESOLVER = module("resolver", "assent-resolver.jar");
     public static final Path TOOL = module("cli", "assent.jar");
     public static final Path CHECKOUT = module("sample-checkout", "assent-checkout.jar");
 
