@@ -42,8 +42,20 @@ public interface TransactionalFiles {
      */
     void update(String path, Function<Optional<byte[]>, byte[]> change);
 
-    /** Deletes a file. A file that does not exist is not an error. */
+    /**
+     * Deletes a file. A file that does not exist is not an error.
+     *
+     * @throws FileConflictException if the file has been written since this transaction passed it to {@link #resolve}
+     */
     void delete(String path);
+
+    /**
+     * Locks two files, writes the content of the source to the target as {@link #write} does, and deletes the source.
+     * The transaction aborts if the source does not exist.
+     */
+    default void move(String source, String target) {
+        throw new UnsupportedOperationException(getClass().getName() + " does not implement move.");
+    }
 
     /**
      * Returns the location of a path, for reading committed content or for creating directories. This method does not

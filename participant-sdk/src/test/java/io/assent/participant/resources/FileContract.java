@@ -268,4 +268,48 @@ abstract class FileContract {
 
         assertThat(root.resolve("twice")).hasContent("first");
     }
+
+    @Test
+    void moveTakesEffectOnlyIfBothFilesCanChangeAndTheTransactionCommits() {
+        service.commit(() -> write("draft", "text"));
+        service.abort(() -> files.move("draft", "final"));
+        for (String locked : List.of("draft", "final")) {
+            RunningService.Call other = service.call(() -> service.work().shopBranch(() -> write(locked, "other")));
+            service.work()
+                    .distributed(() -> assertThatThrownBy(() -> files.move("draft", "final"))
+                            .isInstanceOf(FileConflictException.class));
+            other.abort();
+            service.awaitActions();
+        }
+        assertThat(root.resolve("final")).doesNotExist();
+
+        service.commit(() -> files.move("draft", "final"));
+
+        assertThatThrownBy(() -> service.commit(() -> files.move("draft", "final")))
+                .hasMessageContaining("NoSuchFile");
+        assertThat(root.resolve("draft")).doesNotExist();
+        assertThat(root.resolve("final")).hasContent("text");
+    }
+
+    @Test
+    void deletionIsRejectedIfTheFileWasReplacedAfterItWasRead() {
+        service.commit(() -> write("inbox", "old"));
+
+        assertThatThrownBy(() -> service.commit(() -> {
+                    assertThat(files.resolve("inbox")).hasContent("old");
+                    CompletableFuture.runAsync(
+                                    () -> service.commit(() -> write("inbox", "new")), Thread::startVirtualThread)
+                            .join();
+                    files.delete("inbox");
+                }))
+                .isInstanceOf(FileConflictException.class)
+                .hasMessageContaining("TransactionalFiles.move");
+
+        service.awaitActions();
+        service.commit(() -> {
+            assertThat(files.resolve("inbox")).hasContent("new");
+            files.delete("inbox");
+        });
+        assertThat(root.resolve("inbox")).doesNotExist();
+    }
 }

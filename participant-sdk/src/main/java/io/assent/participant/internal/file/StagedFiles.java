@@ -9,6 +9,8 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PushbackInputStream;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.text.Normalizer;
 import java.time.Duration;
@@ -17,7 +19,9 @@ import java.util.HexFormat;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.WeakHashMap;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -37,6 +41,7 @@ public final class StagedFiles implements TransactionalFiles {
 
     private final Set<InputStream> consumed =
             Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
+    private final ResolvedFiles resolved = new ResolvedFiles();
     private final FileRoot root;
     private final FileChanges changes;
     private final ActionRunner actions;
@@ -92,19 +97,44 @@ public final class StagedFiles implements TransactionalFiles {
 
     @Override
     public void delete(String path) {
-        run(path, null);
+        runLocked(path, (id, change) -> {
+            resolved.requireUnchanged(change.path(), root.resolve(path));
+            return changes.stage(id, change, null);
+        });
+    }
+
+    /** The target is locked first, so that no failure that lets the transaction continue can follow the deletion. */
+    @Override
+    public void move(String source, String target) {
+        Path file = root.resolve(source);
+        runLocked(target, (id, change) -> {
+            run(source, null);
+            try (InputStream content = Files.newInputStream(file)) {
+                return changes.stage(id, change, unused -> content);
+            } catch (IOException | RuntimeException e) {
+                throw new UncheckedIOException(
+                        "Failed to move the file \"" + source + "\": " + e,
+                        e instanceof IOException cause ? cause : new IOException(e));
+            }
+        });
     }
 
     @Override
     public Path resolve(String path) {
-        return root.resolve(path);
+        Path location = root.resolve(path);
+        resolved.record(location);
+        return location;
     }
 
     private void run(String path, FileChanges.@Nullable ContentSource content) {
+        runLocked(path, (id, change) -> changes.stage(id, change, content));
+    }
+
+    private void runLocked(String path, BiFunction<UUID, FileChanges.Change, FileChanges.Staged> stage) {
         FileChanges.Change change = new FileChanges.Change(root.requireChangeable(path));
         ActionRunner.Lock lock =
                 new ActionRunner.Lock(lockKey(change.path()), lockTimeout, own -> conflict(change.path(), own));
-        actions.runLocked(changes, change, lock, id -> changes.stage(id, change, content));
+        actions.runLocked(changes, change, lock, id -> stage.apply(id, change));
     }
 
     /** Paths that some file systems treat as the same have the same key. */
