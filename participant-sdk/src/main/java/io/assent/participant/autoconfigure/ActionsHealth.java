@@ -29,6 +29,9 @@ final class ActionsHealth implements HealthIndicator {
         if (!status.unknownHandlers().isEmpty()) {
             health.unknown().withDetail("unknownHandlers", status.unknownHandlers());
         }
+        if (status.retrying() > 0) {
+            health.unknown().withDetail("retrying", status.retrying());
+        }
         if (status.paused()) {
             health.unknown().withDetail("paused", true);
         }

@@ -28,6 +28,7 @@ import java.util.function.LongFunction;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Bean;
@@ -117,7 +118,7 @@ class ActionReleaseTest {
     }
 
     @Test
-    void actionIsHeldWhileItsContextBeanIsMissing() {
+    void actionIsHeldAndReportedWhileItsContextBeanIsMissing() {
         leavePending(First.class, Tenant.class);
 
         try (RunningService next = new RunningService(List.of(First.class), database)) {
@@ -126,6 +127,11 @@ class ActionReleaseTest {
 
             assertThat(next.bean(Payment.class).calls).isEmpty();
             assertThat(next.actions().getFirst().lastError()).contains("ActionContext bean \"tenant\"");
+            HealthIndicator health = next.context().getBean("assentActionsHealthIndicator", HealthIndicator.class);
+            RunningService.eventually()
+                    .untilAsserted(
+                            () -> assertThat(health.health().getDetails()).containsEntry("retrying", 2L));
+            assertThat(health.health().getStatus()).hasToString("UNKNOWN");
         }
     }
 

@@ -40,9 +40,10 @@ public interface ActionJournal {
      * The actions of one handler.
      *
      * @param pending the number of actions that have not failed permanently
+     * @param retrying the number of pending actions that have had an unsuccessful attempt
      * @param oldest the creation time of the oldest action, whether pending or failed
      */
-    record Backlog(String handler, long pending, long failed, Instant oldest) {}
+    record Backlog(String handler, long pending, long retrying, long failed, Instant oldest) {}
 
     /**
      * The actions that have failed at least once or have no handler.

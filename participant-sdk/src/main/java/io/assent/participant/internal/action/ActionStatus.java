@@ -48,6 +48,11 @@ public record ActionStatus(
         return backlogs.stream().mapToLong(Backlog::pending).sum();
     }
 
+    /** Returns the number of pending actions whose call has thrown, or that this release cannot read. */
+    public long retrying() {
+        return backlogs.stream().mapToLong(Backlog::retrying).sum();
+    }
+
     /** Returns the number of actions that have failed permanently. */
     public long failed() {
         return backlogs.stream().mapToLong(Backlog::failed).sum();

@@ -222,9 +222,11 @@ final class DatabaseJournal implements ActionJournal {
                 row -> new Backlog(
                         row.getString(1),
                         row.getLong(2) - row.getLong(3),
+                        row.getLong(5),
                         row.getLong(3),
                         Instant.ofEpochMilli(row.getLong(4))),
-                "SELECT handler_name, COUNT(*), SUM(failed), MIN(created_at) FROM " + intents
+                "SELECT handler_name, COUNT(*), SUM(failed), MIN(created_at),"
+                        + " COUNT(CASE WHEN failed = 0 AND last_error IS NOT NULL THEN 1 END) FROM " + intents
                         + " GROUP BY handler_name"));
     }
 

@@ -64,7 +64,7 @@ class ActionLimitsTest {
     @Test
     void rejectsActionsOnlyForTheHandlerWithAFullBacklogEvenAfterAFailedScan() {
         when(journal.backlogs())
-                .thenReturn(List.of(new Backlog("payment", ActionWorker.MAX_BACKLOG - 1, 1, Instant.EPOCH)))
+                .thenReturn(List.of(new Backlog("payment", ActionWorker.MAX_BACKLOG - 1, 0, 1, Instant.EPOCH)))
                 .thenThrow(new DataAccessResourceFailureException("The database is down"));
         worker.start();
         await().pollInterval(Duration.ofMillis(5))

@@ -28,7 +28,7 @@ import tools.jackson.databind.json.JsonMapper;
 class ActionReporterTest {
 
     private static final ActionStatus SCANNED = new ActionStatus(
-            List.of(new ActionJournal.Backlog("payment", 1, 0, Instant.EPOCH)), List.of("removed"), false, null);
+            List.of(new ActionJournal.Backlog("payment", 1, 0, 0, Instant.EPOCH)), List.of("removed"), false, null);
 
     private final ActionJournal journal = mock(ActionJournal.class);
     private final ActionWorker worker = mock(ActionWorker.class);
