@@ -18,6 +18,8 @@ import io.assent.participant.internal.action.JournaledActions;
 import io.assent.participant.internal.action.LocalActions;
 import io.assent.participant.internal.branch.BranchRegistry;
 import io.assent.participant.internal.branch.CommitGate;
+import io.assent.participant.internal.cache.CacheInvalidation;
+import io.assent.participant.internal.file.FileChanges;
 import io.assent.participant.internal.jdbc.ParticipantDatabase;
 import io.assent.participant.internal.jdbc.Schema;
 import io.assent.participant.internal.spring.ActionUnits;
@@ -26,6 +28,7 @@ import io.assent.participant.internal.spring.UnitOfWorkTracker;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Set;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -94,7 +97,10 @@ public final class ActionAutoConfiguration {
                     () -> new ActionReporter(own.get(ActionWorker.class), own.shared(CoordinatorClient.class)));
             own.define(
                     CommitGate.class,
-                    () -> new ConfirmationGate(own.get(ActionJournal.class), own.get(ActionWorker.class)));
+                    () -> new ConfirmationGate(
+                            own.get(ActionJournal.class),
+                            own.get(ActionWorker.class),
+                            Set.of(FileChanges.NAME, CacheInvalidation.NAME)));
         }
 
         private static ActionJournal journal(ParticipantBeans own) throws SQLException {

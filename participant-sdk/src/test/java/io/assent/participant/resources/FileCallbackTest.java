@@ -8,6 +8,7 @@ import io.assent.participant.internal.action.ActionJournal;
 import io.assent.participant.internal.action.ActionWorker;
 import io.assent.participant.internal.action.ConfirmationGate;
 import io.assent.participant.internal.branch.CommitGate;
+import io.assent.participant.internal.file.FileChanges;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.message.Reply;
 import java.nio.file.Files;
@@ -16,6 +17,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.Test;
@@ -50,6 +52,7 @@ class FileCallbackTest {
             CommitGate gate = new ConfirmationGate(
                     beans.getBean("assentActionJournal", ActionJournal.class),
                     beans.getBean("assentActionWorker", ActionWorker.class),
+                    Set.of(FileChanges.NAME),
                     Duration.ofMinutes(1));
             return new CommitGate() {
                 @Override

@@ -24,22 +24,27 @@ public final class ConfirmationGate implements CommitGate {
 
     private static final Duration MAX_DATA_WAIT = Duration.ofSeconds(30);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
-    private static final Set<String> DATA_HANDLERS = Set.of("assentFiles", "assentCaches");
     private static final Logger LOG = LoggerFactory.getLogger(ConfirmationGate.class);
 
     private final ActionJournal journal;
     private final ActionWorker worker;
+    private final Set<String> dataHandlers;
     private final Duration maxWait;
 
-    /** Creates the gate for one participant. */
-    public ConfirmationGate(ActionJournal journal, ActionWorker worker) {
-        this(journal, worker, MAX_WAIT);
+    /**
+     * Creates the gate for one participant.
+     *
+     * @param dataHandlers the names of the handlers that change data that a callback may read
+     */
+    public ConfirmationGate(ActionJournal journal, ActionWorker worker, Set<String> dataHandlers) {
+        this(journal, worker, dataHandlers, MAX_WAIT);
     }
 
     /** Creates a gate that waits at most {@code maxWait} for the confirmations of a transaction. */
-    public ConfirmationGate(ActionJournal journal, ActionWorker worker, Duration maxWait) {
+    public ConfirmationGate(ActionJournal journal, ActionWorker worker, Set<String> dataHandlers, Duration maxWait) {
         this.journal = journal;
         this.worker = worker;
+        this.dataHandlers = dataHandlers;
         this.maxWait = maxWait;
     }
 
@@ -85,8 +90,8 @@ public final class ConfirmationGate implements CommitGate {
         }
     }
 
-    private static boolean changeData(List<PendingAction> actions) {
-        return actions.stream().anyMatch(action -> !action.failed() && DATA_HANDLERS.contains(action.handler()));
+    private boolean changeData(List<PendingAction> actions) {
+        return actions.stream().anyMatch(action -> !action.failed() && dataHandlers.contains(action.handler()));
     }
 
     private List<PendingAction> unconfirmed(TransactionId transaction) {
