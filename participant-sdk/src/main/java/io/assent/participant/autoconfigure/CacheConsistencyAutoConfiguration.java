@@ -46,7 +46,7 @@ public final class CacheConsistencyAutoConfiguration {
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
     static CachePostProcessor assentCachePostProcessor(Environment environment, ListableBeanFactory beans) {
-        return new CachePostProcessor(names(environment), beans);
+        return new CachePostProcessor(names(environment), beans, SdkMode.of(environment) == SdkMode.ACTIVE);
     }
 
     @Bean(CacheInvalidation.NAME)
@@ -56,7 +56,7 @@ public final class CacheConsistencyAutoConfiguration {
 
     @Bean
     CacheChecks assentCacheChecks(Environment environment, ListableBeanFactory beans) {
-        return new CacheChecks(names(environment), beans, SdkMode.of(environment) == SdkMode.ACTIVE);
+        return new CacheChecks(names(environment), beans);
     }
 
     @Configuration(proxyBeanMethods = false)

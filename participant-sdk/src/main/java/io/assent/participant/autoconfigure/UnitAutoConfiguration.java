@@ -16,6 +16,7 @@ import io.assent.participant.internal.spring.ProgrammaticTransactions;
 import io.assent.participant.internal.spring.TransactionalEvents;
 import io.assent.participant.internal.spring.UnitOfWorkTracker;
 import java.util.Optional;
+import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.springframework.aop.Advisor;
 import org.springframework.beans.factory.BeanFactory;
@@ -29,7 +30,6 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Role;
-import org.springframework.core.task.TaskDecorator;
 import org.springframework.transaction.ConfigurableTransactionManager;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.support.AbstractPlatformTransactionManager;
@@ -52,7 +52,7 @@ public final class UnitAutoConfiguration {
                 SingletonSupplier.of(() -> contextCarrier(beans)));
     }
 
-    private static Optional<TaskDecorator> contextCarrier(ListableBeanFactory beans) {
+    private static Optional<Supplier<Executor>> contextCarrier(ListableBeanFactory beans) {
         return beans.getBeanNamesForType(ActionContext.class).length == 0
                 ? Optional.empty()
                 : Optional.of(new CallerContext(beans)::carry);

@@ -3,18 +3,27 @@ package io.assent.participant.resources;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.github.benmanes.caffeine.cache.Caffeine;
+import com.github.benmanes.caffeine.cache.Expiry;
 import io.assent.participant.TransactionAbortedException;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.initiator.DistributedTransactional;
+import java.time.Duration;
 import java.util.List;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.cache.Cache;
 import org.springframework.cache.annotation.CacheEvict;
 import org.springframework.cache.annotation.Cacheable;
+import org.springframework.cache.annotation.CachingConfigurer;
 import org.springframework.cache.caffeine.CaffeineCache;
 import org.springframework.cache.caffeine.CaffeineCacheManager;
+import org.springframework.cache.interceptor.CacheResolver;
+import org.springframework.cache.interceptor.SimpleCacheResolver;
 import org.springframework.context.annotation.Bean;
 import org.springframework.core.env.Environment;
 
@@ -199,5 +208,85 @@ class CaffeineCacheTest extends CacheContract {
         service.awaitActions();
 
         assertThat(read()).isTrue();
+    }
+
+    @Test
+    void nativeInvalidationBehindATypeCheckIsAppliedAfterTheCommit() {
+        Cache cache = service.bean(CaffeineCacheManager.class).getCache("items");
+        RunningService.Call call = service.call(() -> service.work().shopBranch(() -> {
+            insert();
+            if (cache instanceof CaffeineCache caffeine) {
+                caffeine.getNativeCache().invalidate(id);
+            }
+        }));
+        assertThat(read()).isFalse();
+
+        call.commit();
+        service.awaitActions();
+
+        assertThat(read()).isTrue();
+    }
+
+    static class ExpiringByKey {
+
+        private final AtomicLong nanos = new AtomicLong();
+
+        @Bean
+        CaffeineCacheManager caches() {
+            CaffeineCacheManager caches = new CaffeineCacheManager();
+            caches.setCacheSpecification("maximumSize=100");
+            Expiry<Object, Object> expiry =
+                    Expiry.accessing((key, value) -> Duration.ofHours(key.equals("live") ? 1 : 9));
+            caches.registerCustomCache(
+                    "items",
+                    Caffeine.newBuilder().ticker(nanos::get).expireAfter(expiry).build());
+            return caches;
+        }
+    }
+
+    @Test
+    void expiryReceivesTheApplicationsKeyAndASlowLoadIsStillInvalidated() {
+        try (RunningService other = new RunningService(List.of(ExpiringByKey.class), NAMES)) {
+            Cache cache = other.bean(CaffeineCacheManager.class).getCache("items");
+            List.of("live", "archived").forEach(key -> cache.get(key, () -> "old"));
+            other.bean(ExpiringByKey.class).nanos.set(Duration.ofHours(2).toNanos());
+            cache.get("slow", () -> {
+                CompletableFuture.runAsync(() -> other.commit(() -> cache.evict("slow")), Thread::startVirtualThread)
+                        .join();
+                return "old";
+            });
+
+            assertThat(cache.get("live", () -> "new")).isEqualTo("new");
+            assertThat(cache.get("archived", () -> "new")).isEqualTo("old");
+            assertThat(cache.get("slow", () -> "new")).isEqualTo("new");
+            assertThat(depth(cache, 50)).isEqualTo(50);
+        }
+    }
+
+    static class ResolverBean implements CachingConfigurer {
+
+        @Autowired
+        private BeanFactory beans;
+
+        @Bean
+        CacheResolver resolver(CaffeineCacheManager caches) {
+            return new SimpleCacheResolver(caches);
+        }
+
+        @Override
+        public CacheResolver cacheResolver() {
+            return beans.getBean(CacheResolver.class);
+        }
+    }
+
+    @Test
+    void resolverBeanRecordsAnAsynchronousEvictionOnce() {
+        try (RunningService other = new RunningService(List.of(Items.class, Caches.class, ResolverBean.class), NAMES)) {
+            other.commit(() -> {
+                assertThat(other.bean(Items.class).evictAfter(id, new CompletableFuture<>()))
+                        .isNotDone();
+                assertThat(other.actions()).hasSize(1);
+            });
+        }
     }
 }

@@ -55,4 +55,17 @@ class CallbackTenantTest {
             assertThat(seen.poll(1, TimeUnit.MINUTES)).isEqualTo("acme");
         }
     }
+
+    @Test
+    void calledServiceThatSelectsASchemaMayHaveCallbacksThatNeedNoTenant() throws InterruptedException {
+        try (RunningService service = new RunningService(List.of())) {
+            service.call(() -> service.work().shopBranch(() -> {
+                        service.shop().execute("SET SCHEMA PUBLIC");
+                        write(service);
+                    }))
+                    .commit();
+
+            assertThat(seen.poll(1, TimeUnit.MINUTES)).isNotNull();
+        }
+    }
 }

@@ -4,34 +4,25 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.assent.launcher.RedisServer;
 import io.assent.protocol.SystemTest;
 import io.lettuce.core.ReadFrom;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.aopalliance.intercept.MethodInterceptor;
-import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -40,7 +31,6 @@ import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.boot.cache.metrics.CacheMeterBinderProvider;
 import org.springframework.boot.cache.metrics.CacheMetricsRegistrar;
 import org.springframework.boot.cache.metrics.RedisCacheMeterBinderProvider;
-import org.springframework.cache.Cache;
 import org.springframework.cache.CacheManager;
 import org.springframework.cache.annotation.Cacheable;
 import org.springframework.cache.annotation.CachingConfigurer;
@@ -49,7 +39,6 @@ import org.springframework.cache.caffeine.CaffeineCacheManager;
 import org.springframework.cache.interceptor.CacheResolver;
 import org.springframework.cache.support.CompositeCacheManager;
 import org.springframework.cache.support.NoOpCacheManager;
-import org.springframework.context.annotation.Bean;
 import org.springframework.data.redis.cache.RedisCacheConfiguration;
 import org.springframework.data.redis.cache.RedisCacheManager;
 import org.springframework.data.redis.cache.RedisCacheWriter;
@@ -62,41 +51,7 @@ import org.springframework.data.redis.serializer.RedisSerializationContext.Seria
 /** Tests consistent caches with the settings and decorators that applications give to Redis. */
 @SystemTest
 @Tag("R9")
-class RedisSettingsTest {
-
-    private static final String LISTED = "assent.cache.names=items";
-    private static final RedisCacheConfiguration DEFAULTS = defaults();
-
-    @AutoClose("kill")
-    private static RedisServer redis;
-
-    @AutoClose("destroy")
-    private static LettuceConnectionFactory connections;
-
-    /** The cache manager of the next service. */
-    private static CacheManager manager;
-
-    private final String key = UUID.randomUUID().toString();
-
-    static class Caches {
-
-        @Bean
-        CacheManager caches() {
-            return manager;
-        }
-    }
-
-    /** A key that is masked in logs, and whose converter ignores spaces. */
-    record Card(String number) {
-        @Override
-        public String toString() {
-            return "*".repeat(number.length());
-        }
-
-        String digits() {
-            return number.replace(" ", "");
-        }
-    }
+class RedisSettingsTest extends RedisFixture {
 
     static class Conditional {
 
@@ -129,34 +84,6 @@ class RedisSettingsTest {
         }
     }
 
-    @BeforeAll
-    static void startRedis(@TempDir Path directory) {
-        assumeTrue(RedisServer.isInstalled(), "skipped: needs the Debian package redis-server");
-        redis = new RedisServer(directory);
-        redis.start();
-        connections = new LettuceConnectionFactory("127.0.0.1", redis.port());
-        connections.start();
-    }
-
-    private static RedisCacheConfiguration defaults() {
-        return RedisCacheConfiguration.defaultCacheConfig().entryTtl(Duration.ofHours(1));
-    }
-
-    private static RedisCacheManager.RedisCacheManagerBuilder with(RedisCacheConfiguration settings) {
-        return RedisCacheManager.builder(RedisCacheWriter.create(connections, writer -> writer.immediateWrites()))
-                .cacheDefaults(settings);
-    }
-
-    private static RunningService start(CacheManager caches, Class<?>... more) {
-        manager = caches;
-        return new RunningService(
-                Stream.concat(Stream.of(Caches.class), Stream.of(more)).toList(), LISTED);
-    }
-
-    private static Cache items(RunningService service) {
-        return service.bean(CacheManager.class).getCache("items");
-    }
-
     static Stream<CacheManager> managersByTenant() {
         RedisCacheManager shared = with(DEFAULTS).build();
         return Stream.of(
@@ -174,19 +101,6 @@ class RedisSettingsTest {
         CaffeineCacheManager caches = new CaffeineCacheManager();
         caches.setCacheSpecification("maximumSize=100");
         return caches;
-    }
-
-    private record ByTenant(CacheManager shared) implements CacheManager {
-
-        @Override
-        public Cache getCache(String name) {
-            return shared.getCache(Objects.requireNonNull(Tenant.current(), "No tenant") + "-" + name);
-        }
-
-        @Override
-        public Collection<String> getCacheNames() {
-            return List.of();
-        }
     }
 
     @ParameterizedTest

@@ -5,6 +5,7 @@ import java.util.Iterator;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -95,11 +96,11 @@ public final class CallerContext {
                 .runWith(next.getValue().asString(), () -> bind(values, call));
     }
 
-    /** Returns a task that runs with this thread's present values, later and on any thread. */
-    public Runnable carry(Runnable task) {
+    /** Returns an executor that runs each task synchronously, with the values that this thread has now. */
+    public Executor carry() {
         String stored = captureIfAvailable();
         Thread caller = Thread.currentThread();
-        return () -> {
+        return task -> {
             if (Thread.currentThread() != caller) {
                 runWith(stored, task);
             } else if (stored.equals(captureIfAvailable())) {

@@ -8,7 +8,6 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ListableBeanFactory;
@@ -27,7 +26,7 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 import org.springframework.util.StringUtils;
 
-/** Fails the startup if a configured cache would grow without a limit, never be filled, or miss an invalidation. */
+/** Rejects a configured cache that would grow without a limit, never be filled, or miss an invalidation. */
 public final class CacheChecks implements SmartInitializingSingleton {
 
     private static final Logger LOG = LoggerFactory.getLogger(CacheChecks.class);
@@ -37,28 +36,22 @@ public final class CacheChecks implements SmartInitializingSingleton {
 
     private final Set<String> names;
     private final ListableBeanFactory beans;
-    private final boolean active;
     private final CacheOperationSource operations = new AnnotationCacheOperationSource(false);
 
-    /**
-     * Creates the checks for the caches with these names.
-     *
-     * @param active whether the SDK is active, so that the settings of the caches matter
-     */
-    public CacheChecks(Set<String> names, ListableBeanFactory beans, boolean active) {
+    /** Creates the checks for the caches with these names. */
+    public CacheChecks(Set<String> names, ListableBeanFactory beans) {
         this.names = Set.copyOf(names);
         this.beans = beans;
-        this.active = active;
     }
 
     @Override
     public void afterSingletonsInstantiated() {
-        names.forEach(this::checkCacheIfAvailable);
+        names.forEach(this::requireCache);
         for (CacheAspectSupport aspect :
                 beans.getBeansOfType(CacheAspectSupport.class).values()) {
             aspect.afterSingletonsInstantiated(); // Creates the default resolver, unless that has happened.
             CacheResolver configured = aspect.getCacheResolver(); // A CachingConfigurer's need not be a bean.
-            if (configured != null) {
+            if (configured != null && !CheckedCacheResolver.isChecked(configured)) {
                 aspect.setCacheResolver(new CheckedCacheResolver(configured, names));
             }
         }
@@ -70,40 +63,53 @@ public final class CacheChecks implements SmartInitializingSingleton {
         }
     }
 
-    private void checkCacheIfAvailable(String name) {
-        try {
-            checkCache(name);
-        } catch (StartupRefusedException e) {
-            throw e;
-        } catch (RuntimeException e) {
-            LOG.warn(
-                    "Unable to check a cache at startup, probably because it needs a tenant. Ensure that its entries"
-                            + " expire and are not read from a replica: cache={} cause={}",
-                    name,
-                    e.toString());
+    private void requireCache(String name) {
+        boolean found = false;
+        for (CacheManager manager : beans.getBeansOfType(CacheManager.class).values()) {
+            found |= mayProvide(manager, name);
         }
-    }
-
-    private void checkCache(String name) {
-        List<VersionedCache> caches = beans.getBeansOfType(CacheManager.class).values().stream()
-                .flatMap(manager ->
-                        manager.getCache(name) instanceof VersionedCache cache ? Stream.of(cache) : Stream.empty())
-                .toList();
-        if (caches.isEmpty()) {
+        if (!found) {
             throw unusable(
                     name,
                     "no cache manager has it",
                     "Add @EnableCaching and spring-boot-starter-cache, and check the names in assent.cache.names.");
         }
-        if (active) {
-            caches.forEach(CacheChecks::checkPair);
-            caches.stream()
-                    .map(VersionedCache::versions)
-                    .forEach(versions -> versions.provider().checkForVersions(versions.cache()));
+    }
+
+    /** Obtains the cache, which checks its settings. */
+    private static boolean mayProvide(CacheManager manager, String name) {
+        try {
+            VersionedCache cache = TypedCache.unwrap(manager.getCache(name));
+            if (cache != null
+                    && CAFFEINE
+                    && Caffeine.hasExpiry(cache.values())
+                    && CacheProvider.of(cache.values()) == CacheProvider.UNKNOWN) {
+                LOG.warn(
+                        "The Expiry of a decorated cache receives the SDK's keys. Remove the decorator, or let the"
+                                + " Expiry depend only on the value: cache={}",
+                        name);
+            }
+            return cache != null;
+        } catch (RuntimeException e) {
+            if (e.getCause() instanceof StartupRefusedException refusal) {
+                throw refusal;
+            }
+            LOG.info(
+                    "A cache is unavailable at startup, and is checked on first use: cache={} cause={}",
+                    name,
+                    e.toString());
+            return true;
         }
-        for (Cache cache : caches.stream()
-                .flatMap(both -> Stream.of(both.values(), both.versions().cache()))
-                .toList()) {
+    }
+
+    /** Checks a cache before its first use. */
+    static void checkSettings(VersionedCache listed, boolean active) {
+        Versions versions = listed.versions();
+        if (active) {
+            checkPair(listed);
+            versions.provider().checkForVersions(versions.cache());
+        }
+        for (Cache cache : List.of(listed.values(), versions.cache())) {
             if (CAFFEINE && Caffeine.hasLoader(cache)) {
                 throw unusable(
                         cache.getName(),
@@ -128,12 +134,6 @@ public final class CacheChecks implements SmartInitializingSingleton {
                     cache.getName(),
                     "its versions are in another store, so other instances would miss its invalidations",
                     "Declare the cache \"" + versions.cache().getName() + "\" in the same cache manager.");
-        }
-        if (CAFFEINE && Caffeine.hasExpiry(cache.values())) {
-            LOG.warn(
-                    "The Expiry of a listed cache receives the SDK's keys. It must depend only on the value or on"
-                            + " the key's toString: cache={}",
-                    cache.getName());
         }
     }
 

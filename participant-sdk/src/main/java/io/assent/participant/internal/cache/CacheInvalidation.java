@@ -2,6 +2,7 @@ package io.assent.participant.internal.cache;
 
 import io.assent.participant.action.ActionHandler;
 import io.assent.participant.internal.action.CallerContext;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -23,8 +24,13 @@ public final class CacheInvalidation implements ActionHandler<CacheInvalidation.
      *
      * @param manager the bean name of the cache manager
      * @param key the text of the key, or null for all entries
+     * @param prefix the key prefix of the versions in the evicting release, or null if it is unknown
      */
-    record Entry(String manager, String cache, @Nullable String key) {}
+    record Entry(
+            String manager,
+            String cache,
+            @Nullable String key,
+            @Nullable String prefix) {}
 
     private final ListableBeanFactory beans;
 
@@ -57,9 +63,10 @@ public final class CacheInvalidation implements ActionHandler<CacheInvalidation.
 
     private boolean holdsOnOtherThread(Entry entry, Predicate<Versions> test) {
         AtomicBoolean holds = new AtomicBoolean();
-        new CallerContext(beans)
-                .rehearse(
-                        () -> holds.set(cacheOf(entry) instanceof VersionedCache other && test.test(other.versions())));
+        new CallerContext(beans).rehearse(() -> {
+            VersionedCache other = TypedCache.unwrap(cacheOf(entry));
+            holds.set(other != null && test.test(other.versions()));
+        });
         return holds.get();
     }
 
@@ -97,9 +104,13 @@ public final class CacheInvalidation implements ActionHandler<CacheInvalidation.
     }
 
     private static void invalidate(@Nullable Cache cache, Entry entry) {
-        if (cache instanceof VersionedCache versioned) {
+        VersionedCache versioned = TypedCache.unwrap(cache);
+        if (versioned != null) {
             versioned.versions().requireAvailable();
             versioned.versions().remove(entry.key());
+            Optional.ofNullable(entry.prefix())
+                    .flatMap(versioned.versions().provider()::withPrefix)
+                    .ifPresent(ofOtherRelease -> new Versions(ofOtherRelease).remove(entry.key()));
             versioned.versions().requireAvailable();
         } else if (cache != null) {
             cache.invalidate(); // This instance no longer lists the cache, but others may.

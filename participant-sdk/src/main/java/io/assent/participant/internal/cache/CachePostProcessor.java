@@ -9,6 +9,7 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.jspecify.annotations.Nullable;
@@ -20,6 +21,7 @@ import org.springframework.cache.CacheManager;
 import org.springframework.cache.interceptor.CacheOperationInvocationContext;
 import org.springframework.cache.interceptor.CacheResolver;
 import org.springframework.util.ClassUtils;
+import org.springframework.util.ConcurrentLruCache;
 import org.springframework.util.function.SingletonSupplier;
 
 /** Makes every {@link CacheManager} bean return a {@link VersionedCache} for the configured names. */
@@ -28,13 +30,30 @@ public final class CachePostProcessor implements BeanPostProcessor {
     /** Follows the name of a cache in the name of its companion. */
     private static final String VERSIONS_SUFFIX = "-versions";
 
+    /** Further caches are assembled and checked again when they are used. */
+    private static final int MAX_RETAINED_CACHES = 4_096;
+
+    private record Parts(
+            String manager,
+            String name,
+            Cache values,
+            @Nullable Cache versions) {}
+
+    private final ConcurrentLruCache<Parts, Cache> listed =
+            new ConcurrentLruCache<>(MAX_RETAINED_CACHES, this::assemble);
+    private final boolean active;
     private final Set<String> names;
     private final CallerContext context;
     private final Supplier<ActionRunner> actions;
     private final Supplier<CacheInvalidation> handler;
 
-    /** Creates the post-processor. It looks up the other beans on first use. */
-    public CachePostProcessor(Set<String> names, ListableBeanFactory beans) {
+    /**
+     * Creates the post-processor. It looks up the other beans on first use.
+     *
+     * @param active whether the SDK is active, so that the settings of the caches matter
+     */
+    public CachePostProcessor(Set<String> names, ListableBeanFactory beans, boolean active) {
+        this.active = active;
         this.context = new CallerContext(beans);
         this.names = Set.copyOf(names);
         this.actions = SingletonSupplier.of(() -> beans.getBean(ActionRunner.class));
@@ -44,7 +63,7 @@ public final class CachePostProcessor implements BeanPostProcessor {
     @Override
     public Object postProcessAfterInitialization(Object bean, String beanName) {
         if (bean instanceof CacheResolver resolver && !(bean instanceof CacheManager)) {
-            return checked(resolver);
+            return CheckedCacheResolver.isChecked(resolver) ? resolver : checked(resolver);
         }
         if (!(bean instanceof CacheManager manager)) {
             return bean;
@@ -68,12 +87,8 @@ public final class CachePostProcessor implements BeanPostProcessor {
     private Object checked(CacheResolver resolver) {
         Method resolve =
                 ClassUtils.getMethod(resolver.getClass(), "resolveCaches", CacheOperationInvocationContext.class);
-        CacheResolver checked = new CheckedCacheResolver(resolver, names);
         ProxyFactory proxy = proxyOf(resolver, resolve);
-        proxy.addAdvice((MethodInterceptor) call -> call.getMethod().getName().equals(resolve.getName())
-                        && call.getArguments()[0] instanceof CacheOperationInvocationContext<?> invocation
-                ? checked.resolveCaches(invocation)
-                : call.proceed());
+        proxy.addAdvice(new CheckedCacheResolver(resolver, names));
         return proxy.getProxy(CachePostProcessor.class.getClassLoader());
     }
 
@@ -85,17 +100,39 @@ public final class CachePostProcessor implements BeanPostProcessor {
 
     private @Nullable Cache versioned(CacheManager manager, String managerName, String name) {
         Cache values = manager.getCache(name);
-        if (values == null || values instanceof VersionedCache) {
+        if (values == null || TypedCache.unwrap(values) != null) {
             return values;
         }
-        Cache versions = manager.getCache(name + VERSIONS_SUFFIX);
-        if (versions == null) {
-            throw new StartupRefusedException(
-                    "Unable to use the cache \"" + name + "\": its cache manager has no cache \"" + name
-                            + VERSIONS_SUFFIX + "\".",
-                    "Add that name to spring.cache.cache-names, or to the caches of \"" + managerName + "\".");
+        try {
+            return listed.get(new Parts(managerName, name, values, manager.getCache(name + VERSIONS_SUFFIX)));
+        } catch (StartupRefusedException e) {
+            // A tenant's cache is first used after the startup, when nothing else would show the remedy.
+            throw new IllegalStateException(e.getMessage() + " " + e.action(), e);
         }
-        return new VersionedCache(values, versions, new VersionedCache.Invalidations() {
+    }
+
+    private Cache assemble(Parts parts) {
+        Cache versions = parts.versions();
+        if (versions == null) {
+            throw CacheChecks.unusable(
+                    parts.name(),
+                    "its cache manager has no cache \"" + parts.name() + VERSIONS_SUFFIX + "\"",
+                    "Add that name to spring.cache.cache-names, or to the caches of \"" + parts.manager() + "\".");
+        }
+        // The cache may decorate a listed one, which withholds its native cache from a transaction.
+        TransactionContext.Scope suspended = TransactionContext.suspend();
+        try {
+            VersionedCache cache =
+                    new VersionedCache(parts.values(), versions, invalidations(parts.manager(), parts.name()));
+            CacheChecks.checkSettings(cache, active);
+            return TypedCache.of(cache);
+        } finally {
+            suspended.close();
+        }
+    }
+
+    private VersionedCache.Invalidations invalidations(String managerName, String name) {
+        return new VersionedCache.Invalidations() {
             @Override
             public boolean isInDistributedTransaction() {
                 return TransactionContext.current() != null
@@ -104,8 +141,8 @@ public final class CachePostProcessor implements BeanPostProcessor {
             }
 
             @Override
-            public Runnable carry(Runnable task) {
-                return context.carry(task);
+            public Executor carry() {
+                return context.carry();
             }
 
             @Override
@@ -113,9 +150,13 @@ public final class CachePostProcessor implements BeanPostProcessor {
                 ((JournaledActions) actions.get())
                         .runInChangedBranches(
                                 handler.get(),
-                                new CacheInvalidation.Entry(managerName, name, key),
+                                new CacheInvalidation.Entry(
+                                        managerName,
+                                        name,
+                                        key,
+                                        own.provider().prefix().orElse(null)),
                                 entry -> handler.get().requireReachable(own, entry));
             }
-        });
+        };
     }
 }

@@ -1,6 +1,5 @@
 package io.assent.participant.internal.cache;
 
-import io.assent.participant.TransactionContext;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -18,19 +17,9 @@ interface CacheProvider {
             "org.springframework.data.redis.cache.RedisCache", CacheProvider.class.getClassLoader());
 
     static CacheProvider of(Cache cache) {
-        // The cache may decorate a listed one, which withholds its native cache from a transaction.
-        TransactionContext.Scope suspended = TransactionContext.suspend();
-        try {
-            return identify(cache);
-        } finally {
-            suspended.close();
-        }
-    }
-
-    private static CacheProvider identify(Cache cache) {
         if (cache.getClass().getName().startsWith("org.springframework.cache.")
                 && cache.getNativeCache().getClass().getName().startsWith("com.github.benmanes.caffeine.")) {
-            return new CaffeineProvider();
+            return new CaffeineProvider(cache.getNativeCache());
         }
         return HAS_REDIS ? RedisProvider.of(cache) : UNKNOWN;
     }
@@ -55,6 +44,16 @@ interface CacheProvider {
      * them elsewhere or evict them asynchronously.
      */
     default Optional<Object> location() {
+        return Optional.empty();
+    }
+
+    /** Returns the prefix of this thread's keys, if it is known. */
+    default Optional<String> prefix() {
+        return Optional.empty();
+    }
+
+    /** Returns the cache with another prefix on the same server, or nothing if that is this cache's own prefix. */
+    default Optional<Cache> withPrefix(String prefix) {
         return Optional.empty();
     }
 

@@ -2,14 +2,17 @@ package io.assent.participant.internal.cache;
 
 import io.assent.participant.TransactionContext;
 import java.lang.reflect.Method;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Future;
+import java.util.stream.Stream;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
+import org.springframework.aop.framework.Advised;
 import org.springframework.cache.Cache;
 import org.springframework.cache.interceptor.BasicOperation;
 import org.springframework.cache.interceptor.CacheEvictOperation;
@@ -19,15 +22,28 @@ import org.springframework.cache.interceptor.CacheResolver;
 import org.springframework.cache.support.NoOpCache;
 import org.springframework.core.KotlinDetector;
 import org.springframework.core.ReactiveAdapterRegistry;
-import org.springframework.util.ReflectionUtils;
 
 /**
  * Rejects a resolver of the application that replaces a listed cache with one that the SDK does not invalidate. It also
  * records the evictions of asynchronous methods, because only a resolver sees their calls on the transaction's thread.
  */
-record CheckedCacheResolver(CacheResolver resolver, Set<String> names) implements CacheResolver {
+record CheckedCacheResolver(CacheResolver resolver, Set<String> names) implements CacheResolver, MethodInterceptor {
 
-    private static final int MAX_DECORATORS = 5;
+    /** Returns whether a resolver is an instance of this class, or a proxy that has one as its advice. */
+    static boolean isChecked(CacheResolver resolver) {
+        return resolver instanceof CheckedCacheResolver
+                || (resolver instanceof Advised proxy
+                        && Stream.of(proxy.getAdvisors())
+                                .anyMatch(advisor -> advisor.getAdvice() instanceof CheckedCacheResolver));
+    }
+
+    @Override
+    public @Nullable Object invoke(MethodInvocation call) throws Throwable {
+        return call.getMethod().getName().equals("resolveCaches")
+                        && call.getArguments()[0] instanceof CacheOperationInvocationContext<?> invocation
+                ? resolveCaches(invocation)
+                : call.proceed();
+    }
 
     @Override
     public Collection<? extends Cache> resolveCaches(CacheOperationInvocationContext<?> invocation) {
@@ -36,7 +52,7 @@ record CheckedCacheResolver(CacheResolver resolver, Set<String> names) implement
                 .filter(names::contains)
                 .count();
         List<String> others = caches.stream()
-                .filter(cache -> !isConsistent(cache, MAX_DECORATORS))
+                .filter(cache -> (listed > 0 || names.contains(cache.getName())) && !isConsistent(cache))
                 .map(Cache::getName)
                 .toList();
         if (!Collections.disjoint(others, names) || (!others.isEmpty() && caches.size() - others.size() < listed)) {
@@ -48,7 +64,7 @@ record CheckedCacheResolver(CacheResolver resolver, Set<String> names) implement
         }
         if (TransactionContext.current() != null && evictsLater(invocation.getOperation(), invocation.getMethod())) {
             // The key is unknown here, and the thread that completes the result has no transaction.
-            caches.stream().filter(cache -> isConsistent(cache, MAX_DECORATORS)).forEach(Cache::clear);
+            caches.stream().filter(CheckedCacheResolver::isConsistent).forEach(Cache::clear);
         }
         return caches;
     }
@@ -64,18 +80,8 @@ record CheckedCacheResolver(CacheResolver resolver, Set<String> names) implement
                         || ReactiveAdapterRegistry.getSharedInstance().getAdapter(method.getReturnType()) != null);
     }
 
-    /** Looks into the fields of a decorator, because Spring's interface cannot unwrap one. */
-    private static boolean isConsistent(Cache cache, int depth) {
-        if (cache instanceof VersionedCache || cache instanceof NoOpCache) {
-            return true;
-        }
-        List<@Nullable Object> delegates = new ArrayList<>();
-        ReflectionUtils.doWithFields(
-                cache.getClass(),
-                field -> delegates.add(field.get(cache)),
-                field -> field.getType() == Cache.class && field.trySetAccessible());
-        return depth > 0
-                && delegates.stream()
-                        .anyMatch(delegate -> delegate instanceof Cache inner && isConsistent(inner, depth - 1));
+    private static boolean isConsistent(Cache cache) {
+        return Decorators.layersOf(cache)
+                .anyMatch(layer -> TypedCache.unwrap(layer) != null || layer instanceof NoOpCache);
     }
 }

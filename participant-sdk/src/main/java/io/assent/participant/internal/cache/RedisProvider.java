@@ -22,6 +22,7 @@ import org.springframework.data.redis.cache.BatchStrategies;
 import org.springframework.data.redis.cache.FixedDurationTtlFunction;
 import org.springframework.data.redis.cache.RedisCache;
 import org.springframework.data.redis.cache.RedisCacheConfiguration;
+import org.springframework.data.redis.cache.RedisCacheManager;
 import org.springframework.data.redis.cache.RedisCacheWriter;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 import org.springframework.data.redis.serializer.RedisSerializationContext.SerializationPair;
@@ -31,23 +32,56 @@ import org.springframework.data.redis.util.ByteUtils;
  * A cache of Spring Data Redis. This class is loaded only if that library is present.
  *
  * @param redis the cache itself, or null if a decorator of the application hides it
+ * @param decorated the cache itself or the one behind its decorators, or null if that cannot be found
  */
-record RedisProvider(RedisCacheWriter writer, @Nullable RedisCache redis) implements CacheProvider {
+record RedisProvider(
+        RedisCacheWriter writer,
+        @Nullable RedisCache redis,
+        @Nullable RedisCache decorated) implements CacheProvider {
 
     private static final int SCAN_BATCH_SIZE = 1_000;
     private static final Pattern WILDCARD = Pattern.compile("[*?\\[\\]\\\\]");
 
+    /** The text of all keys whose converter is unknown. Any two of them may denote the same entry. */
+    private static final String ANY_KEY = "assent-any-key";
+
     static CacheProvider of(Cache cache) {
         Cache target = cache instanceof TransactionAwareCacheDecorator decorator ? decorator.getTargetCache() : cache;
-        return target.getNativeCache() instanceof RedisCacheWriter writer
-                ? new RedisProvider(writer, target instanceof RedisCache redis ? redis : null)
-                : UNKNOWN;
+        if (!(target.getNativeCache() instanceof RedisCacheWriter writer)) {
+            return UNKNOWN;
+        }
+        return new RedisProvider(
+                writer,
+                target instanceof RedisCache redis && TypedCache.unwrap(target) == null ? redis : null,
+                Decorators.layersOf(target)
+                        .filter(RedisCache.class::isInstance)
+                        .map(RedisCache.class::cast)
+                        .findFirst()
+                        .orElse(null));
+    }
+
+    @Override
+    public Optional<String> prefix() {
+        return Optional.ofNullable(decorated).map(RedisProvider::prefixOf).filter(prefix -> !prefix.isEmpty());
+    }
+
+    @Override
+    public Optional<Cache> withPrefix(String prefix) {
+        return Optional.ofNullable(decorated)
+                .filter(cache -> !prefixOf(cache).equals(prefix))
+                .map(cache -> new RedisCacheManager(
+                                writer, cache.getCacheConfiguration().computePrefixWith(name -> prefix))
+                        .getCache(cache.getName()));
     }
 
     @Override
     public Optional<String> convert(Object key) {
+        if (decorated == null) {
+            boolean plain = key instanceof String || key instanceof Number || key instanceof UUID;
+            return plain ? Optional.empty() : Optional.of(ANY_KEY);
+        }
         try {
-            return settings()
+            return Optional.of(decorated.getCacheConfiguration())
                     .map(RedisCacheConfiguration::getConversionService)
                     .filter(service -> service.canConvert(key.getClass(), String.class))
                     .map(service -> service.convert(key, String.class));

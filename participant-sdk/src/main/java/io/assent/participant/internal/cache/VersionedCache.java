@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
@@ -53,8 +54,8 @@ final class VersionedCache implements Cache {
         /** Removes a version, or all if the key is null, after the distributed transaction has ended. */
         void record(Versions versions, @Nullable String key);
 
-        /** Returns a task that later runs for the present tenant. */
-        Runnable carry(Runnable task);
+        /** Returns an executor that later runs a task for the present tenant. */
+        Executor carry();
     }
 
     private final Cache values;
@@ -84,12 +85,16 @@ final class VersionedCache implements Cache {
 
     @Override
     public Object getNativeCache() {
+        requireNativeAccess();
+        return values.getNativeCache();
+    }
+
+    void requireNativeAccess() {
         if (invalidations.isInDistributedTransaction()) {
             throw new IllegalTransactionStateException("The native cache of \"" + getName() + "\" is unavailable in a"
                     + " distributed transaction, because an eviction there would not wait for the commit. Evict"
                     + " each key through the Cache, or use allEntries = true.");
         }
-        return values.getNativeCache();
     }
 
     @Override
@@ -114,7 +119,7 @@ final class VersionedCache implements Cache {
         ValueWrapper cached = get(key);
         try {
             if (nested != null && mayFill()) {
-                Object versioned = versioned(key);
+                Object versioned = List.of(versionOf(key), key);
                 if (!nested.containsKey(versioned)) {
                     nested.put(versioned, loader.call());
                 }
@@ -196,7 +201,11 @@ final class VersionedCache implements Cache {
     }
 
     private Object versioned(Object key) {
-        return provider.valueKey(texts(key).stream().map(versions::obtain).collect(Collectors.joining()), key);
+        return provider.valueKey(versionOf(key), key);
+    }
+
+    private String versionOf(Object key) {
+        return texts(key).stream().map(versions::obtain).collect(Collectors.joining());
     }
 
     @Override
@@ -229,11 +238,11 @@ final class VersionedCache implements Cache {
         // Another thread can load the old value again until a local transaction has committed.
         if (TransactionSynchronizationManager.isActualTransactionActive()
                 && TransactionSynchronizationManager.isSynchronizationActive()) {
-            Runnable removal = invalidations.carry(() -> versions.remove(key));
+            Executor forTenant = invalidations.carry();
             TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
                 @Override
                 public void afterCompletion(int status) {
-                    removal.run();
+                    forTenant.execute(() -> versions.remove(key));
                 }
             });
         }

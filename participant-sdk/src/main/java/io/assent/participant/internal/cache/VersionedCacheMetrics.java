@@ -21,7 +21,8 @@ public final class VersionedCacheMetrics implements CacheMeterBinderProvider<Cac
 
     @Override
     public @Nullable MeterBinder getMeterBinder(Cache cache, Iterable<Tag> tags) {
-        if (!(cache instanceof VersionedCache versioned)) {
+        VersionedCache versioned = TypedCache.unwrap(cache);
+        if (versioned == null) {
             return null;
         }
         return registry -> new CacheMetricsRegistrar(

@@ -4,16 +4,14 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.core.task.TaskDecorator;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionSynchronizationUtils;
@@ -52,16 +50,10 @@ final class UnitCallbacks implements TransactionSynchronization {
     }
 
     /** Captures this thread's values, if the application has declared how to carry them. */
-    void carryThreadValues(Optional<TaskDecorator> carrier, boolean selectedData) {
+    void carryThreadValues(Optional<Supplier<Executor>> carrier, boolean selectedData) {
         mayLoseTenant = selectedData && carrier.isEmpty();
         if (!callbacks.isEmpty() && carrier.isPresent()) {
-            AtomicReference<Runnable> due = new AtomicReference<>(() -> {});
-            Runnable carried = carrier.get()
-                    .decorate(() -> Objects.requireNonNull(due.get()).run());
-            withThreadValues = callback -> {
-                due.set(callback);
-                carried.run();
-            };
+            withThreadValues = carrier.get().get();
         }
     }
 

@@ -7,8 +7,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.springframework.core.task.TaskDecorator;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionExecution;
@@ -250,7 +251,7 @@ final class UnitOfWork implements LiveBranch.Unit {
     }
 
     /** Ensures that the callbacks can run after the outcome. Only a branch learns it if a response is lost. */
-    void prepareCallbacks(Optional<TaskDecorator> carrier) {
+    void prepareCallbacks(Optional<Supplier<Executor>> carrier) {
         callbacks.carryThreadValues(carrier, access.hasSelectedData());
         if (!context.isInitiated()) {
             callbacks.requireAnyThread();

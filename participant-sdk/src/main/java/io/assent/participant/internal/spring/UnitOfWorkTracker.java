@@ -11,10 +11,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.springframework.core.task.TaskDecorator;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionExecution;
@@ -74,20 +74,26 @@ public final class UnitOfWorkTracker {
 
     private final Supplier<OwnParticipants> participants;
 
-    private final Supplier<Optional<TaskDecorator>> contextCarrier;
+    private final Supplier<Optional<Supplier<Executor>>> contextCarrier;
 
     /**
      * Creates an instance for one service.
      *
      * @param contextCarrier carries a thread's values, such as the tenant, to its after-commit callbacks
      */
-    public UnitOfWorkTracker(Supplier<OwnParticipants> participants, Supplier<Optional<TaskDecorator>> contextCarrier) {
+    public UnitOfWorkTracker(
+            Supplier<OwnParticipants> participants, Supplier<Optional<Supplier<Executor>>> contextCarrier) {
         this.participants = participants;
         this.contextCarrier = contextCarrier;
     }
 
-    Optional<TaskDecorator> contextCarrier() {
+    Optional<Supplier<Executor>> contextCarrier() {
         return contextCarrier.get();
+    }
+
+    /** Returns the access of this thread's active unit to its branch. */
+    public Optional<BranchAccess> activeAccess() {
+        return active().map(UnitOfWork::access);
     }
 
     OwnParticipants participants() {

@@ -1,0 +1,97 @@
+package io.assent.participant.internal.cache;
+
+import java.lang.reflect.Method;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.cache.Cache;
+import org.springframework.cache.caffeine.CaffeineCache;
+import org.springframework.cache.transaction.TransactionAwareCacheDecorator;
+import org.springframework.cglib.proxy.Enhancer;
+import org.springframework.cglib.proxy.Factory;
+import org.springframework.cglib.proxy.MethodInterceptor;
+import org.springframework.cglib.proxy.MethodProxy;
+import org.springframework.data.redis.cache.RedisCache;
+import org.springframework.data.redis.cache.RedisCacheConfiguration;
+import org.springframework.data.redis.cache.RedisCacheWriter;
+import org.springframework.util.ClassUtils;
+
+/**
+ * Gives a listed cache the Spring class of the cache that it replaces. Application code that tests for that class would
+ * otherwise skip its eviction. An AOP proxy does not suffice, because these classes have final methods that read
+ * fields.
+ */
+record TypedCache(VersionedCache versioned) implements MethodInterceptor {
+
+    private static final boolean HAS_CONTEXT_SUPPORT = ClassUtils.isPresent(
+            "org.springframework.cache.transaction.TransactionAwareCacheDecorator", TypedCache.class.getClassLoader());
+
+    private static final Map<List<Object>, Method> OPERATIONS =
+            Stream.of(Cache.class.getMethods()).collect(Collectors.toMap(TypedCache::signatureOf, method -> method));
+
+    /** Returns the cache that the application receives. */
+    static Cache of(VersionedCache versioned) {
+        return new TypedCache(versioned).imitate(versioned.values());
+    }
+
+    /** Returns the versioned cache for a result of {@link #of}, and null for any other cache. */
+    static @Nullable VersionedCache unwrap(@Nullable Cache cache) {
+        if (cache instanceof Factory subclass && subclass.getCallback(0) instanceof TypedCache typed) {
+            return typed.versioned();
+        }
+        return cache instanceof VersionedCache plain ? plain : null;
+    }
+
+    private Cache imitate(Cache original) {
+        if (HAS_CONTEXT_SUPPORT && original instanceof TransactionAwareCacheDecorator decorator) {
+            return subclass(
+                    TransactionAwareCacheDecorator.class,
+                    new Class<?>[] {Cache.class},
+                    imitate(decorator.getTargetCache()));
+        }
+        if (HAS_CONTEXT_SUPPORT && original instanceof CaffeineCache caffeine) {
+            return subclass(
+                    CaffeineCache.class,
+                    new Class<?>[] {String.class, com.github.benmanes.caffeine.cache.Cache.class, boolean.class},
+                    caffeine.getName(),
+                    CaffeineProvider.guard(caffeine.getNativeCache(), versioned),
+                    caffeine.isAllowNullValues());
+        }
+        if (CacheProvider.HAS_REDIS && original instanceof RedisCache redis) {
+            return subclass(
+                    RedisCache.class,
+                    new Class<?>[] {String.class, RedisCacheWriter.class, RedisCacheConfiguration.class},
+                    redis.getName(),
+                    redis.getNativeCache(),
+                    redis.getCacheConfiguration());
+        }
+        return versioned;
+    }
+
+    private Cache subclass(Class<?> type, Class<?>[] parameters, Object... arguments) {
+        Enhancer enhancer = new Enhancer();
+        enhancer.setSuperclass(type);
+        enhancer.setCallback(this);
+        return (Cache) enhancer.create(parameters, arguments);
+    }
+
+    @Override
+    public @Nullable Object intercept(Object cache, Method method, Object[] arguments, MethodProxy inherited)
+            throws Throwable {
+        if (method.getName().equals("clear")) {
+            versioned.clear(); // This includes Redis's variant with a pattern, which need not match the versions.
+            return null;
+        }
+        Method operation = OPERATIONS.get(signatureOf(method));
+        return operation == null
+                ? inherited.invokeSuper(cache, arguments)
+                : AopUtils.invokeJoinpointUsingReflection(versioned, operation, arguments);
+    }
+
+    private static List<Object> signatureOf(Method method) {
+        return List.of(method.getName(), List.of(method.getParameterTypes()));
+    }
+}
