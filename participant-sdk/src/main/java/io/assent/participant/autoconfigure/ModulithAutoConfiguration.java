@@ -1,6 +1,8 @@
 package io.assent.participant.autoconfigure;
 
+import io.assent.participant.internal.event.EventTableCheck;
 import io.assent.participant.internal.event.ListenerChecks;
+import io.assent.participant.internal.event.SingleCompletion;
 import io.assent.participant.internal.event.StoredEventChecks;
 import io.assent.participant.internal.spring.AbortedPublications;
 import io.assent.participant.internal.spring.BranchWork;
@@ -29,11 +31,13 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Role;
 import org.springframework.context.support.AbstractApplicationContext;
 import org.springframework.core.env.Environment;
+import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.modulith.events.EventExternalizationConfiguration;
 import org.springframework.modulith.events.EventPublication.Status;
 import org.springframework.modulith.events.core.EventPublicationRegistry;
 import org.springframework.modulith.events.core.EventPublicationRepository;
 import org.springframework.modulith.events.core.Staleness;
+import org.springframework.util.StringUtils;
 import org.springframework.util.function.SingletonSupplier;
 
 /**
@@ -43,6 +47,8 @@ import org.springframework.util.function.SingletonSupplier;
 @AutoConfiguration(
         after = ParticipantAutoConfiguration.class,
         afterName = {
+            // Advisors run in the order of their definitions, and these must run inside Spring's transactions.
+            "org.springframework.boot.transaction.autoconfigure.TransactionAutoConfiguration",
             "org.springframework.modulith.events.config.EventPublicationAutoConfiguration",
             "org.springframework.modulith.events.config.EventExternalizationAutoConfiguration"
         })
@@ -55,9 +61,24 @@ public final class ModulithAutoConfiguration {
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
     static Advisor assentAbortedPublicationsAdvisor(
-            ObjectProvider<EventPublicationRegistry> registry, UnitOfWorkTracker units, Environment environment) {
-        AbortedPublications advice = new AbortedPublications(
-                registry::getObject, units, environment.containsProperty("spring.modulith.events.jdbc.schema"));
+            ObjectProvider<EventPublicationRegistry> registry, UnitOfWorkTracker units) {
+        AbortedPublications advice = new AbortedPublications(registry::getObject, units);
+        return new DefaultPointcutAdvisor(advice, advice);
+    }
+
+    @Bean
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    static Advisor assentEventTableAdvisor(
+            UnitOfWorkTracker units, ObjectProvider<JdbcTemplate> jdbc, Environment environment) {
+        boolean qualified = StringUtils.hasText(environment.getProperty("spring.modulith.events.jdbc.schema"));
+        EventTableCheck advice = new EventTableCheck(units, () -> qualified ? null : jdbc.getIfUnique());
+        return new DefaultPointcutAdvisor(advice, advice);
+    }
+
+    @Bean
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    static Advisor assentSingleCompletionAdvisor() {
+        SingleCompletion advice = new SingleCompletion();
         return new DefaultPointcutAdvisor(advice, advice);
     }
 

@@ -47,6 +47,7 @@ import org.springframework.modulith.events.ApplicationModuleListener;
 import org.springframework.modulith.events.EventExternalizationConfiguration;
 import org.springframework.modulith.events.Externalized;
 import org.springframework.modulith.events.FailedEventPublications;
+import org.springframework.modulith.events.IncompleteEventPublications;
 import org.springframework.modulith.events.ResubmissionOptions;
 import org.springframework.modulith.events.core.EventPublicationRegistry;
 import org.springframework.modulith.events.support.EventExternalizerModuleListener;
@@ -77,6 +78,8 @@ class EventPublicationTest {
     private final Listener listener = service.bean(Listener.class);
 
     record Sold(String id) {}
+
+    record Repeated(String id) {}
 
     record Noted(Object detail, OffsetDateTime time) {}
 
@@ -139,6 +142,12 @@ class EventPublicationTest {
         @ApplicationModuleListener
         public void note(Noted event) {
             received.add(event.detail().toString());
+        }
+
+        @TransactionalEventListener
+        public void repeat(Repeated event) {
+            Assert.state(!attempted.add(event.id()), "The broker is unavailable");
+            received.add(event.id());
         }
 
         public List<String> received() {
@@ -399,14 +408,15 @@ class EventPublicationTest {
     }
 
     @Test
-    void warnsOfAnEventThatMayBeStoredInATenantsSchema(CapturedOutput output) {
-        service.commit(() -> service.work().shop(() -> {
-            service.shop().execute("SET SCHEMA PUBLIC");
-            publish("tenant");
-        }));
+    void deliveryOfARepeatedInstanceDoesNotCompleteItsFailedPublication() {
+        Repeated event = new Repeated("again");
+        service.commit(() -> List.of(event, event, event).forEach(service.context()::publishEvent));
+        RunningService.eventually().until(listener::received, List.of("again", "again")::equals);
+        RunningService.eventually().until(this::publications, rows -> rows.size() == 1);
 
-        awaitReceived("tenant");
-        assertThat(output).contains("Set spring.modulith.events.jdbc.schema");
+        service.bean(IncompleteEventPublications.class).resubmitIncompletePublications(any -> true);
+
+        awaitReceived("again", "again", "again");
     }
 
     @Test

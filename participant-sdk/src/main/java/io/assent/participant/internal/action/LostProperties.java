@@ -1,8 +1,10 @@
 package io.assent.participant.internal.action;
 
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -18,7 +20,7 @@ import tools.jackson.databind.introspect.Annotated;
 import tools.jackson.databind.introspect.JacksonAnnotationIntrospector;
 
 /** Finds the properties of one stored value that a later version of its type no longer reads. */
-final class LostProperties extends DeserializationProblemHandler {
+public final class LostProperties extends DeserializationProblemHandler {
 
     private final Set<String> unknown = new TreeSet<>();
 
@@ -69,5 +71,44 @@ final class LostProperties extends DeserializationProblemHandler {
 
     private static Stream<String> names(JsonNode node) {
         return Stream.concat(node.propertyNames().stream(), node.valueStream().flatMap(LostProperties::names));
+    }
+
+    /**
+     * Checks a value that the application's own mapper has read, which reports no unknown properties. A property that
+     * is only removed or only added is accepted.
+     *
+     * @throws IllegalStateException if one property is lost and a new one is empty
+     */
+    public static void requireNoRename(JsonNode stored, JsonNode read) {
+        List<JsonNode> added = read.propertyStream()
+                .filter(property -> !stored.has(property.getKey()))
+                .map(Map.Entry::getValue)
+                .collect(Collectors.toCollection(ArrayList::new));
+        stored.forEachEntry((name, value) -> {
+            if (read.has(name)) {
+                requireNoRename(value, read.path(name));
+            } else if (!value.isNull() && !added.remove(value) && added.stream().anyMatch(LostProperties::isDefault)) {
+                throw new IllegalStateException("The value would lose its property \"" + name + "\"");
+            }
+        });
+        // The elements of a set can change their order, so those that are read back unchanged are not compared.
+        if (stored.isArray() && !stored.equals(read)) {
+            List<JsonNode> before = changedElements(stored, read);
+            List<JsonNode> after = changedElements(read, stored);
+            for (int i = 0; i < Math.min(before.size(), after.size()); i++) {
+                requireNoRename(before.get(i), after.get(i));
+            }
+        }
+    }
+
+    private static boolean isDefault(JsonNode value) {
+        return value.toString().matches("null|false|0(\\.0+)?|\"\"|\\[]|\\{}");
+    }
+
+    private static List<JsonNode> changedElements(JsonNode array, JsonNode other) {
+        Set<JsonNode> unchanged = Set.copyOf(other.values());
+        return array.valueStream()
+                .filter(element -> !unchanged.contains(element))
+                .toList();
     }
 }

@@ -2,6 +2,7 @@ package io.assent.participant.internal.event;
 
 import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.action.DeepComparison;
+import io.assent.participant.internal.action.LostProperties;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.math.BigDecimal;
@@ -9,11 +10,8 @@ import java.time.OffsetDateTime;
 import java.time.ZonedDateTime;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
-import java.util.stream.Collectors;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
@@ -23,7 +21,6 @@ import org.springframework.aop.support.StaticMethodMatcherPointcut;
 import org.springframework.modulith.events.core.EventPublicationRepository;
 import org.springframework.modulith.events.core.EventSerializer;
 import org.springframework.modulith.events.core.TargetEventPublication;
-import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
@@ -65,7 +62,7 @@ public final class StoredEventChecks extends StaticMethodMatcherPointcut impleme
                     && result != null
                     && invocation.getArguments()[0] instanceof String stored
                     && stored.startsWith("{")) {
-                requireNoRename(
+                LostProperties.requireNoRename(
                         JsonMapper.shared().readTree(stored),
                         JsonMapper.shared()
                                 .readTree(serializer.serialize(result).toString()));
@@ -129,41 +126,5 @@ public final class StoredEventChecks extends StaticMethodMatcherPointcut impleme
                     failure.toString());
         }
         return readable;
-    }
-
-    /** A property that is only removed or only added is an ordinary change. */
-    private static void requireNoRename(JsonNode stored, JsonNode read) {
-        List<JsonNode> added = read.propertyStream()
-                .filter(property -> !stored.has(property.getKey()))
-                .map(Map.Entry::getValue)
-                .collect(Collectors.toCollection(ArrayList::new));
-        stored.forEachEntry((name, value) -> {
-            if (read.has(name)) {
-                requireNoRename(value, read.path(name));
-            } else if (!value.isNull()
-                    && !added.remove(value)
-                    && added.stream().anyMatch(StoredEventChecks::isDefault)) {
-                throw new IllegalStateException("The event would lose its property \"" + name + "\"");
-            }
-        });
-        // The elements of a set can change their order, so those that are read back unchanged are not compared.
-        if (stored.isArray() && !stored.equals(read)) {
-            List<JsonNode> before = changedElements(stored, read);
-            List<JsonNode> after = changedElements(read, stored);
-            for (int i = 0; i < Math.min(before.size(), after.size()); i++) {
-                requireNoRename(before.get(i), after.get(i));
-            }
-        }
-    }
-
-    private static boolean isDefault(JsonNode value) {
-        return value.toString().matches("null|false|0(\\.0+)?|\"\"|\\[]|\\{}");
-    }
-
-    private static List<JsonNode> changedElements(JsonNode array, JsonNode other) {
-        Set<JsonNode> unchanged = Set.copyOf(other.values());
-        return array.valueStream()
-                .filter(element -> !unchanged.contains(element))
-                .toList();
     }
 }

@@ -4,7 +4,6 @@ import io.assent.participant.ContextState;
 import io.assent.participant.TransactionContext;
 import java.lang.reflect.Method;
 import java.util.Collection;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
@@ -35,16 +34,8 @@ public final class AbortedPublications extends StaticMethodMatcherPointcut imple
     private final Supplier<EventPublicationRegistry> registry;
     private final UnitOfWorkTracker units;
 
-    private final AtomicBoolean mayWarnOfSchema;
-
-    /**
-     * Creates the advice, which is also its own pointcut.
-     *
-     * @param hasFixedSchema whether the registry qualifies its table with a schema
-     */
-    public AbortedPublications(
-            Supplier<EventPublicationRegistry> registry, UnitOfWorkTracker units, boolean hasFixedSchema) {
-        this.mayWarnOfSchema = new AtomicBoolean(!hasFixedSchema);
+    /** Creates the advice, which is also its own pointcut. */
+    public AbortedPublications(Supplier<EventPublicationRegistry> registry, UnitOfWorkTracker units) {
         this.units = units;
         this.registry = registry;
         threads.setVirtualThreads(true);
@@ -65,7 +56,6 @@ public final class AbortedPublications extends StaticMethodMatcherPointcut imple
         }
         Object stored = invocation.proceed();
         if (context != null && stored instanceof Collection<?> publications) {
-            warnIfInTenantsSchema();
             TransactionSynchronization release = new Release(publications);
             if (TransactionSynchronizationManager.isActualTransactionActive()) {
                 TransactionSynchronizationManager.registerSynchronization(release);
@@ -76,14 +66,6 @@ public final class AbortedPublications extends StaticMethodMatcherPointcut imple
             }
         }
         return stored;
-    }
-
-    private void warnIfInTenantsSchema() {
-        if (units.active().filter(unit -> unit.access().hasSelectedData()).isPresent()
-                && mayWarnOfSchema.getAndSet(false)) {
-            LOG.warn("An event was stored in a transaction that has selected a schema or role. Events in a tenant's own"
-                    + " table are neither resubmitted nor reported. Set spring.modulith.events.jdbc.schema.");
-        }
     }
 
     /** Such a transaction need not be a unit of work, so its commit could call the listener before the outcome. */

@@ -1,0 +1,97 @@
+package io.assent.participant.internal.event;
+
+import io.assent.participant.internal.spring.BranchAccess;
+import io.assent.participant.internal.spring.UnitOfWorkTracker;
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.SQLSyntaxErrorException;
+import java.sql.Statement;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.aopalliance.intercept.MethodInvocation;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.support.StaticMethodMatcherPointcut;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.modulith.events.core.EventPublicationRepository;
+import org.springframework.transaction.IllegalTransactionStateException;
+
+/**
+ * Aborts a transaction that stores an event in a tenant's own table. The registry looks for stale and failed
+ * publications on threads without a tenant, so it would never resubmit that event.
+ */
+public final class EventTableCheck extends StaticMethodMatcherPointcut implements MethodInterceptor {
+
+    private static final String NO_TABLE = "";
+
+    private final UnitOfWorkTracker units;
+    private final Supplier<@Nullable JdbcTemplate> template;
+
+    /** The table that a thread without a tenant found last. */
+    private volatile String shared = NO_TABLE;
+
+    /**
+     * Creates the advice, which is also its own pointcut. It must run inside the repository's transaction.
+     *
+     * @param template supplies the registry's template, or null if its table needs no check
+     */
+    public EventTableCheck(UnitOfWorkTracker units, Supplier<@Nullable JdbcTemplate> template) {
+        this.units = units;
+        this.template = template;
+        setClassFilter(type ->
+                !Modifier.isFinal(type.getModifiers()) && EventPublicationRepository.class.isAssignableFrom(type));
+    }
+
+    @Override
+    public boolean matches(Method method, Class<?> targetClass) {
+        return method.getName().equals("create");
+    }
+
+    @Override
+    public @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
+        Object publication = invocation.proceed();
+        units.activeAccess().filter(BranchAccess::hasSelectedData).ifPresent(this::requireSharedTable);
+        return publication;
+    }
+
+    private void requireSharedTable(BranchAccess branch) {
+        JdbcTemplate jdbc = template.get();
+        if (jdbc == null) {
+            return;
+        }
+        Supplier<String> table = () -> Objects.requireNonNull(jdbc.execute(EventTableCheck::identifyTable));
+        String own = table.get();
+        if (own.equals(NO_TABLE) || own.equals(shared)) {
+            return;
+        }
+        shared = CompletableFuture.supplyAsync(table, Thread.ofVirtual().inheritInheritableThreadLocals(false)::start)
+                .join();
+        if (!own.equals(shared)) {
+            String problem = "an event was stored in the table event_publication of a tenant's schema, from which it"
+                    + " would never be resubmitted. Set spring.modulith.events.jdbc.schema to a shared schema";
+            branch.recordViolation(problem);
+            throw new IllegalTransactionStateException("The transaction cannot commit, because " + problem + ".");
+        }
+    }
+
+    /** PostgreSQL's driver does not report in which schema of the search path a query has found its table. */
+    private static String identifyTable(Connection connection) throws SQLException {
+        boolean postgres = connection.getMetaData().getDatabaseProductName().equals("PostgreSQL");
+        String query = postgres
+                ? "SELECT to_regclass('event_publication')::oid"
+                : "SELECT ID FROM EVENT_PUBLICATION WHERE 1 = 0";
+        try (Statement statement = connection.createStatement();
+                ResultSet result = statement.executeQuery(query)) {
+            return result.next()
+                    ? Objects.requireNonNullElse(result.getString(1), NO_TABLE)
+                    : result.getMetaData().getCatalogName(1) + "."
+                            + result.getMetaData().getSchemaName(1);
+        } catch (SQLSyntaxErrorException e) {
+            return NO_TABLE;
+        }
+    }
+}
