@@ -1,0 +1,15 @@
+import js from "@eslint/js";
+import { defineConfig, globalIgnores } from "eslint/config";
+import ts from "typescript-eslint";
+
+export default defineConfig(
+    globalIgnores(["dist", "build", "test/generated"]),
+    js.configs.recommended,
+    ts.configs.recommended,
+    {
+        files: ["src/**/*.ts"],
+        extends: [ts.configs.recommendedTypeChecked],
+        languageOptions: { parserOptions: { projectService: true } },
+    },
+    { languageOptions: { globals: { process: "readonly", console: "readonly" } } },
+);

@@ -1,0 +1,39 @@
+import type { Database } from "../database.js";
+import { UsageError } from "../errors.js";
+import { mysql } from "./mysql2.js";
+import { postgres } from "./pg.js";
+
+/** Structural, because Drizzle's ESM and CommonJS declarations are incompatible with each other. */
+interface Drizzle<Tx> {
+    transaction(callback: (tx: Tx) => Promise<unknown>): Promise<unknown>;
+}
+
+/** Adapts a Drizzle database on a pool of `pg` or `mysql2`. In a transaction, `db` is a Drizzle transaction. */
+export function drizzle<Tx>(instance: Drizzle<Tx>): Database<Tx> {
+    const session = (instance as { session?: { client: never } } | undefined)?.session;
+    const kind: unknown = session && Reflect.get(session.constructor, Symbol.for("drizzle:entityKind"));
+    if (!session || (kind !== "NodePgSession" && kind !== "MySql2Session")) {
+        throw new UsageError(
+            `drizzle() needs a database of drizzle-orm/node-postgres or drizzle-orm/mysql2. Its session is ${String(kind)}.`,
+        );
+    }
+    const pool: Database<unknown> = kind === "NodePgSession" ? postgres(session.client) : mysql(session.client);
+    return {
+        ...pool,
+        async borrow() {
+            const lease = await pool.borrow();
+            return {
+                ...lease,
+                async open(guarded, misuse) {
+                    const bound = Object.create(session, {
+                        client: { value: await lease.open(guarded, misuse) },
+                    }) as Drizzle<Tx>;
+                    return new Promise<Tx>((resolve, reject) => {
+                        // The callback never settles, so Drizzle never commits. It holds no resources of its own.
+                        bound.transaction((tx) => new Promise(() => resolve(tx))).catch(reject);
+                    });
+                },
+            };
+        },
+    };
+}

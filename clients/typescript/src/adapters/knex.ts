@@ -1,0 +1,55 @@
+import type { Knex } from "knex";
+import type { Database } from "../database.js";
+import { UsageError } from "../errors.js";
+import { replace } from "../intercept.js";
+
+/** Adapts a Knex instance that uses `pg` or `mysql2`. In a transaction, `db` is a Knex transaction. */
+export function knex(instance: Knex): Database<Knex.Transaction> {
+    const client = instance?.client as Knex.Client | undefined;
+    const driver = client?.driverName;
+    if (
+        !client?.pool ||
+        (driver !== "pg" && driver !== "mysql2") ||
+        !["postgresql", "mysql"].includes(client.dialect)
+    ) {
+        throw new UsageError(
+            `knex() needs an instance with a pool and the client "pg" or "mysql2". Its driver is ${driver}.`,
+        );
+    }
+    const { pool } = client;
+    return {
+        driver,
+        // The copies that withUserParams() makes have their own client, but share the pool.
+        watch: (check) =>
+            replace(pool, "acquire", (acquire) => () => {
+                check();
+                return acquire.call(pool);
+            }),
+        async borrow() {
+            const connection = (await client.acquireConnection()) as { __knex__disposed?: string };
+            return {
+                connection,
+                async open(guarded, misuse) {
+                    return Object.defineProperty(
+                        await instance.transaction({ connection: guarded }),
+                        "executionPromise",
+                        {
+                            enumerable: false,
+                            get() {
+                                throw misuse(
+                                    "executionPromise cannot report the outcome of a branch. Write a row to an outbox table instead.",
+                                );
+                            },
+                        },
+                    );
+                },
+                release(closed): unknown {
+                    // Knex recognizes a closed mysql2 connection by itself, without logging a warning.
+                    const recognized = driver === "mysql2" && !("release" in connection);
+                    if (closed && !recognized) connection.__knex__disposed = "Assent closed the connection of a branch";
+                    return client.releaseConnection(connection);
+                },
+            };
+        },
+    };
+}

@@ -1,0 +1,28 @@
+import type { Pool as CallbackPool, PoolConnection } from "mysql2";
+import type { Connection, Pool } from "mysql2/promise";
+import { promisify } from "node:util";
+import type { Database } from "../database.js";
+import { UsageError } from "../errors.js";
+import { checkBefore } from "../intercept.js";
+
+/** Adapts a pool of `mysql2`. In a transaction, `db` is a connection with the promise API. */
+export function mysql(pool: Pool | CallbackPool): Database<Connection> {
+    const core = ((pool as Pool | undefined)?.pool ?? pool) as CallbackPool;
+    if (typeof core?.getConnection !== "function" || typeof core.promise !== "function") {
+        throw new UsageError(
+            "Assent needs the result of mysql2's createPool(), because each branch takes its own connection.",
+        );
+    }
+    return {
+        driver: "mysql2",
+        watch: (check) => checkBefore(core, "getConnection", check),
+        async borrow() {
+            const connection = await promisify(core.getConnection.bind(core))();
+            return {
+                connection,
+                open: (guarded) => (guarded as PoolConnection).promise(),
+                release: () => connection.release(),
+            };
+        },
+    };
+}

@@ -1,0 +1,23 @@
+import type { ClientBase, Pool } from "pg";
+import type { Database } from "../database.js";
+import { UsageError } from "../errors.js";
+import { checkBefore } from "../intercept.js";
+
+/** Adapts a pool of `pg`. In a transaction, `db` is a client of that pool. */
+export function postgres(pool: Pool): Database<ClientBase> {
+    if (typeof pool?.totalCount !== "number") {
+        throw new UsageError("Assent needs a Pool of the pg package, because each branch takes its own connection.");
+    }
+    return {
+        driver: "pg",
+        watch: (check) => checkBefore(pool, "connect", check),
+        async borrow() {
+            const connection = await pool.connect();
+            return {
+                connection,
+                open: (guarded) => guarded as ClientBase,
+                release: (closed) => connection.release(closed),
+            };
+        },
+    };
+}

@@ -1,0 +1,51 @@
+import type { IncomingMessage, ServerResponse } from "node:http";
+import { UsageError } from "./errors.js";
+import { initiate } from "./initiator.js";
+import type { AssentOptions, BranchOptions, TransactionOptions } from "./options.js";
+import { participate } from "./participant.js";
+import { Service, type Work } from "./service.js";
+
+/** A service's entry point to distributed transactions. Create one for each database. It needs no shutdown. */
+export class Assent<Db = undefined> {
+    readonly #service: Service<Db>;
+
+    constructor(options: AssentOptions<Db>) {
+        this.#service = new Service(options);
+    }
+
+    /**
+     * Runs `work` in a new transaction, and returns its result only if the transaction has committed.
+     * If `work` throws, the transaction aborts and the caller receives that error.
+     *
+     * @throws TransactionAbortedError if the transaction aborted for another reason
+     * @throws OutcomeUnknownError if the transaction may have committed
+     */
+    transaction<T>(work: Work<Db, T>): Promise<T>;
+    transaction<T>(options: TransactionOptions, work: Work<Db, T>): Promise<T>;
+    async transaction<T>(first: TransactionOptions | Work<Db, T>, second?: Work<Db, T>): Promise<T> {
+        if (typeof first === "function" && second === undefined) return initiate(this.#service, {}, first);
+        if (typeof first !== "function" && typeof second === "function")
+            return initiate(this.#service, first ?? {}, second);
+        throw new UsageError("Call transaction(callback) or transaction(options, callback).");
+    }
+
+    /**
+     * Runs `work` as a branch of the caller's transaction, in any framework that is built on `node:http`.
+     * Send the response after the returned promise has settled.
+     *
+     * @throws BranchRejectedError if the service cannot do work for the transaction
+     */
+    branch<T>(
+        request: IncomingMessage,
+        response: ServerResponse,
+        work: Work<Db, T>,
+        options: BranchOptions = {},
+    ): Promise<T> {
+        return participate(this.#service, request.headers, response, work, options);
+    }
+
+    /** Runs `work` outside the current transaction. It can use the pool, and its writes commit regardless of the outcome. */
+    outside<T>(work: () => T | PromiseLike<T>): Promise<T> {
+        return this.#service.within(undefined, work);
+    }
+}

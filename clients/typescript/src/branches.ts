@@ -1,0 +1,131 @@
+import { type BareItem, type Item, parseList, serializeList, Token } from "structured-headers";
+import type { AbortReason } from "./errors.js";
+import { PARTICIPANT_ID } from "./options.js";
+
+type Parameters = Map<string, BareItem>;
+
+/** A branch in a request to a coordinator. */
+export interface Member {
+    participant: string;
+    endpoint?: string;
+    fallbackEndpoint?: string;
+    token?: string;
+    protocols?: string[];
+    onePhase: boolean;
+    calls: number;
+    vote?: string;
+}
+
+function text(parameters: Parameters, name: string): string | undefined {
+    const value = parameters.get(name);
+    return typeof value === "string" || value instanceof Token ? value.toString() : undefined;
+}
+
+/** The branches that a service knows, merged from `Assent-Branch` headers. */
+export class Branches {
+    private readonly known = new Map<string, Parameters>();
+
+    /** Adds the entries of a header and returns their number. Throws if one is malformed or contradicts another. */
+    merge(header: string): number {
+        const entries = parseList(header).filter(([id]) => !(id instanceof Token && id.toString() === "end"));
+        for (const [id, parameters] of entries) {
+            const seen = parameters.get("seen") ?? 1;
+            if (
+                typeof id !== "string" ||
+                !PARTICIPANT_ID.test(id) ||
+                !text(parameters, "endpoint") ||
+                !Number.isInteger(seen)
+            ) {
+                throw new Error("Assent-Branch has an entry without a valid participant ID, endpoint or count");
+            }
+            this.add(id, parameters.set("seen", seen));
+        }
+        return entries.length;
+    }
+
+    /** Adds the branch of this service. */
+    addOwn(id: string, endpoint: string): void {
+        if (this.known.has(id))
+            throw new Error(`A called service also has the participant ID ${id}. Give each database its own.`);
+        this.known.set(
+            id,
+            new Map<string, BareItem>([
+                ["endpoint", endpoint],
+                ["calls", 1],
+            ]),
+        );
+    }
+
+    private add(id: string, next: Parameters): void {
+        const earlier = this.known.get(id);
+        if (!earlier || text(next, "vote") === "no") {
+            this.known.set(id, next);
+            return;
+        }
+        if (["endpoint", "token"].some((name) => text(earlier, name) !== text(next, name))) {
+            throw new Error(
+                `${id} reported two different branches, because it restarted or another instance responded`,
+            );
+        }
+        const latest = Number(earlier.get("calls")) > Number(next.get("calls")) ? earlier : next;
+        this.known.set(id, latest.set("seen", Number(earlier.get("seen")) + Number(next.get("seen"))));
+    }
+
+    /** Returns the reason of a branch that has rolled back, if there is one. */
+    veto(): AbortReason | undefined {
+        for (const [branch, parameters] of this.known) {
+            if (text(parameters, "vote") !== "no") continue;
+            return {
+                code: parameters.get("deadlock") ? "DEADLOCK" : "VOTE_NO",
+                branch,
+                message: text(parameters, "reason"),
+            };
+        }
+        return undefined;
+    }
+
+    members(): Member[] {
+        return [...this.known].map(([participant, parameters]) => {
+            const calls = Number(parameters.get("seen") ?? 1);
+            const vote = calls === parameters.get("calls") ? text(parameters, "vote") : undefined;
+            return {
+                participant,
+                calls,
+                endpoint: text(parameters, "endpoint"),
+                fallbackEndpoint: text(parameters, "fallback"),
+                token: text(parameters, "token"),
+                protocols: text(parameters, "protocols")?.split(" "),
+                onePhase: parameters.get("one-phase") === true,
+                vote: vote?.toUpperCase().replace("-", "_"),
+            };
+        });
+    }
+
+    /** Returns the value of `Assent-Branch`. */
+    header(): string {
+        return serializeList([...this.known]);
+    }
+
+    /** Returns the value of `Assent-Branches`, which lets a service route a call to the instance with its branch. */
+    live(inherited: string): string {
+        const live = [...this.known]
+            .filter(([, parameters]) => parameters.has("token"))
+            .map(([id, parameters]): Item => [
+                id,
+                new Map([...parameters].filter(([name]) => name === "token" || name === "endpoint")),
+            ]);
+        return serializeList([...parseList(inherited).filter(([id]) => !this.known.has(id as string)), ...live]);
+    }
+}
+
+/** Returns the `Assent-Branch` header of a branch that cannot commit. */
+export function vetoHeader(id: string, endpoint: string, reason: string, deadlock: boolean): string {
+    const parameters = {
+        endpoint,
+        calls: 1,
+        vote: new Token("no"),
+        reason: reason.replace(/[^ -~]/g, "?").slice(0, 400),
+        ...(deadlock && { deadlock }),
+    };
+    return serializeList([[id, new Map(Object.entries(parameters))]]);
+}

@@ -1,0 +1,79 @@
+import { serializeList } from "structured-headers";
+import { messageOf, TransactionAbortedError } from "./errors.js";
+import { isoDuration } from "./options.js";
+import type { Scope } from "./scope.js";
+
+export interface CallInit extends RequestInit {
+    /** Lets the transaction commit although the response has an error status or reports no branch. */
+    optional?: boolean;
+}
+
+const MAX_HINT = 4096;
+
+/** Sends a business call exactly once, and records its branches or its failure in the scope. */
+export async function call(scope: Scope, input: string | URL | Request, init: CallInit = {}): Promise<Response> {
+    const done = scope.track("A call");
+    let description = "A call";
+    try {
+        scope.check();
+        const request = new Request(input, { ...init, redirect: "manual" });
+        description = `${request.method} ${request.url.replace(/[?#].*/, "")}`;
+        propagate(scope, request.headers);
+        scope.shared = true;
+        const response = await send(scope, request, init.signal ?? request.signal);
+        const reported = scope.branches.merge(response.headers.get("assent-branch") ?? "");
+        const veto = scope.branches.veto();
+        if (veto) scope.fail(new TransactionAbortedError(scope.id, veto));
+        if (init.optional) return response;
+        if (!response.ok) {
+            scope.abort(
+                "INITIATOR",
+                `${description} responded with ${response.status}. ${await problemDetail(response)}`.trim(),
+            );
+        } else if (reported === 0 && !["GET", "HEAD", "OPTIONS"].includes(request.method)) {
+            throw scope.misuse(
+                `${description} reported no branch, so its work is not part of the transaction and may have committed alone. ` +
+                    "Make the route a branch, and let gateways pass the Assent- headers. If the call need not write, pass optional: true.",
+            );
+        }
+        return response;
+    } catch (error) {
+        if (error === scope.failure) throw error;
+        throw scope.abort("INITIATOR", `${description} failed: ${messageOf(error)}`, error);
+    } finally {
+        done();
+    }
+}
+
+async function send(scope: Scope, request: Request, signal: AbortSignal): Promise<Response> {
+    const expiry = new AbortController();
+    try {
+        return await scope.inTime(fetch(request, { signal: AbortSignal.any([signal, expiry.signal]) }));
+    } catch (error) {
+        expiry.abort();
+        throw error;
+    }
+}
+
+async function problemDetail(response: Response): Promise<string> {
+    const { headers } = response;
+    const small = Number(headers.get("content-length") ?? Infinity) <= 1024;
+    return small && headers.get("content-type")?.includes("problem+json") ? response.clone().text() : "";
+}
+
+function propagate({ id, deadline, propagation, branches }: Scope, headers: Headers): void {
+    // Applications often copy the headers of their own request, but these describe a single call.
+    for (const name of [...headers.keys()]) {
+        if (name.startsWith("assent-") && name !== "assent-prepare") headers.delete(name);
+    }
+    const values = {
+        "assent-transaction": id,
+        "assent-timeout": isoDuration(deadline.left),
+        "assent-protocol": propagation.protocol,
+        "assent-waiting": serializeList(propagation.waiting.map((participant) => [participant, new Map()])),
+        "assent-branches": branches.live(propagation.branches),
+    };
+    for (const [name, value] of Object.entries(values)) {
+        if (value && value.length <= MAX_HINT) headers.set(name, value);
+    }
+}

@@ -1,0 +1,84 @@
+import type { EventEmitter } from "node:events";
+import type { Database, Lease } from "./database.js";
+import type { Deadline } from "./deadline.js";
+import { BranchRejectedError, messageOf, UsageError, warn } from "./errors.js";
+
+const BORROW_TIMEOUT = 5000;
+
+type Rows = unknown[][];
+
+interface DriverConnection extends EventEmitter {
+    query(query: object, callback?: (error: Error | null, rows: Rows) => void): Promise<unknown>;
+    end(): Promise<void>;
+    destroy(): void;
+}
+
+/** A borrowed connection on which the client runs its own statements. It hides the differences between drivers. */
+export class Connection<Db> {
+    released = false;
+    private broken = false;
+    private readonly raw: DriverConnection;
+    private readonly listener = (error: Error) => {
+        this.broken = true;
+        if (!this.released) this.onLost(error);
+    };
+
+    private constructor(
+        readonly lease: Lease<Db>,
+        private readonly driver: Database<Db>["driver"],
+        private readonly onLost: (error: Error) => void,
+    ) {
+        this.raw = lease.connection as DriverConnection;
+        // Without a listener, the loss of a borrowed connection ends the process.
+        this.raw.on("error", this.listener);
+    }
+
+    static async borrow<Db>(
+        database: Database<Db>,
+        deadline: Deadline,
+        onLost: (error: Error) => void,
+    ): Promise<Connection<Db>> {
+        const borrowing = database.borrow();
+        try {
+            const late = () => new Error("The pool provided none in time. Check the database, or enlarge the pool.");
+            return new Connection(await deadline.atMost(BORROW_TIMEOUT).race(borrowing, late), database.driver, onLost);
+        } catch (cause) {
+            borrowing.then((lease) => lease.release(false)).catch(() => {});
+            if (cause instanceof UsageError) throw cause;
+            throw new BranchRejectedError(503, "not-ready", `No database connection: ${messageOf(cause)}`, { cause });
+        }
+    }
+
+    /** Runs SQL, and returns its first value as text. */
+    async query(sql: string): Promise<string> {
+        if (this.released) throw new Error("The connection has been released");
+        return String((await this.rows(sql))?.[0]?.[0]);
+    }
+
+    private async rows(sql: string): Promise<Rows> {
+        if (this.driver === "pg") {
+            const results = [await this.raw.query({ text: sql, rowMode: "array" })].flat() as { rows: Rows }[];
+            return results.flatMap((result) => result.rows);
+        }
+        const query = { sql, rowsAsArray: true, nestTables: false };
+        if (this.driver === "mariadb") return (await this.raw.query(query)) as Rows;
+        return new Promise(
+            (resolve, reject) => void this.raw.query(query, (error, rows) => (error ? reject(error) : resolve(rows))),
+        );
+    }
+
+    /** Returns the connection to its pool. Closing it rolls back any transaction that is not prepared. */
+    async release(close: boolean): Promise<void> {
+        if (this.released) return;
+        this.released = true;
+        close ||= this.broken;
+        if (!close) this.raw.off("error", this.listener);
+        else if (this.driver === "pg") this.raw.end().catch(() => {});
+        else this.raw.destroy();
+        try {
+            await this.lease.release(close);
+        } catch (error) {
+            warn(`The pool did not take a connection back: ${messageOf(error)}`);
+        }
+    }
+}

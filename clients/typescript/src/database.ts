@@ -1,0 +1,24 @@
+export const ISOLATION_LEVELS = ["read uncommitted", "read committed", "repeatable read", "serializable"] as const;
+export type Isolation = (typeof ISOLATION_LEVELS)[number];
+
+/** An adapter for a database library. Create it with a function such as `postgres`; its members are internal. */
+export interface Database<Db> {
+    readonly driver: "pg" | "mysql2" | "mariadb";
+    /** The library's configured isolation level. */
+    readonly isolation?: string | undefined;
+    /** Calls `check` whenever the application uses the pool. If `check` throws, that use fails. */
+    watch(check: () => void): void;
+    borrow(): Promise<Lease<Db>>;
+}
+
+/** A connection from the application's pool. */
+export interface Lease<Db> {
+    /** The driver's connection. */
+    readonly connection: object;
+    /** Builds the library's transaction object on the guarded view of the connection. */
+    open(guarded: object, misuse: (message: string) => Error): Db | Promise<Db>;
+    /** Runs the library's before-commit hooks. */
+    flush?(): Promise<void>;
+    /** Returns the connection to the pool, which must discard it if it is closed. */
+    release(closed: boolean): unknown;
+}

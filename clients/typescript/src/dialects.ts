@@ -1,0 +1,71 @@
+import type { Isolation } from "./database.js";
+import { BranchRejectedError, messageOf, UsageError } from "./errors.js";
+
+/** The statements of one branch. Both IDs have been validated, so they are safe in SQL text. */
+export interface Dialect {
+    /** Whether to close the connection, without which MariaDB lets no other session complete the branch. */
+    readonly closesAfterPrepare: boolean;
+    enter(isolation: Isolation | undefined, millis: number): Promise<void>;
+    prepare(): Promise<void>;
+    rollBack(): Promise<unknown>;
+}
+
+type Query = (sql: string) => Promise<string>;
+
+export function postgresDialect(query: Query, transaction: string, participant: string): Dialect {
+    const ids = `'${transaction}', '${participant}'`;
+    let schema: string;
+    return {
+        closesAfterPrepare: false,
+        async enter(isolation, millis) {
+            const begin = isolation ? `BEGIN ISOLATION LEVEL ${isolation}` : "BEGIN";
+            schema = await query(
+                `${begin}; SELECT assent_begin(${ids}); COMMIT AND CHAIN; SELECT assent_enter(${ids}, ${millis})`,
+            );
+        },
+        async prepare() {
+            const name = await query(`SELECT ${schema}.assent_leave(${ids})`);
+            await query(`PREPARE TRANSACTION '${name}'`);
+        },
+        rollBack: () => query("ROLLBACK AND CHAIN; RESET default_transaction_read_only; COMMIT"),
+    };
+}
+
+export function mysqlDialect(query: Query, transaction: string, participant: string): Dialect {
+    const ids = `'${transaction}', '${participant}'`;
+    // Four digits of base 32 are five of base 16.
+    const global = transaction.replace(/.{4}/g, (digits) => parseInt(digits, 32).toString(16).padStart(5, "0"));
+    const xid = `X'${global}',X'${Buffer.from(participant).toString("hex")}',1095979860`;
+    const run = async (...statements: string[]) => {
+        for (const statement of statements) await query(statement);
+    };
+    return {
+        closesAfterPrepare: true,
+        async enter(isolation, millis) {
+            if (isolation) await run(`SET TRANSACTION ISOLATION LEVEL ${isolation}`);
+            await run(`XA START ${xid}`, `CALL assent_enter(${ids}, ${millis})`);
+        },
+        prepare: () => run(`CALL assent_leave(${ids})`, `XA END ${xid}`, `XA PREPARE ${xid}`),
+        rollBack: () => run(`XA END ${xid}`, `XA ROLLBACK ${xid}`, "CALL assent_reset()"),
+    };
+}
+
+/** Translates the error of a branch that could not open. */
+export function entryFailure(cause: unknown, participant: string): Error {
+    const { code, errno } = cause as { code?: string; errno?: number };
+    const message = messageOf(cause);
+    const rule = /assent:([a-z-]+): /.exec(message)?.[1];
+    const reject = (status: number, type: string, detail: string) =>
+        new BranchRejectedError(status, type, detail, { cause });
+    if (rule === "branch-prepared" || errno === 1440) {
+        return reject(
+            409,
+            "branch-prepared",
+            `${participant} accepts one call in each transaction. Combine the calls.`,
+        );
+    }
+    if (rule === "transaction-over") return reject(409, rule, message);
+    if (rule) return new UsageError(message, { cause });
+    const remedy = code === "42883" || errno === 1305 ? ". Start a resolver on this database and schema." : "";
+    return reject(503, "not-ready", `${participant} could not open a branch: ${message}${remedy}`);
+}

@@ -1,0 +1,112 @@
+/** The base class of the errors that this package throws. */
+export class AssentError extends Error {
+    override name = this.constructor.name;
+}
+
+/** The configuration is invalid, or the code broke a rule of transactions. A retry fails in the same way. */
+export class UsageError extends AssentError {}
+
+/** No coordinator responded in time. */
+export class CoordinatorUnavailableError extends AssentError {}
+
+/** A coordinator rejected a request. `code` is the problem type, such as `idempotency-conflict`. */
+export class CoordinatorRefusedError extends AssentError {
+    constructor(
+        readonly code: string,
+        message: string,
+    ) {
+        super(message);
+    }
+}
+
+/** The service cannot do work for the transaction. `status` and `code` describe the response to send. */
+export class BranchRejectedError extends AssentError {
+    constructor(
+        readonly status: number,
+        readonly code: string,
+        message: string,
+        options?: ErrorOptions,
+    ) {
+        super(message, options);
+    }
+}
+
+/** The cause of an abort, as the REST API reports it. */
+export interface AbortReason {
+    code: string;
+    branch?: string | null;
+    message?: string | null;
+}
+
+/** The transaction aborted, and nothing was committed. */
+export class TransactionAbortedError extends AssentError {
+    constructor(
+        readonly transactionId: string,
+        readonly reason: AbortReason,
+        options?: ErrorOptions,
+    ) {
+        super(
+            `Transaction ${transactionId} aborted: ${[reason.code, reason.branch, reason.message].filter(Boolean).join(": ")}`,
+            options,
+        );
+    }
+}
+
+/** Commit was requested, but no coordinator reported the outcome. The transaction may have committed. */
+export class OutcomeUnknownError extends AssentError {
+    constructor(
+        readonly transactionId: string,
+        options?: ErrorOptions,
+    ) {
+        super(
+            `Transaction ${transactionId} may have committed. Retry with the same idempotency key, ` +
+                `or read the outcome from GET /v1/transactions/${transactionId} at a coordinator.`,
+            options,
+        );
+    }
+}
+
+/** An earlier transaction with the same idempotency key has committed. The callback did not run. */
+export class TransactionAlreadyCommittedError extends AssentError {
+    constructor(readonly transactionId: string) {
+        super(`Transaction ${transactionId} has already committed with this idempotency key. Treat this as success.`);
+    }
+}
+
+/** An earlier transaction with the same idempotency key is undecided. The callback did not run. */
+export class TransactionInProgressError extends AssentError {
+    constructor(
+        readonly transactionId: string,
+        options?: ErrorOptions,
+    ) {
+        super(
+            `Transaction ${transactionId} has this idempotency key and is undecided. Retry with the same key.`,
+            options,
+        );
+    }
+}
+
+/** Some branches may have a different outcome than the transaction. */
+export class HeuristicOutcomeError extends AssentError {
+    constructor(
+        readonly transactionId: string,
+        detail: string,
+        options?: ErrorOptions,
+    ) {
+        super(
+            `Transaction ${transactionId} may be partly committed. Do not retry; alert an operator. ${detail}`,
+            options,
+        );
+    }
+}
+
+export function messageOf(error: unknown): string {
+    if (!(error instanceof Error)) return String(error);
+    const cause = error.cause instanceof Error ? error.cause.message : "";
+    return error.message.includes(cause) ? error.message || error.name : `${error.message} (${cause})`;
+}
+
+/** Reports a problem that no caller may be left to receive. */
+export function warn(message: string): void {
+    process.emitWarning(message, "AssentWarning");
+}

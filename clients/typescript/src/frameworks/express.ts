@@ -1,0 +1,54 @@
+import type { Request, RequestHandler, Response } from "express";
+import type { Assent } from "../assent.js";
+import { BranchRejectedError } from "../errors.js";
+import { replace } from "../intercept.js";
+import type { BranchOptions } from "../options.js";
+import type { Transaction } from "../service.js";
+import { markHeaders, problem, PROBLEM_JSON } from "./failure.js";
+
+/**
+ * Makes an Express route a branch of the caller's transaction.
+ *
+ * The handler returns a value to send as JSON, or responds through `tx.response`. In both cases, the response is
+ * held until the branch is prepared. An error or a status of 400 or above rolls the branch back.
+ */
+export function branch<Db, Params = Record<string, string>>(
+    assent: Assent<Db>,
+    handler: (request: Request<Params>, db: Db, tx: Transaction<Db> & { response: Response }) => unknown,
+    options?: BranchOptions,
+): RequestHandler<Params> {
+    async function serve(request: Request<Params>, response: Response): Promise<void> {
+        const resetHeaders = markHeaders(response);
+        let held: unknown[] | undefined;
+        const end = replace(response, "end", () => (...args) => {
+            held ??= args;
+            return response;
+        });
+        try {
+            await assent
+                .branch(
+                    request,
+                    response,
+                    async (tx) => {
+                        const result = await handler(request, tx.db, { ...tx, response });
+                        if (result instanceof Error) throw result;
+                        if (!held && !response.headersSent && result !== undefined && result !== response)
+                            response.json(result);
+                    },
+                    options,
+                )
+                .finally(() => Reflect.set(response, "end", end));
+            end.apply(response, held ?? []);
+        } catch (error) {
+            if (response.headersSent) throw error;
+            resetHeaders();
+            if (!(error instanceof BranchRejectedError)) throw error;
+            response.status(error.status).type(PROBLEM_JSON).send(problem(error));
+        }
+    }
+    return (request, response, next) => {
+        serve(request, response).catch((error: unknown) =>
+            next(error || new Error("The handler failed without an error")),
+        );
+    };
+}

@@ -1,0 +1,56 @@
+import type { FastifyReply, FastifyRequest, RouteGenericInterface } from "fastify";
+import type { Assent } from "../assent.js";
+import { BranchRejectedError } from "../errors.js";
+import type { BranchOptions } from "../options.js";
+import type { Transaction } from "../service.js";
+import { markHeaders, problem, PROBLEM_JSON } from "./failure.js";
+
+/**
+ * Makes a Fastify route a branch of the caller's transaction.
+ *
+ * The handler returns its payload, or responds through `tx.reply`. In both cases, the response is held until the
+ * branch is prepared. An error or a status of 400 or above rolls the branch back.
+ */
+export function branch<Db, Route extends RouteGenericInterface = RouteGenericInterface>(
+    assent: Assent<Db>,
+    handler: (request: FastifyRequest<Route>, db: Db, tx: Transaction<Db> & { reply: FastifyReply }) => unknown,
+    options?: BranchOptions,
+): (request: FastifyRequest<Route>, reply: FastifyReply) => Promise<void> {
+    return async (request, reply) => {
+        const resetHeaders = markHeaders(reply);
+        let held: { payload: unknown } | undefined;
+        // A reply is a thenable that waits for the response, so `return reply.send()` would wait for itself.
+        const holding: FastifyReply = new Proxy(reply, {
+            get(target, name): unknown {
+                if (name !== "send") return name === "then" ? undefined : Reflect.get(target, name);
+                return (payload: unknown) => {
+                    held ??= { payload };
+                    return holding;
+                };
+            },
+        });
+        try {
+            await assent.branch(
+                request.raw,
+                reply.raw,
+                async (tx) => {
+                    const result = await handler(request, tx.db, { ...tx, reply: holding });
+                    held ??= { payload: result === holding ? undefined : result };
+                    if (held.payload instanceof Error) throw held.payload;
+                },
+                options,
+            );
+        } catch (error) {
+            if (reply.raw.headersSent) {
+                // Fastify cannot send an error response now.
+                request.log.error(error);
+                reply.hijack().raw.end();
+                return;
+            }
+            resetHeaders();
+            if (!(error instanceof BranchRejectedError)) throw error;
+            return reply.code(error.status).type(PROBLEM_JSON).send(problem(error));
+        }
+        return reply.send(held?.payload);
+    };
+}

@@ -1,0 +1,89 @@
+import { AsyncResource } from "node:async_hooks";
+import { types } from "node:util";
+import { complete, type Method } from "./intercept.js";
+import type { Scope } from "./scope.js";
+import { transactionControl } from "./statements.js";
+
+const FORBIDDEN = ["beginTransaction", "commit", "rollback", "end", "close", "destroy", "changeUser", "reset"];
+const REMEDY = "Assent ends the transaction: return to commit, throw to roll back, or use a savepoint.";
+
+/**
+ * The view of a driver's connection that the application and its ORM receive.
+ *
+ * Every library ends up calling the driver's `query` or `execute`, so the rules for queries are enforced once, here.
+ */
+export class Guard {
+    readonly view: object;
+    /** Whether the application has sent a query. */
+    used = false;
+    /** The last error of a query, apart from those that only follow from an earlier one. */
+    lastError: unknown;
+
+    constructor(
+        private readonly connection: object,
+        private readonly postgres: boolean,
+        private readonly scope: Scope,
+    ) {
+        this.view = new Proxy(connection, { get: (_, name) => this.member(name) });
+    }
+
+    private member(name: string | symbol): unknown {
+        const value: unknown = Reflect.get(this.connection, name);
+        // The promise() method of mysql2 must wrap the view, so it stays unbound.
+        if (typeof value !== "function" || name === "constructor" || name === "promise") return value;
+        const method = (value as Method).bind(this.connection);
+        const forbid =
+            (remedy: string): Method =>
+            (...args) =>
+                complete(args, this.scope.misuse(`${String(name)}() is not allowed in a branch. ${remedy}`));
+        if (name === "query" || name === "execute") return (...args: unknown[]) => this.query(method, args);
+        if (name === "release" || name === Symbol.dispose) return () => {};
+        if (name === "prepare") return forbid("Use execute(), which also prepares the statement.");
+        return FORBIDDEN.includes(String(name)) ? forbid(REMEDY) : method;
+    }
+
+    private query(send: Method, args: unknown[]): unknown {
+        const query = args[0] as string | { text?: string; sql?: string; submit?: unknown } | undefined;
+        const sql = typeof query === "string" ? query : (query?.text ?? query?.sql ?? "");
+        const control = transactionControl(sql, this.postgres);
+        if (this.scope.state === "opening" && (control || /^set transaction isolation/i.test(sql))) {
+            // The library is beginning its transaction, which the branch has already done.
+            return complete(args, null, { rows: [], rowCount: 0, affectedRows: 0 });
+        }
+        let done: () => void;
+        try {
+            if (control) throw this.scope.misuse(`"${control}" is not allowed in a branch. ${REMEDY}`);
+            done = this.scope.track("A query");
+        } catch (error) {
+            if (typeof query === "object" && query.submit) throw error;
+            return complete(args, error as Error);
+        }
+        this.used = true;
+        return observe(send, args, (error) => {
+            if (error && (error as { code?: string }).code !== "25P02") this.lastError = error;
+            done();
+        });
+    }
+}
+
+/** Calls `settled` when a query ends. A stream counts as ended at once, because the driver queues the prepare behind it. */
+function observe(send: Method, args: unknown[], settled: (error?: unknown) => void): unknown {
+    const callback = args.at(-1);
+    try {
+        if (typeof callback === "function") {
+            // Drivers invoke callbacks in the context of their socket, where use of the pool would go unnoticed.
+            const resume = AsyncResource.bind(callback as Method);
+            return send(...args.slice(0, -1), (error: unknown, ...results: unknown[]) => {
+                settled(error);
+                resume(error, ...results);
+            });
+        }
+        const result = send(...args);
+        if (types.isPromise(result)) result.then(() => settled(), settled);
+        else settled();
+        return result;
+    } catch (error) {
+        settled(error);
+        throw error;
+    }
+}

@@ -1,0 +1,52 @@
+import type { IncomingHttpHeaders } from "node:http";
+import { parseList } from "structured-headers";
+import { Deadline } from "./deadline.js";
+import { BranchRejectedError } from "./errors.js";
+import { DEFAULT_TIMEOUT, isoMillis, MAX_TIMEOUT, TRANSACTION_ID } from "./options.js";
+import { Scope } from "./scope.js";
+
+/** Validates the propagation headers of a business call, and returns its scope. */
+export function scopeOf(headers: IncomingHttpHeaders, participant: string | undefined): Scope {
+    const header = (name: string) => headers[name.toLowerCase()]?.toString();
+    const malformed = (name: string, form: string) =>
+        new BranchRejectedError(400, "invalid-request", `${name} must be ${form}.`);
+    const ids = (name: string) => {
+        try {
+            return parseList(header(name) ?? "")
+                .map(([id]) => id)
+                .filter((id) => typeof id === "string");
+        } catch {
+            throw malformed(name, "a list of quoted participant IDs");
+        }
+    };
+
+    const id = header("Assent-Transaction");
+    if (id === undefined)
+        throw new BranchRejectedError(
+            428,
+            "transaction-required",
+            "This route needs the Assent-Transaction header. Call it in a transaction, for example with tx.fetch.",
+        );
+    if (!TRANSACTION_ID.test(id))
+        throw new BranchRejectedError(
+            400,
+            "malformed-id",
+            "Assent-Transaction must be 40 characters from 0-9 and a-v.",
+        );
+    const text = header("Assent-Timeout");
+    const timeout = text === undefined ? DEFAULT_TIMEOUT : isoMillis(text);
+    if (!(timeout <= MAX_TIMEOUT)) throw malformed("Assent-Timeout", "a duration of at most 24 hours, such as PT10S");
+    if (timeout === 0) throw new BranchRejectedError(409, "transaction-over", "The deadline has passed.");
+    const protocol = header("Assent-Protocol");
+    if (participant && protocol === "THREE_PHASE")
+        throw new BranchRejectedError(409, "unsupported-protocol", `${participant} needs TWO_PHASE or PAXOS_COMMIT.`);
+    const waiting = ids("Assent-Waiting");
+    if (participant && waiting.includes(participant))
+        throw new BranchRejectedError(
+            409,
+            "branch-waiting",
+            `The branch of ${participant} is waiting for this call. Do the work there with db, instead of calling back.`,
+        );
+    const branches = ids("Assent-Branches").length > 0 ? header("Assent-Branches")! : "";
+    return new Scope(id, new Deadline(timeout), { protocol, waiting, branches });
+}

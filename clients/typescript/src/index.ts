@@ -1,0 +1,18 @@
+export { Assent } from "./assent.js";
+export type { Database, Isolation } from "./database.js";
+export {
+    AssentError,
+    BranchRejectedError,
+    CoordinatorRefusedError,
+    CoordinatorUnavailableError,
+    HeuristicOutcomeError,
+    OutcomeUnknownError,
+    TransactionAbortedError,
+    TransactionAlreadyCommittedError,
+    TransactionInProgressError,
+    UsageError,
+    type AbortReason,
+} from "./errors.js";
+export type { AssentOptions, BranchOptions, TransactionOptions } from "./options.js";
+export type { CallInit } from "./calls.js";
+export type { Transaction } from "./service.js";

@@ -1,0 +1,80 @@
+import { begin, rejectHeuristics } from "./begin.js";
+import { refusal } from "./coordinators.js";
+import { Deadline } from "./deadline.js";
+import { BranchRejectedError, HeuristicOutcomeError, OutcomeUnknownError, TransactionAbortedError } from "./errors.js";
+import type { LocalBranch } from "./local-branch.js";
+import { duration, oneOf, rejectUnknown, type TransactionOptions } from "./options.js";
+import { Scope } from "./scope.js";
+import type { Service, Work } from "./service.js";
+
+const FOREIGN_COMMIT = "Another client committed it, without all of this work.";
+
+/** Begins a transaction, runs the callback, and commits or aborts. */
+export async function initiate<Db, T>(
+    service: Service<Db>,
+    options: TransactionOptions,
+    work: Work<Db, T>,
+): Promise<T> {
+    service.requireOutside("A nested transaction would commit separately. Pass the current tx instead.");
+    rejectUnknown(options, [
+        "timeout",
+        "commitTimeout",
+        "idempotencyKey",
+        "fingerprint",
+        "protocol",
+        "name",
+        "labels",
+        "isolation",
+    ]);
+    const timeout = duration("timeout", options.timeout);
+    const commitTimeout = duration("commitTimeout", options.commitTimeout);
+    const protocol = oneOf("protocol", options.protocol ?? "TWO_PHASE", ["TWO_PHASE", "PAXOS_COMMIT"]);
+    const id = await begin(service.coordinators, service.name, { ...options, protocol }, timeout);
+    const scope = new Scope(id, new Deadline(timeout), { protocol, waiting: [], branches: "" });
+
+    let local: LocalBranch<Db> | undefined;
+    let result: T;
+    try {
+        local = await service.enter(scope, options.isolation).catch((error: unknown) => {
+            throw error instanceof BranchRejectedError ? scope.abort("INITIATOR", error.message, error) : error;
+        });
+        result = await service.run(scope, local, work);
+        scope.finish();
+        if (local?.used) {
+            local.list();
+            await local.prepare();
+        } else {
+            await local?.rollBack();
+        }
+        scope.check();
+    } catch (error) {
+        scope.state = "ended";
+        await local?.rollBack();
+        const reply = await service.abort(scope, error);
+        if (reply?.problem === "already-committed")
+            throw new HeuristicOutcomeError(id, FOREIGN_COMMIT, { cause: error });
+        if (reply) rejectHeuristics(id, reply);
+        throw error;
+    }
+    await commit(service, scope, new Deadline(commitTimeout));
+    return result;
+}
+
+async function commit(service: Service<unknown>, scope: Scope, deadline: Deadline): Promise<void> {
+    const { id } = scope;
+    const request = { branches: scope.branches.members(), wait: "PT3S" };
+    const reply = await service.coordinators.post(`/${id}/commit`, request, deadline).catch((cause: unknown) => {
+        throw new OutcomeUnknownError(id, { cause });
+    });
+    rejectHeuristics(id, reply);
+    if (reply.status === 200 && reply.body.outcome === "COMMITTED") return;
+    if (reply.problem === "transaction-aborted")
+        throw new TransactionAbortedError(id, reply.body.reason ?? { code: "PRESUMED" });
+
+    // A refusal proves nothing about an earlier attempt, so only a confirmed abort counts.
+    const cause = refusal("commit", reply);
+    const aborted = await service.abort(scope, cause);
+    if (aborted?.body.outcome === "ABORTED") throw scope.abort("INITIATOR", cause.message, cause);
+    if (reply.problem === "branch-mismatch" && aborted) throw new HeuristicOutcomeError(id, FOREIGN_COMMIT, { cause });
+    throw new OutcomeUnknownError(id, { cause });
+}

@@ -1,0 +1,35 @@
+import { handled } from "./scope.js";
+
+export type Method = (this: unknown, ...args: unknown[]) => unknown;
+
+/** Replaces a method of one object, and returns the original. */
+export function replace(target: object, name: string, wrap: (original: Method) => Method): Method {
+    const original = Reflect.get(target, name) as Method;
+    Reflect.set(target, name, wrap(original));
+    return original;
+}
+
+/** Completes an asynchronous method through its callback or, if it has none, through a promise. */
+export function complete(args: unknown[], error: Error | null, result?: unknown): Promise<unknown> | undefined {
+    const callback = args.at(-1);
+    if (typeof callback !== "function") return error ? handled(Promise.reject(error)) : Promise.resolve(result);
+    process.nextTick(callback, error, result);
+    return undefined;
+}
+
+/** Makes an asynchronous method of one object fail if `check` throws. */
+export function checkBefore(target: object, name: string, check: (...args: unknown[]) => void): void {
+    replace(
+        target,
+        name,
+        (original) =>
+            function (...args) {
+                try {
+                    check(...args);
+                } catch (error) {
+                    return complete(args, error as Error);
+                }
+                return original.apply(this, args);
+            },
+    );
+}

@@ -1,0 +1,103 @@
+import { Connection } from "./connection.js";
+import { type Database, ISOLATION_LEVELS } from "./database.js";
+import { Deadline } from "./deadline.js";
+import { type Dialect, entryFailure, mysqlDialect, postgresDialect } from "./dialects.js";
+import { messageOf } from "./errors.js";
+import { Guard } from "./guard.js";
+import { MAX_TIMEOUT, oneOf } from "./options.js";
+import type { Scope } from "./scope.js";
+
+export interface Participant<Db> {
+    id: string;
+    endpoint: string;
+    database: Database<Db>;
+}
+
+const ROLLBACK_TIMEOUT = 2000;
+/** Lets the deadline pass before the server's own limit, so that the application sees a timeout and not an SQL error. */
+const SERVER_MARGIN = 100;
+
+/** The work of one transaction in this service's database, until it is prepared or rolled back. */
+export class LocalBranch<Db> {
+    private readonly guard: Guard;
+    private readonly dialect: Dialect;
+
+    private constructor(
+        private readonly participant: Participant<Db>,
+        private readonly scope: Scope,
+        private readonly connection: Connection<Db>,
+    ) {
+        const postgres = participant.database.driver === "pg";
+        this.guard = new Guard(connection.lease.connection, postgres, scope);
+        this.dialect = (postgres ? postgresDialect : mysqlDialect)(
+            (sql) => connection.query(sql),
+            scope.id,
+            participant.id,
+        );
+    }
+
+    static async enter<Db>(
+        participant: Participant<Db>,
+        scope: Scope,
+        isolation = participant.database.isolation,
+    ): Promise<LocalBranch<Db>> {
+        const level = isolation === undefined ? undefined : oneOf("isolation", isolation, ISOLATION_LEVELS);
+        const connection = await Connection.borrow(participant.database, scope.deadline, (error) =>
+            scope.abort("VOTE_NO", `The database connection was lost: ${messageOf(error)}`, error),
+        );
+        const branch = new LocalBranch(participant, scope, connection);
+        try {
+            await scope.inTime(branch.dialect.enter(level, Math.min(MAX_TIMEOUT, scope.deadline.left + SERVER_MARGIN)));
+            return branch;
+        } catch (error) {
+            await connection.release(true);
+            throw entryFailure(error, participant.id);
+        }
+    }
+
+    get used(): boolean {
+        return this.guard.used;
+    }
+
+    async open(): Promise<Db> {
+        return this.connection.lease.open(this.guard.view, (message) => this.scope.misuse(message));
+    }
+
+    async flush(): Promise<void> {
+        await this.connection.lease.flush?.();
+    }
+
+    /** Lists the branch in the scope. This precedes the prepare, so that an abort reaches it even if the result is lost. */
+    list(): void {
+        this.scope.branches.addOwn(this.participant.id, this.participant.endpoint);
+    }
+
+    async prepare(): Promise<void> {
+        const { id } = this.participant;
+        try {
+            await this.scope.inTime(this.dialect.prepare());
+        } catch (error) {
+            await this.connection.release(true);
+            const caught = (error as { code?: string }).code === "25P02";
+            const cause = caught ? (this.guard.lastError ?? error) : error;
+            const remedy = caught ? ". PostgreSQL cannot continue after an error. Rethrow it, or use a savepoint." : "";
+            throw this.scope.abort("VOTE_NO", `${id} could not prepare: ${messageOf(cause)}${remedy}`, cause);
+        }
+        await this.connection.release(this.dialect.closesAfterPrepare);
+    }
+
+    /** Rolls back unless the branch is prepared. It never throws. */
+    async rollBack(): Promise<void> {
+        this.scope.state = "ended";
+        if (this.connection.released) return;
+        try {
+            await new Deadline(ROLLBACK_TIMEOUT).race(
+                this.dialect.rollBack(),
+                () => new Error("A query is still running"),
+            );
+            await this.connection.release(false);
+        } catch {
+            await this.connection.release(true);
+        }
+    }
+}

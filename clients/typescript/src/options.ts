@@ -1,0 +1,83 @@
+import type { Database, Isolation } from "./database.js";
+import { UsageError } from "./errors.js";
+
+export interface AssentOptions<Db> {
+    /** The base URLs of the coordinators, as an array or separated by commas. */
+    coordinators: string | readonly string[];
+    /** The participant ID of the database and the base URL of its resolver. Required with `database`. */
+    participant?: { id: string; resolver: string };
+    /** An adapter for the application's database library, such as `postgres(pool)`. */
+    database?: Database<Db>;
+    /** The name of the service, which is the scope of its idempotency keys. The default is the participant ID. */
+    name?: string | undefined;
+    /** The bearer credential for the coordinators. A function is called for each request. */
+    secret?: string | (() => string | Promise<string>) | undefined;
+}
+
+export interface BranchOptions {
+    /** The isolation level of the work in this service's database. */
+    isolation?: Isolation | undefined;
+}
+
+export interface TransactionOptions extends BranchOptions {
+    /** Milliseconds, or a duration such as `"10s"`. The default is 30 seconds. */
+    timeout?: number | string | undefined;
+    /** How long to retry a commit request whose outcome is unknown. The default is 30 seconds. */
+    commitTimeout?: number | string | undefined;
+    /** Makes the work commit at most once, however often it is retried. */
+    idempotencyKey?: string | number | undefined;
+    /** A description of the input. A retry with the same key and another fingerprint is rejected. */
+    fingerprint?: string | undefined;
+    protocol?: "TWO_PHASE" | "PAXOS_COMMIT" | undefined;
+    name?: string | undefined;
+    labels?: Record<string, string | number | boolean> | undefined;
+}
+
+export const DEFAULT_TIMEOUT = 30_000;
+export const MAX_TIMEOUT = 86_400_000;
+export const PARTICIPANT_ID = /^[\w.-]{1,64}$/;
+export const TRANSACTION_ID = /^[0-9a-v]{40}$/;
+
+export function rejectUnknown<T extends object>(options: T, known: (keyof T & string)[]): void {
+    const unknown = Object.keys(options).find((key) => !(known as string[]).includes(key));
+    if (unknown !== undefined)
+        throw new UsageError(`Unknown option "${unknown}". The options are: ${known.join(", ")}.`);
+}
+
+/** Converts an ISO 8601 duration to milliseconds, or returns NaN. */
+export function isoMillis(text: string): number {
+    const match = /^P(?=.)(?:(\d+)D)?(?:T(?=.)(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:\.\d+)?)S)?)?$/i.exec(text);
+    if (!match) return NaN;
+    return [86_400, 3600, 60, 1].reduce((sum, unit, index) => sum + unit * 1000 * Number(match[index + 1] ?? 0), 0);
+}
+
+export function isoDuration(millis: number): string {
+    return `PT${Math.max(1, Math.round(millis)) / 1000}S`;
+}
+
+export function duration(option: string, value: number | string = DEFAULT_TIMEOUT): number {
+    const units: Record<string, number> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 };
+    const [, amount, unit = ""] = /^([\d.]+) ?(ms|s|m|h)$/.exec(String(value)) ?? [];
+    const millis = typeof value === "number" ? value : Number(amount) * (units[unit] ?? NaN) || isoMillis(value);
+    if (millis >= 100 && millis <= MAX_TIMEOUT) return millis;
+    throw new UsageError(`${option} is ${value}. Give 100 ms to 24 hours, as milliseconds or as text such as "10s".`);
+}
+
+export function baseUrl(option: string, value: string): string {
+    const url = URL.canParse(value) ? new URL(value) : undefined;
+    if (!url || !/^https?:$/.test(url.protocol) || url.username || url.password || url.search || url.hash) {
+        const shown = String(value).replace(/\/\/.*@/, "//***@");
+        throw new UsageError(
+            `${option} has "${shown}". Give a URL such as http://host:8080, without credentials or a query.`,
+        );
+    }
+    return url.href.replace(/\/+$/, "");
+}
+
+/** Returns the allowed value that `value` spells, in any letter case and with any separators. */
+export function oneOf<T extends string>(option: string, value: string, allowed: readonly T[]): T {
+    const letters = (text: string) => String(text).replace(/[-_ ]/g, "").toLowerCase();
+    const found = allowed.find((candidate) => letters(candidate) === letters(value));
+    if (found === undefined) throw new UsageError(`${option} is "${value}". Use one of: ${allowed.join(", ")}.`);
+    return found;
+}

@@ -1,0 +1,122 @@
+import type { IncomingHttpHeaders, ServerResponse } from "node:http";
+import { type Member, vetoHeader } from "./branches.js";
+import { refusal } from "./coordinators.js";
+import { BranchRejectedError, messageOf } from "./errors.js";
+import { scopeOf } from "./incoming.js";
+import { replace } from "./intercept.js";
+import { type BranchOptions, rejectUnknown } from "./options.js";
+import type { Scope } from "./scope.js";
+import { isDeadlock, type Service, type Work } from "./service.js";
+
+const ENLIST_TIMEOUT = 5000;
+const MAX_HEADER = 6 * 1024;
+
+/** Runs the callback of a business call, enlists and prepares its branches, and reports them in the response. */
+export async function participate<Db, T>(
+    service: Service<Db>,
+    headers: IncomingHttpHeaders,
+    response: ServerResponse,
+    work: Work<Db, T>,
+    options: BranchOptions,
+): Promise<T> {
+    service.requireOutside("A branch cannot start inside another. Pass the current db instead.");
+    rejectUnknown(options, ["isolation"]);
+    const scope = scopeOf(headers, service.participant?.id);
+    // A rejection up to here must not abort, because this can be a duplicate of a call that succeeded.
+    const local = await service.enter(scope, options.isolation);
+    const report = new Report(service, scope, response);
+    try {
+        scope.check();
+        const result = await service.run(scope, local, work);
+        if (response.statusCode >= 400 && !response.headersSent) {
+            await local?.rollBack();
+            await report.fail(`The handler responded with status ${response.statusCode}.`);
+            return result;
+        }
+        scope.finish();
+        scope.shared = true;
+        local?.list();
+        if (scope.branches.header().length > MAX_HEADER)
+            throw scope.misuse("Assent-Branch exceeds 6 KiB. Call fewer services.");
+        // Enlisting comes first, because a branch that is prepared for an unknown transaction would keep its locks.
+        await Promise.all(scope.branches.members().map((member) => enlist(service, scope, member)));
+        scope.check();
+        await local?.prepare();
+        scope.check();
+        report.prepared = true;
+        // The abort succeeds unless the initiator has already committed.
+        scope.onLateWork = (message) => void report.fail(message);
+        return result;
+    } catch (error) {
+        if (!response.headersSent && response.statusCode < 400) response.statusCode = 500;
+        await local?.rollBack();
+        await report.fail(messageOf(error));
+        throw error;
+    }
+}
+
+async function enlist(service: Service<unknown>, scope: Scope, member: Member): Promise<void> {
+    const reply = await service.coordinators
+        .post(`/${scope.id}/branches`, { ...member, calls: 0, vote: undefined }, scope.deadline.atMost(ENLIST_TIMEOUT))
+        .catch((cause: unknown) => {
+            throw new BranchRejectedError(503, "not-ready", messageOf(cause), { cause });
+        });
+    if (reply.status <= 201) return;
+    const { message } = refusal(`enlist ${member.participant}`, reply);
+    if (["not-active", "transaction-aborted", "expired", "not-found"].includes(reply.problem))
+        throw new BranchRejectedError(409, "transaction-over", message);
+    if (["unsupported-protocol", "malformed-id"].includes(reply.problem))
+        throw new BranchRejectedError(reply.status, reply.problem, message);
+    throw new BranchRejectedError(503, "not-ready", message);
+}
+
+/**
+ * Adds `Assent-Branch` at the moment when the response's status is written. A failure after the prepare, such as
+ * one in a serializer, therefore still aborts the transaction, and so does a response that starts too early.
+ */
+class Report {
+    prepared = false;
+    private reason: string | undefined;
+
+    constructor(
+        private readonly service: Service<unknown>,
+        private readonly scope: Scope,
+        response: ServerResponse,
+    ) {
+        const early = () =>
+            scope.misuse(
+                "The response started before the branch was prepared. Return the result instead of streaming or writing it.",
+            );
+        if (response.headersSent) early();
+        replace(response, "writeHead", (writeHead) => (status, ...rest) => {
+            if (!this.prepared && this.reason === undefined) {
+                void this.fail(early().message);
+                if (Number(status) < 400) status = 500;
+            } else if (Number(status) >= 400 || scope.failure) {
+                void this.fail(scope.failure?.message ?? `The service responded with status ${Number(status)}.`);
+            }
+            const header = this.header();
+            if (header) response.appendHeader("Assent-Branch", header);
+            return writeHead.call(response, status, ...rest);
+        });
+    }
+
+    /** Unless a rollback has undone everything, votes NO, and also requests abort in case the header is lost. */
+    async fail(reason: string): Promise<void> {
+        if (this.reason !== undefined) return;
+        this.reason = reason;
+        this.scope.state = "ended";
+        if (!this.scope.shared) return;
+        await this.service.abort(this.scope, `${this.service.name ?? "A called service"}: ${reason}`);
+    }
+
+    private header(): string {
+        const { branches, failure } = this.scope;
+        if (this.reason === undefined) return branches.header();
+        if (!this.scope.shared) return "";
+        // A service without a database votes in the name of a branch that it called.
+        const [called] = branches.members();
+        const { id, endpoint } = this.service.participant ?? { id: called?.participant, endpoint: called?.endpoint };
+        return id && endpoint ? vetoHeader(id, endpoint, this.reason, isDeadlock(failure)) : "";
+    }
+}

@@ -1,0 +1,83 @@
+import { Branches } from "./branches.js";
+import type { Deadline } from "./deadline.js";
+import { TransactionAbortedError, UsageError, warn } from "./errors.js";
+
+/** The context that a call passes to the next service. */
+export interface Propagation {
+    protocol: string | undefined;
+    waiting: string[];
+    branches: string;
+}
+
+/**
+ * One run of an application's callback in a transaction.
+ *
+ * The scope remembers the first failure that forbids a commit, so catching the error does not hide it.
+ */
+export class Scope {
+    readonly branches = new Branches();
+    state: "opening" | "running" | "ended" = "opening";
+    failure: Error | undefined;
+    /** Whether the callback is executing, which it can continue to do after the deadline. */
+    busy = false;
+    /** Whether another service or a coordinator may know of this work, so that a local rollback cannot undo it. */
+    shared = false;
+    /** Called for a query or a call that starts after the end. */
+    onLateWork: ((message: string) => void) | undefined;
+    private readonly pending = new Set<{ description: string }>();
+
+    constructor(
+        readonly id: string,
+        readonly deadline: Deadline,
+        readonly propagation: Propagation,
+    ) {}
+
+    /** Forbids the commit, and returns the error. */
+    fail(error: Error): Error {
+        this.failure ??= error;
+        return error;
+    }
+
+    misuse(message: string): Error {
+        return this.fail(new UsageError(message));
+    }
+
+    abort(code: string, message: string, cause?: unknown): Error {
+        return this.fail(new TransactionAbortedError(this.id, { code, message }, cause === undefined ? {} : { cause }));
+    }
+
+    check(): void {
+        if (this.failure) throw this.failure;
+    }
+
+    /** Registers a query or a call, and returns the function that marks its end. */
+    track(description: string): () => void {
+        if (this.state === "ended") {
+            const message = `${description} was not executed, because the callback of transaction ${this.id} has ended. Await it inside the callback.`;
+            if (!this.failure) warn(message);
+            this.onLateWork?.(message);
+            throw this.misuse(message);
+        }
+        const operation = { description };
+        this.pending.add(operation);
+        return () => this.pending.delete(operation);
+    }
+
+    /** Ends the scope after the callback has returned, and throws unless its work is complete. */
+    finish(): void {
+        this.state = "ended";
+        const [operation] = this.pending;
+        if (operation) this.misuse(`${operation.description} was still running when the callback returned. Await it.`);
+        this.check();
+    }
+
+    inTime<T>(work: T | PromiseLike<T>): Promise<T> {
+        return this.deadline.race(work, () => this.abort("TIMEOUT", "The work did not finish before the deadline."));
+    }
+}
+
+/** Keeps a promise that the application forgot to await from ending the process. The scope reports that mistake. */
+export function handled<T>(promise: Promise<T>): Promise<T> {
+    promise.catch(() => {});
+    return promise;
+}

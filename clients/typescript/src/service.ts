@@ -1,0 +1,120 @@
+import { AsyncLocalStorage } from "node:async_hooks";
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { call, type CallInit } from "./calls.js";
+import { Coordinators, refusal, type Reply } from "./coordinators.js";
+import { Deadline } from "./deadline.js";
+import { messageOf, TransactionAbortedError, UsageError, warn } from "./errors.js";
+import { LocalBranch, type Participant } from "./local-branch.js";
+import { type AssentOptions, baseUrl, PARTICIPANT_ID, rejectUnknown } from "./options.js";
+import { handled, type Scope } from "./scope.js";
+
+/** A transaction as its callback sees it. It is valid until the callback ends. */
+export interface Transaction<Db> {
+    readonly id: string;
+    /** The database library's own transaction object. */
+    readonly db: Db;
+    /** Calls another service in the transaction. A status other than 2xx, or a lost response, aborts the transaction. */
+    readonly fetch: (input: string | URL | Request, init?: CallInit) => Promise<Response>;
+}
+
+export type Work<Db, T> = (tx: Transaction<Db>) => T | PromiseLike<T>;
+
+const ABORT_TIMEOUT = 5000;
+
+/** The configuration and the steps that an initiator and a participant share. */
+export class Service<Db> {
+    readonly coordinators: Coordinators;
+    readonly name: string | undefined;
+    readonly participant: Participant<Db> | undefined;
+    private readonly current = new AsyncLocalStorage<Scope | undefined>();
+
+    constructor(options: AssentOptions<Db>) {
+        rejectUnknown(options, ["coordinators", "participant", "database", "name", "secret"]);
+        this.coordinators = new Coordinators(options);
+        this.participant = participantOf(options);
+        this.name = options.name ?? this.participant?.id;
+        this.participant?.database.watch(() =>
+            this.requireOutside("A query on the pool or the global client would run outside the transaction. Use db."),
+        );
+    }
+
+    requireOutside(message: string): void {
+        const scope = this.current.getStore();
+        // A callback that is still running after an abort must not commit anything either.
+        if (scope && (scope.state === "running" || scope.busy))
+            throw scope.misuse(`${message} For independent work, use assent.outside().`);
+    }
+
+    within<T>(scope: Scope | undefined, work: () => T | PromiseLike<T>): Promise<T> {
+        // Query builders start when they are awaited, which must also happen in the context.
+        return this.current.run(scope, async () => await work());
+    }
+
+    async enter(scope: Scope, isolation: string | undefined): Promise<LocalBranch<Db> | undefined> {
+        if (!this.participant) return undefined;
+        scope.propagation.waiting.push(this.participant.id);
+        return LocalBranch.enter(this.participant, scope, isolation);
+    }
+
+    /** Runs the application's callback until it ends or the deadline passes. */
+    async run<T>(scope: Scope, local: LocalBranch<Db> | undefined, work: Work<Db, T>): Promise<T> {
+        const db = (await scope.inTime(local?.open())) as Db;
+        scope.state = "running";
+        const result = await scope.inTime(
+            this.within(scope, async () => {
+                scope.busy = true;
+                try {
+                    const value = await work({
+                        id: scope.id,
+                        db,
+                        fetch: (input, init) => handled(call(scope, input, init)),
+                    });
+                    await local?.flush();
+                    return value;
+                } finally {
+                    scope.busy = false;
+                }
+            }),
+        );
+        // A query that was not awaited needs this turn to travel through its ORM to the guard.
+        await nextTurn();
+        return result;
+    }
+
+    /** Requests abort. If no coordinator responds, the transaction aborts at its deadline. */
+    async abort(scope: Scope, cause: unknown): Promise<Reply | undefined> {
+        const request = {
+            message: messageOf(cause)
+                .slice(0, 1000)
+                .replace(/[\p{Cc}\p{Cs}]/gu, " "),
+            deadlock: isDeadlock(scope.failure),
+            branches: scope.branches.members(),
+        };
+        try {
+            const reply = await this.coordinators.post(`/${scope.id}/abort`, request, new Deadline(ABORT_TIMEOUT));
+            if (reply.status !== 200 && reply.status !== 409) throw refusal("abort", reply);
+            return reply;
+        } catch (error) {
+            warn(`The abort request for transaction ${scope.id} failed. ${messageOf(error)}`);
+            return undefined;
+        }
+    }
+}
+
+export function isDeadlock(error: unknown): boolean {
+    return error instanceof TransactionAbortedError && error.reason.code === "DEADLOCK";
+}
+
+function participantOf<Db>({ participant, database }: AssentOptions<Db>): Participant<Db> | undefined {
+    if (!participant && !database) return undefined;
+    if (typeof database?.borrow !== "function")
+        throw new UsageError("database must be an adapter, such as postgres(pool) from @assent/client/pg.");
+    if (typeof participant !== "object") throw new UsageError("database also needs participant: { id, resolver }.");
+    rejectUnknown(participant, ["id", "resolver"]);
+    const { id, resolver } = participant;
+    if (typeof id !== "string" || !PARTICIPANT_ID.test(id))
+        throw new UsageError(`participant.id is "${id}". Use 1 to 64 letters, digits, dots, hyphens or underscores.`);
+    const path = "/assent/v1/branches";
+    const url = baseUrl("participant.resolver", resolver);
+    return { id, database, endpoint: url.endsWith(path) ? url : url + path };
+}

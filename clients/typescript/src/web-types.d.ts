@@ -1,0 +1,2 @@
+// The declarations of structured-headers use this type, which only the DOM library declares globally.
+type BufferSource = ArrayBufferView | ArrayBuffer;

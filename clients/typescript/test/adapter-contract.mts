@@ -1,0 +1,122 @@
+import assert from "node:assert/strict";
+import { randomUUID } from "node:crypto";
+import { after, describe, it } from "node:test";
+import { type Database, TransactionAbortedError, UsageError } from "@assent/client";
+import { ignore, insert, signal, type Site } from "./support.mjs";
+
+/** The operations of a library, each written as its users would. Its pool has one connection, so a leak fails. */
+export interface Library<Db> {
+    database: Database<Db>;
+    add(db: Db, id: string): PromiseLike<unknown>;
+    raw(db: Db, sql: string): PromiseLike<unknown>;
+    nested(db: Db, work: (db: Db) => Promise<unknown>): Promise<unknown>;
+    /** The ways to write through the pool or the global client. */
+    strays: ((id: string) => PromiseLike<unknown>)[];
+    /** The library's own calls that are not allowed in a branch. */
+    forbidden?: ((db: Db) => unknown)[];
+    close(): Promise<unknown>;
+}
+
+export function adapterContract<Db>(name: string, site: Site, library: Library<Db>): void {
+    const assent = site.assent(library.database);
+    const { add, raw, nested } = library;
+    const caught = async (work: () => unknown) => {
+        try {
+            await work();
+        } catch {
+            /* The application hides the error. */
+        }
+    };
+    async function assertAborts(expected: assert.AssertPredicate, work: (db: Db, id: string) => unknown) {
+        const id = randomUUID();
+        await assert.rejects(
+            assent.transaction(async ({ db }) => {
+                await add(db, id);
+                await work(db, id);
+            }),
+            expected,
+        );
+        await site.assertAbsent(id);
+    }
+
+    describe(`${name} on ${site.postgres ? "PostgreSQL" : "MariaDB"}`, { timeout: 120_000 }, () => {
+        after(() => library.close());
+
+        it("commits and returns the result", async () => {
+            await site.assertPresent(await assent.transaction(async ({ db, id }) => add(db, id).then(() => id)));
+        });
+
+        it("rolls back if the callback throws", () =>
+            assertAborts(/declined/, () => Promise.reject(new Error("declined"))));
+
+        it("does not report lost work as success after a caught SQL error", async () => {
+            if (site.postgres) return assertAborts(/duplicate key.*savepoint/s, (db, id) => caught(() => add(db, id)));
+            await site.assertPresent(
+                await assent.transaction(async ({ db, id }) => {
+                    await add(db, id);
+                    await caught(() => add(db, id));
+                    return id;
+                }),
+            );
+        });
+
+        it("aborts if the callback ends the transaction itself", async () => {
+            for (const sql of ["COMMIT", "SELECT 1; /* undo */ rollback"])
+                await assertAborts(UsageError, (db) => caught(() => raw(db, sql)));
+            for (const call of library.forbidden ?? []) await assertAborts(UsageError, (db) => caught(() => call(db)));
+        });
+
+        it("undoes only a nested transaction that fails", async () => {
+            const [kept, undone] = [randomUUID(), randomUUID()];
+            await assent.transaction(async ({ db }) => {
+                await nested(db, async (inner) => add(inner, kept));
+                await assert.rejects(
+                    nested(db, async (inner) => {
+                        await add(inner, undone);
+                        await add(inner, kept);
+                    }),
+                );
+            });
+            await site.assertPresent(kept);
+            await site.assertAbsent(undone);
+        });
+
+        it("rejects the pool inside a transaction, but not outside", async () => {
+            for (const stray of library.strays) {
+                const id = randomUUID();
+                await assertAborts(/outside the transaction/, () => caught(() => stray(id)));
+                await stray(id);
+                await site.assertPresent(id);
+            }
+        });
+
+        it("aborts if queries are not awaited", () =>
+            assertAborts(/Await it/, (db) => {
+                void caught(async () => {
+                    for (;;) await add(db, randomUUID());
+                });
+            }));
+
+        it("rejects a query after the end", async () => {
+            const { db, id } = await assent.transaction((tx) => tx);
+            await assert.rejects(async () => add(db, id));
+            await site.assertAbsent(id);
+        });
+
+        it("aborts and recovers if the connection is dropped", async () => {
+            const kill = site.postgres ? "SELECT pg_terminate_backend(pg_backend_pid())" : "KILL CONNECTION_ID()";
+            await assertAborts(TransactionAbortedError, (db) => caught(() => raw(db, kill)));
+            await assent.transaction(({ db, id }) => raw(db, insert(id)));
+        });
+
+        it("releases its locks and connection at the deadline", async () => {
+            const id = randomUUID();
+            await assert.rejects(
+                assent.transaction({ timeout: 150 }, ({ db }) => add(db, id).then(() => signal().promise)),
+                TransactionAbortedError,
+            );
+            await site.assertAbsent(id);
+            await assent.transaction(ignore);
+        });
+    });
+}

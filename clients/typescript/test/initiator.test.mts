@@ -1,0 +1,200 @@
+import assert from "node:assert/strict";
+import { randomUUID } from "node:crypto";
+import type { IncomingMessage, RequestListener, ServerResponse } from "node:http";
+import { text } from "node:stream/consumers";
+import { after, it, type TestContext } from "node:test";
+import {
+    Assent,
+    OutcomeUnknownError,
+    TransactionAbortedError,
+    TransactionAlreadyCommittedError,
+    UsageError,
+} from "@assent/client";
+import { postgres } from "@assent/client/pg";
+import pg from "pg";
+import { coordinator, ignore, insert, POST, serve, signal, Site } from "./support.mjs";
+
+const alpha = await Site.open("ALPHA");
+const pool = new pg.Pool({ connectionString: alpha.url });
+const assent = alpha.assent(postgres(pool));
+after(() => Promise.all([pool.end(), alpha.close()]));
+
+async function start(t: TestContext, listener: RequestListener): Promise<string> {
+    const server = await serve(listener);
+    t.after(server.close);
+    return server.url;
+}
+
+/** Passes a request to the real coordinator. Without `response`, the coordinator's response is lost. */
+async function forward(request: IncomingMessage, response?: ServerResponse): Promise<void> {
+    const { socket } = request;
+    const key = request.headers["idempotency-key"]?.toString();
+    const json = { "content-type": "application/json" };
+    const reply = await fetch(coordinator + request.url, {
+        ...POST,
+        headers: { ...json, ...(key && { "idempotency-key": key }) },
+        body: await text(request),
+    });
+    const body = await reply.text();
+    if (response) response.writeHead(reply.status, json).end(body);
+    else socket.destroy();
+}
+
+it("runs a key again after an abort, and commits concurrent retries once", async () => {
+    const options = { idempotencyKey: `für ${randomUUID()}`, fingerprint: "10" };
+    await assert.rejects(
+        assent.transaction(options, () => assert.fail("declined")),
+        /declined/,
+    );
+    let runs = 0;
+    const results = await Promise.all(
+        [1, 2, 3].map(() => assent.transaction(options, () => runs++).catch((error) => error)),
+    );
+    assert.equal(runs, 1);
+    assert.equal(results.filter((result) => result instanceof TransactionAlreadyCommittedError).length, 2);
+    await assert.rejects(assent.transaction({ ...options, fingerprint: "11" }, ignore), {
+        code: "idempotency-conflict",
+    });
+});
+
+it("commits once although the first response to each request is lost", async (t) => {
+    const seen = new Set<unknown>();
+    const url = await start(t, (request, response) => {
+        void forward(request, seen.has(request.url) ? response : undefined);
+        seen.add(request.url);
+    });
+    const id = randomUUID();
+    await alpha.assent(postgres(pool), url).transaction({ idempotencyKey: id }, ({ db }) => db.query(insert(id)));
+    await alpha.assertPresent(id);
+});
+
+it("reports an unknown outcome if every commit response is lost, and resolves it by the key", async (t) => {
+    const url = await start(t, (request, response) =>
+        forward(request, request.url?.endsWith("/commit") ? undefined : response),
+    );
+    const options = { idempotencyKey: randomUUID(), commitTimeout: "1s" };
+    await assert.rejects(alpha.assent(postgres(pool), url).transaction(options, ignore), OutcomeUnknownError);
+    await assert.rejects(assent.transaction(options, ignore), TransactionAlreadyCommittedError);
+});
+
+it("follows the leader, and moves on when it fails", async (t) => {
+    const received: string[] = [];
+    const leader = await start(t, (request, response) => {
+        received.push(request.url!);
+        response.writeHead(503).end();
+    });
+    const follower = await start(t, (request, response) =>
+        forward(request, response.setHeader("assent-leader", leader)),
+    );
+    const id = await new Assent({ coordinators: `${follower}/, ${leader}` }).transaction((tx) => tx.id);
+    assert.ok(received.includes(`/v1/transactions/${id}/commit`));
+});
+
+it("sends the secret to coordinators only", async (t) => {
+    const coordinators = await start(t, (request, response) =>
+        request.headers.authorization === "Bearer right" ? forward(request, response) : response.writeHead(401).end(),
+    );
+    const echo = await start(t, (request, response) => response.end(JSON.stringify(request.headers)));
+    const response = await new Assent({ coordinators, secret: async () => "right\n" }).transaction((tx) =>
+        tx.fetch(echo),
+    );
+    assert.doesNotMatch(await response.text(), /Bearer/);
+    await assert.rejects(new Assent({ coordinators, secret: "wrong" }).transaction(ignore), /Check the secret/);
+});
+
+const entry = `"alpha";endpoint="${alpha.participant.resolver}/assent/v1/branches";calls=1`;
+const faults: Record<string, [RegExp, RequestListener]> = {
+    "a lost response": [/fetch failed/, (request) => request.socket.destroy()],
+    "a redirect": [/307/, (_, response) => response.writeHead(307, { location: "/" }).end()],
+    "a malformed header": [
+        /valid participant ID/,
+        (_, response) => response.setHeader("assent-branch", '"stock"').end(),
+    ],
+    "a changed token": [
+        /two different/,
+        (_, response) => response.setHeader("assent-branch", `${entry};token="${randomUUID()}"`).end(),
+    ],
+};
+for (const [name, [expected, listener]] of Object.entries(faults)) {
+    it(`aborts after ${name} that the callback ignores`, async (t) => {
+        const url = await start(t, listener);
+        await assert.rejects(
+            assent.transaction((tx) => Promise.allSettled([tx.fetch(url, POST), tx.fetch(url, POST)])),
+            expected,
+        );
+    });
+}
+
+it("aborts if a call is in flight, and rejects a call after the end", async (t) => {
+    const url = await start(t, ignore);
+    await assert.rejects(
+        assent.transaction((tx) => void tx.fetch(url)),
+        /still running/,
+    );
+    await assert.rejects((await assent.transaction((tx) => tx)).fetch(url), /has ended/);
+});
+
+it("rejects a nested transaction, and commits outside() independently", async () => {
+    const id = randomUUID();
+    await assert.rejects(
+        assent.transaction(async () => {
+            await assent.outside(() => pool.query(insert(id)));
+            await assent.transaction(ignore).catch(ignore);
+        }),
+        /nested transaction/,
+    );
+    await alpha.assertPresent(id);
+});
+
+it("lets other requests use the pool during a transaction", async () => {
+    const [entered, queried] = [signal(), signal()];
+    const transaction = assent.transaction(() => {
+        entered.resolve();
+        return queried.promise;
+    });
+    await entered.promise;
+    await pool.query("SELECT 1").finally(queried.resolve);
+    await transaction;
+});
+
+it("stops a running statement at the deadline", { timeout: 60_000 }, async () => {
+    const id = randomUUID();
+    await assert.rejects(
+        assent.transaction({ timeout: 300 }, ({ db }) => db.query(`${insert(id)}; SELECT pg_sleep(120)`)),
+        TransactionAbortedError,
+    );
+    await alpha.assertAbsent(id);
+});
+
+it("distinguishes transaction control from text that resembles it", async () => {
+    await assent.transaction(({ db }) =>
+        db.query(
+            `SELECT ';commit', E'\\';commit', $a$;commit$a$ AS ";end" /* /* */ ;commit */; DO $$ BEGIN NULL; END $$ -- ;commit`,
+        ),
+    );
+    for (const sql of ["end", "abort", "SELECT '\\'; COMMIT", "-- x\nROLLBACK AND CHAIN", "START/**/TRANSACTION"])
+        await assert.rejects(
+            assent.transaction(({ db }) => db.query(sql)),
+            UsageError,
+        );
+});
+
+it("rejects invalid options", async () => {
+    for (const options of [
+        { timeout: 10 },
+        { timeout: "soon" },
+        { idempotencykey: "a" },
+        { idempotencyKey: "" },
+        { idempotencyKey: {} },
+        { protocol: "THREE_PHASE" },
+        { isolation: "high" },
+    ])
+        await assert.rejects(assent.transaction(options as never, ignore), UsageError);
+    for (const options of [
+        { coordinators: [] },
+        { coordinators: "assent:8080" },
+        { database: pool },
+        { database: postgres(pool) },
+    ])
+        assert.throws(() => new Assent({ coordinators: coordinator, ...options } as never), UsageError);
+});

@@ -1,0 +1,90 @@
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { createServer, type RequestListener } from "node:http";
+import type { AddressInfo } from "node:net";
+import { setTimeout as sleep } from "node:timers/promises";
+import { Assent, type Database } from "@assent/client";
+import mysql from "mysql2/promise";
+import pg from "pg";
+
+function variable(name: string): string {
+    return (
+        process.env[`ASSENT_TEST_${name}`] ?? assert.fail(`ASSENT_TEST_${name} is not set. Use clients/with-servers.`)
+    );
+}
+
+export const coordinator = variable("COORDINATOR");
+export const POST = { method: "POST" };
+
+/** A database with its resolver, and a pool of the test's own for checking the data. */
+export class Site {
+    readonly url: string;
+    readonly participant: { id: string; resolver: string };
+    readonly postgres: boolean;
+    private readonly pool: pg.Pool | mysql.Pool;
+
+    constructor(name: "ALPHA" | "BETA" | "GAMMA") {
+        this.url = variable(`${name}_DATABASE`);
+        this.participant = { id: name.toLowerCase(), resolver: variable(`${name}_RESOLVER`) };
+        this.postgres = this.url.startsWith("postgres");
+        this.pool = this.postgres ? new pg.Pool({ connectionString: this.url }) : mysql.createPool(this.url);
+    }
+
+    static async open(name: "ALPHA" | "BETA" | "GAMMA"): Promise<Site> {
+        const site = new Site(name);
+        const lock = site.postgres ? "SELECT pg_advisory_xact_lock(hashtext('ts_item'));" : "";
+        await site.query(`${lock} CREATE TABLE IF NOT EXISTS ts_item (id varchar(64) PRIMARY KEY)`);
+        return site;
+    }
+
+    assent<Db>(database: Database<Db>, coordinators = coordinator): Assent<Db> {
+        return new Assent({ coordinators, participant: this.participant, database });
+    }
+
+    async query(sql: string): Promise<Record<string, unknown>[]> {
+        return this.pool instanceof pg.Pool
+            ? (await this.pool.query(sql)).rows
+            : ((await this.pool.query(sql))[0] as []);
+    }
+
+    /** Inserting waits for any branch that holds the row, so these two also prove that its locks are released. */
+    async assertAbsent(id: string): Promise<void> {
+        await this.query(insert(id));
+    }
+
+    async assertPresent(id: string): Promise<void> {
+        await assert.rejects(this.query(insert(id)), /duplicate/i);
+    }
+
+    close(): Promise<void> {
+        return this.pool.end();
+    }
+}
+
+export const insert = (id: string) => `INSERT INTO ts_item VALUES ('${id}')`;
+export const ignore = () => {};
+
+export async function serve(listener: RequestListener) {
+    const server = createServer(listener).listen(0, "127.0.0.1");
+    await once(server, "listening");
+    return {
+        url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
+        close: () => server.close().closeAllConnections(),
+    };
+}
+
+export function signal<T = void>() {
+    let resolve!: (value: T) => void;
+    return { promise: new Promise<T>((settle) => (resolve = settle)), resolve };
+}
+
+export async function eventually(check: () => Promise<void>): Promise<void> {
+    for (let attempt = 0; attempt < 600; attempt++) {
+        try {
+            return await check();
+        } catch {
+            await sleep(100);
+        }
+    }
+    await check();
+}
