@@ -1,68 +1,283 @@
-"""An Assent participant without the SDK: a stock of 100 bolts in SQLite. Usage: participant.py PORT COORDINATORS DATABASE"""
-import contextlib, http.server, json, random, re, sqlite3, sys, threading, time, typing, urllib.request
+"""An Assent participant without the SDK: a stock of 100 bolts in SQLite.
 
-Json = dict[str, typing.Any]
-ME, PORT, COORDINATORS, JSON = "stock", int(sys.argv[1]), sys.argv[2].split(","), {"Content-Type": "application/json"}
-ENDPOINT, is_id = f"http://127.0.0.1:{PORT}/assent", re.compile("[0-9a-v]{40}").fullmatch
-lock, db = threading.Lock(), sqlite3.connect(sys.argv[3], check_same_thread=False)
-db.executescript("""PRAGMA synchronous = EXTRA; PRAGMA locking_mode = EXCLUSIVE; -- Survives power loss. Allows one process.
-    CREATE TABLE IF NOT EXISTS branch(id PRIMARY KEY, state DEFAULT 'WORKING', bolts DEFAULT 0, calls DEFAULT 0, term DEFAULT 0)""")
+Usage: participant.py PORT COORDINATORS DATABASE
 
-def call_coordinator(path: str, body: Json, field: str) -> typing.Any:  # Returns one field of the response, or None.
-    for url in random.sample(COORDINATORS, len(COORDINATORS)):
-        request = urllib.request.Request(url + path, json.dumps(body).encode(), JSON)
-        with contextlib.suppress(Exception), urllib.request.urlopen(request, timeout=5) as response:  # On any failure, try the next.
-            return json.load(response)[field]
+COORDINATORS is a comma-separated list of URLs. If they have a shared secret, set ASSENT_SECURITY_SECRET.
+"""
 
-def load_branch(id: str) -> tuple[str, int, int]:  # Creates the branch if it does not exist.
-    return tuple(*db.execute("INSERT INTO branch(id) VALUES (?) ON CONFLICT(id) DO UPDATE SET id = id RETURNING state, calls, term", (id,)))
+from __future__ import annotations
 
-def stock() -> dict[str, int]:  # A branch reserves its bolts from its first call, and releases them if it aborts.
-    bolts = dict(db.execute("SELECT state, sum(bolts) FROM branch WHERE state <> 'ABORTED' GROUP BY state"))
-    return {"free": 100 - sum(bolts.values()), "sold": bolts.get("COMMITTED", 0)}
+import hmac
+import json
+import logging
+import os
+import random
+import re
+import sqlite3
+import sys
+import threading
+import time
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import asdict, dataclass, field
+from http.client import HTTPException
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from typing import Any, Literal
+from urllib.request import Request, urlopen
 
-def reserve(id: str, quantity: int) -> tuple[int, Json, str]:  # The business call. A rejected call returns no Assent-Branch.
-    state, calls, _ = load_branch(id)
-    problem = {"PREPARED": "branch-prepared", "COMMITTED": "transaction-over", "ABORTED": "transaction-over"}.get(state)
-    if problem or not 0 < quantity <= stock()["free"]:
-        return 409, {"type": "urn:assent:problem:" + problem} if problem else {"title": "Not enough in stock"}, ""
-    if not call_coordinator(f"/v1/transactions/{id}/branches", {"participant": ME, "endpoint": ENDPOINT, "calls": 0}, "participant"):
-        return 503, {"title": "Cannot enlist: the transaction is not active, or no coordinator accepted the request"}, ""
-    db.execute("UPDATE branch SET bolts = bolts + ?, calls = calls + 1 WHERE id = ?", (quantity, id))
-    return 200, {}, f'Assent-Branch: "{ME}";endpoint="{ENDPOINT}";calls={calls + 1}\r\n'
+PARTICIPANT = "stock"
+INITIAL_STOCK = 100
+SECRET = os.environ.get("ASSENT_SECURITY_SECRET")
+MAX_BODY_BYTES = 512 * 1024
 
-def handle_message(message: Json) -> Json:  # The stored state determines the reply. The coordinator retries if there is none.
-    id, kind, (state, calls, term) = message["transaction"], message["type"], load_branch(message["transaction"])
-    member, reply = ME in [p["participant"] for p in message.get("participants", [])], {}
-    if kind == "PREPARE" and message["term"] >= term and state != "COMMITTED":  # A prepared branch never aborts on its own.
-        yes = state in ("WORKING", "PREPARED") and calls > 0 and (message.get("token"), message.get("calls")) == (None, calls)
-        state, reply = "PREPARED" if yes or state == "PREPARED" else "ABORTED", {"type": "VOTE", "vote": "YES" if yes else "NO"}
-    elif kind == "COMMIT" and member and state in ("PREPARED", "COMMITTED"):  # An unknown branch is never acknowledged.
-        state, reply = "COMMITTED", {"type": "ACK"}
-    elif (kind == "ABORT" or kind == "COMMIT" and not member) and state != "COMMITTED":
-        state, reply = "ABORTED", {"type": "ACK"}  # Stored even for an unknown branch: a delayed call or PREPARE may follow.
-    db.execute("UPDATE branch SET state = ?, term = max(term, ?) WHERE id = ?", (state, message.get("term") or 0, id))
-    return reply and {"transaction": id, "branch": ME, **reply}
+SCHEMA = """
+    PRAGMA synchronous = EXTRA;       -- A commit survives a power loss.
+    PRAGMA locking_mode = EXCLUSIVE;  -- Only one process can use the file.
+    CREATE TABLE IF NOT EXISTS branch (id TEXT PRIMARY KEY, state TEXT, bolts INTEGER, calls INTEGER, term INTEGER);
+"""
 
-class Service(http.server.BaseHTTPRequestHandler):
-    def do_POST(self) -> None:  # An exception, as for a body that is not JSON, rolls back and closes the connection.
-        chunks, length = iter(lambda: self.rfile.read(int(self.rfile.readline(), 16) + 2)[:-2], b""), self.headers["Content-Length"]
-        body = json.loads((b"".join(chunks) if "Transfer-Encoding" in self.headers else self.rfile.read(int(length or 0))) or "{}")
-        with lock, db:  # One local transaction, which is durable before the response is sent.
-            status, result, header = (200, Json(stock()), "") if self.command == "GET" else (400, {"title": "Invalid ID or body"}, "")
-            if self.path == "/assent" and "messages" in body:
-                status, result = 200, {"replies": [r for m in body["messages"] if m["branch"] == ME and is_id(m["transaction"]) and (r := handle_message(m))]}
-            elif is_id(id := self.headers.get("Assent-Transaction", "")) and type(body.get("quantity")) is int:
-                status, result, header = reserve(id, body["quantity"])
-        self.wfile.write(f"HTTP/1.0 {status} \r\nContent-Type: application/json\r\nConnection: close\r\n{header}\r\n{json.dumps(result)}".encode())
-    do_GET = do_POST
+Json = dict[str, Any]
 
-threading.Thread(target=http.server.ThreadingHTTPServer(("127.0.0.1", PORT), Service).serve_forever, daemon=True).start()
-while True:  # Recovers from lost messages and restarts. This is the main thread, so the service cannot outlive its recovery.
-    time.sleep(1)
-    with lock:
-        ids = db.execute("SELECT id FROM branch WHERE state IN ('WORKING', 'PREPARED') AND calls > 0 ORDER BY random() LIMIT 1000").fetchall()
-    outcomes = call_coordinator("/v1/outcomes/lookup", {"branches": [{"transaction": id, "branch": ME} for id, in ids]}, "outcomes")
-    with lock, db:  # On EXPIRED, a branch that has not voted aborts, and a prepared branch stays prepared.
-        db.executemany("""UPDATE branch SET state = CASE state WHEN 'WORKING' THEN 'ABORTED' ELSE :outcome END WHERE id = :transaction
-            AND (state = 'WORKING' AND :outcome <> 'PENDING' OR state = 'PREPARED' AND :outcome IN ('COMMITTED', 'ABORTED'))""", outcomes or [])
+
+@dataclass
+class Branch:
+    """This service's part of one transaction. It reserves its bolts from its first call until it aborts."""
+
+    id: str
+    state: Literal["WORKING", "PREPARED", "COMMITTED", "ABORTED"] = "WORKING"
+    bolts: int = 0
+    calls: int = 0
+    term: int = 0
+
+    def prepare(self, message: Json) -> Json | None:
+        if message["term"] < self.term or self.state == "COMMITTED":
+            return None
+        # A different count means that a call was duplicated or that its response was lost.
+        matches = self.calls > 0 and message.get("calls") == self.calls and message.get("token") is None
+        if self.state == "WORKING":  # A prepared branch never aborts on its own.
+            self.state = "PREPARED" if matches else "ABORTED"
+        return {"type": "VOTE", "vote": "YES" if matches and self.state == "PREPARED" else "NO"}
+
+    def commit(self) -> Json | None:
+        if self.state not in ("PREPARED", "COMMITTED"):
+            logging.error("Cannot commit %s, because it is not prepared", self.id)
+            return None  # An ACK would report lost work as committed.
+        self.state = "COMMITTED"
+        return {"type": "ACK"}
+
+    def abort(self) -> Json | None:
+        if self.state == "COMMITTED":
+            logging.error("Cannot abort %s, because it has committed", self.id)
+            return None
+        self.state = "ABORTED"  # Stored even for an unknown branch, because a delayed call or PREPARE can follow.
+        return {"type": "ACK"}
+
+    def apply_outcome(self, outcome: str) -> None:
+        if self.state == "WORKING" and outcome != "PENDING":
+            self.abort()
+        elif self.state == "PREPARED":
+            if outcome == "COMMITTED":
+                self.commit()
+            elif outcome == "ABORTED":
+                self.abort()
+            elif outcome == "EXPIRED":
+                logging.error("%s stays prepared, because the coordinators no longer know its outcome", self.id)
+
+
+class Store:
+    """The branches in SQLite. Use the other methods only inside `transaction`."""
+
+    def __init__(self, path: str) -> None:
+        self.lock = threading.Lock()
+        self.db = sqlite3.connect(path, check_same_thread=False)
+        self.db.executescript(SCHEMA)
+
+    @contextmanager
+    def transaction(self) -> Iterator[None]:
+        """Runs one local transaction at a time. It commits at the end of the block, or rolls back on an exception."""
+        with self.lock, self.db:
+            yield
+
+    def load(self, transaction: str) -> Branch:
+        row = self.db.execute("SELECT * FROM branch WHERE id = ?", (transaction,)).fetchone()
+        return Branch(*row) if row else Branch(transaction)
+
+    def save(self, branch: Branch) -> None:
+        self.db.execute("REPLACE INTO branch VALUES (:id, :state, :bolts, :calls, :term)", asdict(branch))
+
+    def unfinished(self) -> list[str]:
+        """Returns as many IDs as fit in one lookup. The random order gives every branch a turn."""
+        query = "SELECT id FROM branch WHERE state IN ('WORKING', 'PREPARED') AND calls > 0 ORDER BY random()"
+        return [row[0] for row in self.db.execute(query + " LIMIT 1000")]
+
+    def stock(self) -> dict[str, int]:
+        bolts = dict(self.db.execute("SELECT state, sum(bolts) FROM branch WHERE state <> 'ABORTED' GROUP BY state"))
+        return {"free": INITIAL_STOCK - sum(bolts.values()), "sold": bolts.get("COMMITTED", 0)}
+
+
+@dataclass
+class Response:
+    status: int
+    body: Json
+    headers: dict[str, str] = field(default_factory=dict)
+
+
+def is_transaction_id(value: object) -> bool:
+    return isinstance(value, str) and re.fullmatch("[0-9a-v]{40}", value) is not None
+
+
+@dataclass
+class Participant:
+    """The three duties of a participant: `reserve`, `handle_message` and `recover`."""
+
+    store: Store
+    endpoint: str
+    coordinators: list[str]
+
+    def reserve(self, transaction: str, quantity: object) -> Response:
+        """Handles the business call. A rejected call does no work, so it reports no branch."""
+        if not is_transaction_id(transaction):
+            return Response(400, {"title": "Assent-Transaction must be a transaction ID"})
+        if type(quantity) is not int or quantity < 1:
+            return Response(400, {"title": "The quantity must be a positive integer"})
+        branch = self.store.load(transaction)
+        if branch.state != "WORKING":
+            problem = "branch-prepared" if branch.state == "PREPARED" else "transaction-over"
+            return Response(409, {"type": f"urn:assent:problem:{problem}"})
+        if quantity > self.store.stock()["free"]:
+            return Response(409, {"title": "Not enough in stock"})
+        if not self.enlist(transaction):
+            return Response(503, {"title": "Cannot enlist: the transaction is not active, or no coordinator responds"})
+        branch.bolts += quantity
+        branch.calls += 1
+        self.store.save(branch)
+        return Response(200, {}, {"Assent-Branch": f'"{PARTICIPANT}";endpoint="{self.endpoint}";calls={branch.calls}'})
+
+    def enlist(self, transaction: str) -> bool:
+        """Registers the branch, so that the transaction aborts if the initiator never sees Assent-Branch."""
+        body = {"participant": PARTICIPANT, "endpoint": self.endpoint, "calls": 0}
+        return self.call_coordinator(f"/v1/transactions/{transaction}/branches", body, "participant") is not None
+
+    def handle_message(self, message: Json) -> Json | None:
+        """Returns the reply to a coordinator's message. The coordinator retries a message that has no reply."""
+        if message["branch"] != PARTICIPANT or not is_transaction_id(message["transaction"]):
+            return None
+        branch = self.store.load(message["transaction"])
+        if message["type"] == "PREPARE":
+            reply = branch.prepare(message)
+        elif message["type"] == "COMMIT":
+            members = [member["participant"] for member in message["participants"]]
+            reply = branch.commit() if PARTICIPANT in members else branch.abort()
+        elif message["type"] == "ABORT":
+            reply = branch.abort()
+        else:
+            return None
+        branch.term = max(branch.term, message.get("term") or 0)
+        self.store.save(branch)
+        return {"transaction": branch.id, "branch": PARTICIPANT, **reply} if reply else None
+
+    def recover(self) -> None:
+        """Looks up the outcomes of unfinished branches, whose decision may have been lost."""
+        with self.store.transaction():
+            branches = [{"transaction": transaction, "branch": PARTICIPANT} for transaction in self.store.unfinished()]
+        if not branches:
+            return
+        outcomes = self.call_coordinator("/v1/outcomes/lookup", {"branches": branches}, "outcomes")
+        with self.store.transaction():
+            for item in outcomes or []:
+                branch = self.store.load(item["transaction"])
+                branch.apply_outcome(item["outcome"])
+                self.store.save(branch)
+
+    def call_coordinator(self, path: str, body: Json, result_field: str) -> Any:
+        """Returns one field of the first successful response, or None if every coordinator fails."""
+        headers = {"Content-Type": "application/json"}
+        if SECRET:
+            headers["Authorization"] = f"Bearer {SECRET}"
+        for url in random.sample(self.coordinators, len(self.coordinators)):
+            try:
+                with urlopen(Request(url + path, json.dumps(body).encode(), headers), timeout=5) as response:
+                    return json.load(response)[result_field]
+            except (OSError, HTTPException, ValueError, KeyError, TypeError) as error:
+                logging.warning("POST %s%s failed: %r", url, path, error)
+        return None
+
+
+class Handler(BaseHTTPRequestHandler):
+    """The HTTP layer, which a web framework would replace."""
+
+    server: Server
+
+    def do_GET(self) -> None:
+        self.serve()
+
+    def do_POST(self) -> None:
+        self.serve()
+
+    def serve(self) -> None:
+        participant = self.server.participant
+        try:
+            body = json.loads(self.read_body() or "{}")
+            with participant.store.transaction():  # The new state is durable before the response is sent.
+                response = self.route(participant, body)
+        except (ValueError, KeyError, TypeError) as error:
+            response = Response(400, {"title": f"Invalid body: {error!r}"})
+        except Exception:
+            logging.exception("The request failed")
+            response = Response(500, {"title": "The request failed and was rolled back"})
+        self.send_response_only(response.status)
+        for name, value in {"Content-Type": "application/json", "Connection": "close", **response.headers}.items():
+            self.send_header(name, value)
+        self.end_headers()
+        self.wfile.write(json.dumps(response.body).encode())
+
+    def route(self, participant: Participant, body: Json) -> Response:
+        if self.command == "GET":
+            return Response(200, participant.store.stock())
+        if self.path == "/reserve":
+            return participant.reserve(self.headers.get("Assent-Transaction", ""), body["quantity"])
+        if self.path == "/assent":
+            if not self.is_authenticated():
+                return Response(401, {"type": "urn:assent:problem:unauthenticated"})
+            replies = [participant.handle_message(message) for message in body["messages"]]
+            return Response(200, {"replies": [reply for reply in replies if reply]})
+        return Response(404, {"title": "The path must be /reserve or /assent"})
+
+    def is_authenticated(self) -> bool:
+        received = self.headers.get("Authorization", "")
+        return not SECRET or hmac.compare_digest(received.encode(), f"Bearer {SECRET}".encode())
+
+    def read_body(self) -> bytes:
+        if "Transfer-Encoding" not in self.headers:
+            return self.read_bytes(int(self.headers.get("Content-Length", 0)), MAX_BODY_BYTES)
+        body = b""
+        while size := int(self.rfile.readline(32), 16):
+            body += self.read_bytes(size, MAX_BODY_BYTES - len(body))
+            self.rfile.read(2)  # Each chunk ends with CRLF, including the empty last one.
+        self.rfile.read(2)
+        return body
+
+    def read_bytes(self, size: int, limit: int) -> bytes:
+        if not 0 <= size <= limit:
+            raise ValueError(f"A body can have up to {MAX_BODY_BYTES} bytes")
+        return self.rfile.read(size)
+
+
+class Server(ThreadingHTTPServer):
+    request_queue_size = 128
+
+    def __init__(self, port: int, coordinators: list[str], store: Store, handler: type[Handler]) -> None:
+        super().__init__(("127.0.0.1", port), handler)
+        self.participant = Participant(store, f"http://127.0.0.1:{port}/assent", coordinators)
+
+    def run(self) -> None:
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+        while True:  # Recovery has the main thread, so the service cannot keep running without it.
+            time.sleep(1)
+            self.participant.recover()
+
+
+if __name__ == "__main__":
+    if len(sys.argv) != 4:
+        sys.exit(__doc__)
+    Server(int(sys.argv[1]), sys.argv[2].split(","), Store(sys.argv[3]), Handler).run()
