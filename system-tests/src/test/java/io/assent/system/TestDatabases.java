@@ -1,12 +1,14 @@
 package io.assent.system;
 
 import io.assent.demo.cluster.Databases;
+import io.assent.launcher.BankDatabase;
 import io.assent.launcher.Engine;
 import io.assent.protocol.RequiredDatabase;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
 import java.util.Optional;
 
 /** Chooses the database servers of a test cluster. */
@@ -31,5 +33,14 @@ public final class TestDatabases {
             }
         }
         return databases;
+    }
+
+    /** Starts one PostgreSQL server with its data below the directory, and waits until it accepts connections. */
+    public static BankDatabase startPostgres(Path directory) throws IOException {
+        parse(Engine.POSTGRES.toString(), directory);
+        BankDatabase database = BankDatabase.withServer("database", Engine.POSTGRES, SCRIPT, directory, List.of());
+        database.server().start();
+        database.awaitUp();
+        return database;
     }
 }
