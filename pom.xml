@@ -44,6 +44,7 @@
         <module>transport</module>
         <module>coordinator</module>
         <module>cli</module>
+        <module>compliance-kit</module>
         <module>participant-sdk</module>
         <module>resolver</module>
         <module>test-support</module>

@@ -57,6 +57,12 @@
                     <artifactId>assent-test</artifactId>
                     <scope>test</scope>
                 </dependency>
+                <dependency>
+                    <groupId>io.assent</groupId>
+                    <artifactId>assent-compliance-kit</artifactId>
+                    <version>${project.version}</version>
+                    <scope>test</scope>
+                </dependency>
                 <!-- An optional dependency of the SDK that its public signatures refer to. -->
                 <dependency>
                     <groupId>io.micrometer</groupId>

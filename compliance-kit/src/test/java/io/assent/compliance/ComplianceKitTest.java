@@ -1,0 +1,57 @@
+package io.assent.compliance;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Tests the command line's handling of bad input, and the manual's list of scenarios. */
+class ComplianceKitTest {
+
+    @Test
+    void rejectsAnUnknownScenarioAndListsTheKnownOnes() {
+        assertThat(errorOf("--only", "comit")).contains("'comit' is not one of the scenarios", "contention");
+    }
+
+    @Test
+    void rejectsAnEmptySelection() {
+        assertThat(errorOf("--only", "lost-commit,abort", "--skip", "LOST_COMMIT, abort"))
+                .contains("No scenario is selected");
+    }
+
+    @Test
+    void rejectsATimeoutWithoutAUnitOrOutOfRange() {
+        for (String timeout : List.of("30", "0s", "6m")) {
+            assertThat(errorOf("--timeout", timeout)).contains("from 1s to 5m");
+        }
+    }
+
+    @Test
+    void namesAMissingCoordinatorJar() {
+        assertThat(errorOf("--timeout", "2m", "--coordinator", "missing.jar"))
+                .contains("missing.jar", "Build the coordinator");
+    }
+
+    @Test
+    void manualListsEachScenarioWithItsRule() throws IOException {
+        assertThat(Files.readAllLines(Path.of("..", "docs", "developing", "compliance.md")))
+                .containsAll(Stream.of(Scenario.values())
+                        .map(scenario -> "| `" + scenario + "` | " + scenario.rule() + " |")
+                        .toList());
+    }
+
+    private static String errorOf(String... options) {
+        StringWriter text = new StringWriter();
+        PrintWriter out = new PrintWriter(text, true);
+        String[] arguments = Stream.concat(Stream.of("--service", "true"), Stream.of(options))
+                .toArray(String[]::new);
+        assertThat(ComplianceKit.execute(out, out, arguments)).isEqualTo(2);
+        return text.toString();
+    }
+}

@@ -1,0 +1,124 @@
+package io.assent.system.compliance;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.assent.compliance.Result;
+import io.assent.compliance.Scenario;
+import io.assent.compliance.ScenarioRunner;
+import io.assent.compliance.ServiceUnderTest;
+import io.assent.compliance.Testbed;
+import io.assent.launcher.BankDatabase;
+import io.assent.launcher.Command;
+import io.assent.launcher.Jvm;
+import io.assent.protocol.Sampled;
+import io.assent.protocol.SystemTest;
+import io.assent.system.ExtractedJar;
+import io.assent.system.RequiredProgram;
+import io.assent.system.Sample;
+import io.assent.system.TestDatabases;
+import io.assent.system.TestJars;
+import io.assent.system.Timeouts;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Tests that the SDK, both clients and the manual's example pass every scenario of the compliance kit. */
+@SystemTest
+class CompliantParticipantsIT {
+
+    private static final Path KIT = Path.of("..", "compliance-kit", "target", "assent-compliance.jar");
+
+    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+    Path directory;
+
+    enum Client {
+        TYPESCRIPT("node_modules", "exec node examples/counter.mjs"),
+        PYTHON(".venv", "PYTHONPATH=src exec .venv/bin/python examples/counter.py");
+
+        private final String installation;
+        private final String command;
+
+        Client(String installation, String command) {
+            this.installation = installation;
+            this.command = command;
+        }
+    }
+
+    @Test
+    void manualsExamplePassesFromTheCommandLine() {
+        new RequiredProgram("python3", "python3").assumeInstalled();
+        String service = "PYTHONPATH=%s python3 -B %s '%s'"
+                .formatted(Defect.EXAMPLE.getParent(), Defect.COUNTER, directory.resolve("counter.db"));
+
+        String output = Command.of(Jvm.command(Jvm.jar(KIT), List.of("--service", service)))
+                .output();
+
+        assertThat(output).contains(Scenario.values().length + " passed, 0 failed, 0 not run");
+    }
+
+    @Test
+    void sdkPasses() throws IOException {
+        ExtractedJar bank = TestJars.bank();
+        List<String> program = new ArrayList<>(bank.options());
+        program.addAll(List.of(
+                "-cp",
+                bank.jar() + File.pathSeparator + Path.of("target", "test-classes"),
+                SdkCounter.class.getName()));
+        try (BankDatabase database = TestDatabases.startPostgres(directory)) {
+            // The service takes the bank's libraries, but not its configuration.
+            assertPasses(springBoot(program, database) + " --spring.config.name=counter", null);
+        }
+    }
+
+    static List<Client> clients() {
+        Sample sample = Sample.current();
+        List<Client> clients = sample.choose(1, List.of(Client.values()));
+        sample.print("Clients under the compliance kit", clients);
+        return clients;
+    }
+
+    @Sampled
+    @ParameterizedTest
+    @MethodSource("clients")
+    void clientPassesWithAResolver(Client client) throws IOException {
+        Path home = Path.of("..", "clients", client.name().toLowerCase(Locale.ROOT));
+        assumeTrue(
+                Files.exists(home.resolve(client.installation)), "skipped: needs " + home.resolve(client.installation));
+        try (BankDatabase database = TestDatabases.startPostgres(directory)) {
+            String url = database.url().replace("jdbc:postgresql://", "postgresql://bank@");
+            assertPasses(
+                    "cd " + home + " && DATABASE_URL=" + url + " " + client.command,
+                    springBoot(Jvm.jar(TestJars.RESOLVER), database));
+        }
+    }
+
+    private static String springBoot(List<String> program, BankDatabase database) {
+        return Jvm.command(program, database.arguments()).stream().collect(Collectors.joining("' '", "exec '", "'"))
+                + " --server.address=127.0.0.1 --server.port=$PORT --assent.participant.id=$ASSENT_PARTICIPANT";
+    }
+
+    private void assertPasses(String command, @Nullable String resolver) throws IOException {
+        try (Testbed testbed = new Testbed(TestJars.coordinator().program(), directory);
+                ServiceUnderTest service = new ServiceUnderTest(testbed, command, resolver, directory)) {
+            List<Result> results =
+                    new ScenarioRunner(service, Timeouts.CONDITION).run(List.of(Scenario.values()), result -> {});
+
+            assertThat(results.stream().filter(result -> !result.passed()).map(Result::report))
+                    .as("failures, with logs in %s", directory)
+                    .isEmpty();
+            assertThat(results).hasSameSizeAs(Scenario.values());
+        }
+    }
+}
