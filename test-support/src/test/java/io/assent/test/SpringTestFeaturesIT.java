@@ -76,6 +76,12 @@ class SpringTestFeaturesIT extends StoreFixture {
         @MockitoBean
         private Store.MailSender mail;
 
+        /** Spring 6 injects the enclosing instance from the enclosing class's context. */
+        @BeforeEach
+        void useTheBeansOfThisContext(ConfigurableApplicationContext context) {
+            context.getAutowireCapableBeanFactory().autowireBean(SpringTestFeaturesIT.this);
+        }
+
         @Test
         void awaitCompletionWaitsForAfterCommitCallbacks(@Autowired AssentTestKit assent) {
             CountDownLatch mailServer = new CountDownLatch(1);

@@ -23,7 +23,7 @@ import org.springframework.web.bind.annotation.RestController;
 class Store {
 
     @Bean
-    SecurityFilterChain security(HttpSecurity http) {
+    SecurityFilterChain security(HttpSecurity http) throws Exception {
         return http.csrf(csrf -> csrf.ignoringRequestMatchers("/sales/*"))
                 .authorizeHttpRequests(requests -> requests.requestMatchers("/sales/*")
                         .permitAll()

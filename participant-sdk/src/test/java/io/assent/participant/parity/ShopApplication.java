@@ -39,6 +39,7 @@ import org.hibernate.persister.entity.EntityPersister;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.SpringBootConfiguration;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.core.Ordered;
 import org.springframework.core.annotation.Order;
@@ -60,7 +61,6 @@ import org.springframework.web.bind.annotation.RestController;
 @EnableAutoConfiguration
 @EnableTransactionManagement
 @EnableRetry
-@EnableResilientMethods
 @EnableJpaRepositories(considerNestedRepositories = true)
 @Import({
     InProcessCoordinator.class,
@@ -160,7 +160,8 @@ class ShopApplication {
         PostCommitLog(Shop shop, EntityManagerFactory factory) {
             this.shop = shop;
             factory.unwrap(SessionFactoryImplementor.class)
-                    .getEventListenerRegistry()
+                    .getEventEngine()
+                    .getListenerRegistry()
                     .getEventListenerGroup(EventType.POST_COMMIT_INSERT)
                     .appendListener(this);
         }
@@ -186,6 +187,10 @@ class ShopApplication {
             }
         }
     }
+
+    @Configuration(proxyBeanMethods = false)
+    @EnableResilientMethods
+    static class FrameworkRetries {}
 
     @Entity(name = "Part")
     static class Part {

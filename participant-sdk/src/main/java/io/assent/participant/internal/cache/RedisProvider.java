@@ -24,6 +24,8 @@ import org.springframework.data.redis.cache.RedisCache;
 import org.springframework.data.redis.cache.RedisCacheConfiguration;
 import org.springframework.data.redis.cache.RedisCacheManager;
 import org.springframework.data.redis.cache.RedisCacheWriter;
+import org.springframework.data.redis.connection.RedisConnection;
+import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 import org.springframework.data.redis.serializer.RedisSerializationContext.SerializationPair;
 import org.springframework.data.redis.util.ByteUtils;
@@ -198,8 +200,10 @@ record RedisProvider(
 
     private void clearByScan(RedisCache cache) {
         byte[] pattern = serialize(cache, WILDCARD.matcher(prefixOf(cache)).replaceAll("\\\\$0") + "*");
-        writer.execute(
-                connection -> BatchStrategies.scan(SCAN_BATCH_SIZE).cleanCache(connection, cache.getName(), pattern));
+        RedisConnectionFactory factory = (RedisConnectionFactory) connections().orElseThrow();
+        try (RedisConnection connection = factory.getConnection()) {
+            BatchStrategies.scan(SCAN_BATCH_SIZE).cleanCache(connection, cache.getName(), pattern);
+        }
     }
 
     @Override

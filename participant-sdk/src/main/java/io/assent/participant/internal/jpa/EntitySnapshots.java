@@ -78,7 +78,7 @@ final class EntitySnapshots {
             return;
         }
         if (!contains(entity)) {
-            copies.add(entity, persister, persister.getIdentifier(entity));
+            copies.add(entity, persister, persister.getIdentifierMapping().getIdentifier(entity));
         }
         Type[] types = persister.getPropertyTypes();
         @Nullable Object[] copy = new Object[values.length];
@@ -149,7 +149,7 @@ final class EntitySnapshots {
     /** Returns whether the session has another instance of the entity's row, with a change that is not flushed yet. */
     boolean hasModifiedCopy(Object entity, SessionImplementor session) {
         Snapshot own = snapshots.get(entity);
-        Object id = own == null ? null : own.persister().getIdentifier(entity);
+        Object id = own == null ? null : own.persister().getIdentifierMapping().getIdentifier(entity);
         if (own == null || id == null) {
             return false;
         }

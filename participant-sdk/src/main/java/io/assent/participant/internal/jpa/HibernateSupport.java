@@ -16,6 +16,12 @@ import org.hibernate.event.spi.MergeContext;
 import org.hibernate.event.spi.MergeEvent;
 import org.hibernate.event.spi.MergeEventListener;
 import org.hibernate.event.spi.PostCollectionUpdateEvent;
+import org.hibernate.event.spi.PostDeleteEvent;
+import org.hibernate.event.spi.PostDeleteEventListener;
+import org.hibernate.event.spi.PostInsertEvent;
+import org.hibernate.event.spi.PostInsertEventListener;
+import org.hibernate.event.spi.PostUpdateEvent;
+import org.hibernate.event.spi.PostUpdateEventListener;
 import org.hibernate.persister.entity.EntityPersister;
 import org.jspecify.annotations.Nullable;
 import org.springframework.orm.jpa.EntityManagerFactoryInfo;
@@ -91,31 +97,46 @@ public final class HibernateSupport implements OrmSupport {
 
     /** Registers the listeners on which {@link #watchEntities} relies. */
     public void listenTo(SessionFactoryImplementor factory) {
-        EventListenerRegistry listeners = factory.getEventListenerRegistry();
+        EventListenerRegistry listeners = factory.getEventEngine().getListenerRegistry();
         listeners
                 .getEventListenerGroup(EventType.POST_LOAD)
                 .appendListener(event -> record(event.getEntity(), event.getPersister()));
-        listeners
-                .getEventListenerGroup(EventType.POST_INSERT)
-                .appendListener(event -> record(event.getEntity(), event.getPersister()));
-        listeners
-                .getEventListenerGroup(EventType.POST_UPDATE)
-                .appendListener(event -> record(event.getEntity(), event.getPersister()));
-        listeners.getEventListenerGroup(EventType.POST_DELETE).appendListener(event -> release(event.getEntity()));
-        listeners
-                .getEventListenerGroup(EventType.POST_UPDATE)
-                .appendListener(
-                        event -> copies().ifPresent(copies -> copies.updated(event.getEntity(), EntityCopies.COLUMNS)));
+        Writes writes = new Writes();
+        listeners.getEventListenerGroup(EventType.POST_INSERT).appendListener(writes);
+        listeners.getEventListenerGroup(EventType.POST_UPDATE).appendListener(writes);
+        listeners.getEventListenerGroup(EventType.POST_DELETE).appendListener(writes);
         listeners
                 .getEventListenerGroup(EventType.POST_COLLECTION_UPDATE)
                 .appendListener(HibernateSupport::collectionUpdated);
-        listeners
-                .getEventListenerGroup(EventType.POST_DELETE)
-                .appendListener(event -> copies().ifPresent(copies -> copies.deleted(event.getEntity())));
         listeners.getEventListenerGroup(EventType.EVICT).appendListener(event -> release(event.getObject()));
         listeners.getEventListenerGroup(EventType.MERGE).prependListener((Merges) HibernateSupport::beforeMerge);
         listeners.getEventListenerGroup(EventType.MERGE).appendListener((Merges) HibernateSupport::afterMerge);
         listening = true;
+    }
+
+    private final class Writes implements PostInsertEventListener, PostUpdateEventListener, PostDeleteEventListener {
+
+        @Override
+        public void onPostInsert(PostInsertEvent event) {
+            record(event.getEntity(), event.getPersister());
+        }
+
+        @Override
+        public void onPostUpdate(PostUpdateEvent event) {
+            record(event.getEntity(), event.getPersister());
+            copies().ifPresent(copies -> copies.updated(event.getEntity(), EntityCopies.COLUMNS));
+        }
+
+        @Override
+        public void onPostDelete(PostDeleteEvent event) {
+            release(event.getEntity());
+            copies().ifPresent(copies -> copies.deleted(event.getEntity()));
+        }
+
+        @Override
+        public boolean requiresPostCommitHandling(EntityPersister persister) {
+            return false;
+        }
     }
 
     private static void collectionUpdated(PostCollectionUpdateEvent event) {

@@ -60,13 +60,12 @@ public final class InheritedFilters implements BeanPostProcessor {
     }
 
     private static void copyParameters(Filter from, Filter to) {
-        for (String name : ((FilterImpl) from).getParameters().keySet()) {
-            Object value = from.getParameterValue(name);
+        ((FilterImpl) from).getParameters().forEach((name, value) -> {
             if (value instanceof Collection<?> values) {
                 to.setParameterList(name, values);
             } else if (value != null) {
                 to.setParameter(name, value);
             }
-        }
+        });
     }
 }

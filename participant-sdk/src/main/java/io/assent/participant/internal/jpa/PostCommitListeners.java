@@ -37,7 +37,7 @@ public final class PostCommitListeners
 
     /** Takes over the post-commit listeners that the application has registered so far. */
     public static void install(SessionFactoryImplementor factory, UnitOfWorkTracker units) {
-        EventListenerRegistry registry = factory.getEventListenerRegistry();
+        EventListenerRegistry registry = factory.getEventEngine().getListenerRegistry();
         PostCommitListeners insert = new PostCommitListeners(units);
         PostCommitListeners update = new PostCommitListeners(units);
         PostCommitListeners delete = new PostCommitListeners(units);

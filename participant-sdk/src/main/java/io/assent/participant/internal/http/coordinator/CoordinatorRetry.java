@@ -3,14 +3,10 @@ package io.assent.participant.internal.http.coordinator;
 import io.assent.participant.Deadline;
 import java.net.URI;
 import java.time.Duration;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import org.springframework.core.retry.RetryException;
-import org.springframework.core.retry.RetryPolicy;
-import org.springframework.core.retry.RetryTemplate;
-import org.springframework.core.retry.Retryable;
 import org.springframework.transaction.TransactionException;
-import org.springframework.util.backoff.BackOff;
 import org.springframework.util.backoff.BackOffExecution;
 import org.springframework.util.backoff.ExponentialBackOff;
 
@@ -18,17 +14,15 @@ import org.springframework.util.backoff.ExponentialBackOff;
  * Tries a request at each coordinator in turn, and retries with exponential backoff until one responds or the deadline
  * expires. Use it only for requests that are safe to retry.
  */
-final class CoordinatorRetry<T> implements Retryable<T> {
+final class CoordinatorRetry<T> {
 
     private static final Duration INITIAL_BACKOFF = Duration.ofMillis(50);
     private static final Duration MAX_BACKOFF = Duration.ofSeconds(1);
-    private static final Duration JITTER = Duration.ofMillis(25);
 
     private final CoordinatorDirectory coordinators;
     private final int group;
     private final Limits limits;
     private final Function<URI, T> request;
-    private Duration retryAfter = Duration.ZERO;
 
     /** The deadline that applies while no coordinator accepts connections, or null while one does. */
     private @Nullable Deadline unreachableDeadline;
@@ -63,23 +57,22 @@ final class CoordinatorRetry<T> implements Retryable<T> {
      */
     static <T> T call(CoordinatorDirectory coordinators, int group, Limits limits, Function<URI, T> request) {
         CoordinatorRetry<T> round = new CoordinatorRetry<>(coordinators, group, limits, request);
-        RetryPolicy policy = RetryPolicy.builder()
-                .includes(NoResponseException.class)
-                .backOff(round.backOff())
-                .build();
-        try {
-            return new RetryTemplate(policy).execute(round);
-        } catch (RetryException e) {
-            if (e.getLastException() instanceof RuntimeException last) {
-                throw last;
+        ExponentialBackOff exponential = new ExponentialBackOff(INITIAL_BACKOFF.toMillis(), 2);
+        exponential.setMaxInterval(MAX_BACKOFF.toMillis());
+        BackOffExecution backOff = exponential.start();
+        while (true) {
+            try {
+                return round.execute();
+            } catch (NoResponseException e) {
+                if (round.isExhausted() || !round.pause(backOff.nextBackOff(), e.retryAfter())) {
+                    throw e;
+                }
             }
-            throw new NoResponseException("the thread was interrupted", Duration.ZERO, e);
         }
     }
 
     /** Runs one round, which tries each coordinator once without pausing. */
-    @Override
-    public T execute() {
+    private T execute() {
         Deadline deadlineIfUnreachable = Deadline.in(limits.unreachableTimeout());
         boolean anyReachable = false;
         boolean pending = false;
@@ -116,7 +109,6 @@ final class CoordinatorRetry<T> implements Retryable<T> {
         } else if (unreachableDeadline == null) {
             unreachableDeadline = deadlineIfUnreachable;
         }
-        retryAfter = last.retryAfter();
         throw last;
     }
 
@@ -129,19 +121,21 @@ final class CoordinatorRetry<T> implements Retryable<T> {
         }
     }
 
-    private BackOff backOff() {
-        ExponentialBackOff exponential = new ExponentialBackOff(INITIAL_BACKOFF.toMillis(), 2);
-        exponential.setMaxInterval(MAX_BACKOFF.toMillis());
-        exponential.setJitter(JITTER.toMillis());
-        return () -> {
-            BackOffExecution execution = exponential.start();
-            return () -> {
-                long millis = Math.max(execution.nextBackOff(), retryAfter.toMillis());
-                return isExhausted()
-                        ? BackOffExecution.STOP
-                        : Math.min(millis, limits.until().left().toMillis() + 1);
-            };
-        };
+    /** Waits for the next round, with a jitter of half the interval. Returns false if the thread was interrupted. */
+    private boolean pause(long intervalMillis, Duration retryAfter) {
+        long jittered = ThreadLocalRandom.current()
+                .nextLong(
+                        Math.max(intervalMillis / 2, INITIAL_BACKOFF.toMillis()),
+                        Math.min(intervalMillis * 3 / 2, MAX_BACKOFF.toMillis()));
+        try {
+            Thread.sleep(Math.min(
+                    Math.max(jittered, retryAfter.toMillis()),
+                    limits.until().left().toMillis() + 1));
+            return true;
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return false;
+        }
     }
 
     private boolean isExhausted() {

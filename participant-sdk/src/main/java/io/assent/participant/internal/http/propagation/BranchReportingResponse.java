@@ -98,7 +98,9 @@ final class BranchReportingResponse extends HttpServletResponseWrapper {
 
     @Override
     public void sendRedirect(String location) throws IOException {
-        sendRedirect(location, SC_FOUND, true);
+        if (reportBranches(SC_FOUND)) {
+            super.sendRedirect(location); // Servlet 6.0 has no other overload.
+        }
     }
 
     @Override

@@ -29,8 +29,8 @@ record ConflictResponse(
     static boolean isPossible(int status, HttpHeaders headers) {
         return (status == HttpStatus.CONFLICT.value()
                         || (status == HttpStatus.SERVICE_UNAVAILABLE.value()
-                                && headers.containsHeader(Headers.RESEND)
-                                && !headers.containsHeader(Headers.BRANCH)))
+                                && headers.get(Headers.RESEND) != null
+                                && headers.get(Headers.BRANCH) == null))
                 && MediaType.APPLICATION_PROBLEM_JSON.isCompatibleWith(headers.getContentType());
     }
 

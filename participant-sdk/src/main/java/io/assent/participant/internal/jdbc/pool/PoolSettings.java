@@ -1,9 +1,9 @@
 package io.assent.participant.internal.jdbc.pool;
 
 import com.zaxxer.hikari.HikariConfig;
-import com.zaxxer.hikari.HikariCredentialsProvider;
 import com.zaxxer.hikari.HikariDataSource;
 import com.zaxxer.hikari.util.Credentials;
+import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -14,6 +14,7 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.datasource.AbstractDriverBasedDataSource;
 import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
 
 /**
  * The settings of the application's connection pool, which the SDK's own pool follows.
@@ -107,9 +108,12 @@ public record PoolSettings(
 
     /** Uses the same sources as HikariCP, in the same order. */
     private static Credentials currentCredentials(HikariDataSource pool) {
-        HikariCredentialsProvider provider = pool.getCredentialsProvider();
-        if (provider != null) {
-            return provider.getCredentials();
+        // Providers exist since HikariCP 7, which an application on Spring Boot 3.5 may or may not use.
+        Method getter = ClassUtils.getMethodIfAvailable(HikariDataSource.class, "getCredentialsProvider");
+        Object provider = getter == null ? null : ReflectionUtils.invokeMethod(getter, pool);
+        if (getter != null && provider != null) {
+            Method credentials = ClassUtils.getMethod(getter.getReturnType(), "getCredentials");
+            return (Credentials) Objects.requireNonNull(ReflectionUtils.invokeMethod(credentials, provider));
         }
         return Boolean.getBoolean("com.zaxxer.hikari.legacy.supportUserPassDataSourceOverride")
                 ? Credentials.of(pool.getUsername(), pool.getPassword())

@@ -127,7 +127,7 @@ abstract class MiddleServiceFixture {
         }
 
         @Bean
-        SecurityFilterChain open(HttpSecurity security) {
+        SecurityFilterChain open(HttpSecurity security) throws Exception {
             return security.csrf(csrf -> csrf.disable())
                     .authorizeHttpRequests(requests -> requests.anyRequest().permitAll())
                     .build();

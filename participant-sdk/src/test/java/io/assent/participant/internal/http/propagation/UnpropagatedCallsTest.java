@@ -33,7 +33,7 @@ class UnpropagatedCallsTest {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        return request.getHeaders().containsHeader(Headers.UNPROPAGATED);
+        return request.getHeaders().get(Headers.UNPROPAGATED) != null;
     }
 
     @DistributedTransactional
