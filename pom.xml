@@ -48,6 +48,9 @@
         <module>participant-sdk</module>
         <module>resolver</module>
         <module>test-support</module>
+        <module>boot3</module>
+        <module>participant-sdk-boot3</module>
+        <module>test-support-boot3</module>
         <module>sample-bank</module>
         <module>sample-bank-tests</module>
         <module>sample-checkout</module>

@@ -44,5 +44,21 @@ final class ParticipantPrerequisites implements BeanFactoryPostProcessor {
                         library.remedy());
             }
         }
+        rejectOldEventRegistry(beans);
+    }
+
+    /** Version 1 cannot tell an event whose branch committed during a restart from one that is being delivered. */
+    private static void rejectOldEventRegistry(ConfigurableListableBeanFactory beans) {
+        ClassLoader loader = beans.getBeanClassLoader();
+        String registry = "org.springframework.modulith.events.core.EventPublicationRegistry";
+        if (ClassUtils.isPresent(registry, loader)
+                && !ClassUtils.isPresent("org.springframework.modulith.events.ResubmissionOptions", loader)
+                && beans.getBeanNamesForType(ClassUtils.resolveClassName(registry, loader), true, false).length > 0) {
+            throw new StartupRefusedException(
+                    "A participant cannot use the event publication registry of Spring Modulith 1,"
+                            + " which would not deliver an event whose transaction commits during a restart.",
+                    "Upgrade to Spring Boot 4 and Spring Modulith 2, or remove the registry and send messages from"
+                            + " the confirm method of an ActionHandler.");
+        }
     }
 }

@@ -33,6 +33,7 @@ record JsonCodec(JsonMapper json, JavaType type, String description) {
         return JsonMapper.builder()
                 .annotationIntrospector(new LostProperties.Introspector())
                 .addModule(new SimpleModule().addAbstractTypeMapping(Set.class, LinkedHashSet.class))
+                .addModule(new Jackson2Serializers())
                 .findAndAddModules()
                 .enable(JsonWriteFeature.ESCAPE_NON_ASCII) // Independent of the database's character set.
                 .enable(MapperFeature.ALLOW_FINAL_FIELDS_AS_MUTATORS)
