@@ -8,6 +8,7 @@ import io.assent.launcher.Engine;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Server;
 import io.assent.participant.server.DatabaseServer;
+import io.assent.protocol.FullTierTest;
 import io.assent.protocol.SystemTest;
 import io.assent.system.PlainHttp;
 import io.assent.system.TestDatabases;
@@ -162,17 +163,20 @@ class PostgresResolverIT extends ResolverContract {
         "assent.coordinators, '', ASSENT_COORDINATORS",
         "spring.datasource.url, jdbc:h2:mem:wallet, is not a JDBC URL of PostgreSQL"
     })
+    @FullTierTest
     void explainsAWrongSettingAtStartup(String property, String value, String message) {
         assertThat(fixture.startupFailure(Map.of(property, value))).contains(message);
     }
 
     @Test
+    @FullTierTest
     void explainsAMissingDatabaseAtStartup() {
         assertThat(fixture.startupFailure(Map.of("spring.datasource.url", server().url("missing"))))
                 .contains("database \"missing\" does not exist");
     }
 
     @Test
+    @FullTierTest
     void explainsDisabledPreparedTransactionsAtStartup(@TempDir Path directory) throws IOException {
         Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwx--x--x"));
         Path script = Files.writeString(

@@ -2,10 +2,10 @@ package io.assent.system.resolver;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.assent.launcher.Jvm;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Server;
 import io.assent.participant.server.DatabaseServer;
+import io.assent.system.ExtractedJar;
 import io.assent.system.PlainHttp;
 import io.assent.system.ServerGroup;
 import io.assent.system.TestJars;
@@ -34,9 +34,12 @@ final class ResolverFixture implements AutoCloseable {
     final Server coordinator;
     final Server resolver;
     private final Path directory;
+    private final List<String> program;
 
     ResolverFixture(DatabaseServer database, Path directory) {
         this.directory = directory;
+        program = ExtractedJar.extract(TestJars.RESOLVER, directory.resolve("jar"))
+                .program();
         url = database.newDatabase();
         servers = new ServerGroup(directory);
         coordinator = servers.startCoordinator(
@@ -63,7 +66,7 @@ final class ResolverFixture implements AutoCloseable {
         settings.putAll(overrides);
         List<String> arguments =
                 settings.entrySet().stream().map(setting -> "--" + setting).toList();
-        return Server.springBoot("resolver-" + UUID.randomUUID(), Jvm.jar(TestJars.RESOLVER), arguments, directory);
+        return Server.springBoot("resolver-" + UUID.randomUUID(), program, arguments, directory);
     }
 
     /** Returns the log of a resolver that must fail to start. */
