@@ -1,0 +1,24 @@
+# The development environment. The dev extra in pyproject.toml lists the same packages for pip.
+channels:
+  - conda-forge
+  - nodefaults
+dependencies:
+  - python=3.13
+  - anyio
+  - asyncpg
+  - django
+  - fastapi-core
+  - flask
+  - flask-sqlalchemy
+  - greenlet
+  - hatchling
+  - httpx
+  - mypy=1.20
+  - pip
+  - psycopg
+  - psycopg-pool
+  - psycopg2
+  - pytest
+  - ruff=0.16
+  - sqlalchemy
+  - uvicorn

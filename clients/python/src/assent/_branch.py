@@ -1,0 +1,115 @@
+"""The service's own branch: the SQL of the client protocol."""
+
+import logging
+import math
+import re
+from collections.abc import Awaitable, Callable, Sequence
+from contextlib import AsyncExitStack
+from dataclasses import dataclass
+
+from ._database import Database, LocalTransaction, sqlstate
+from ._errors import RejectedError
+from ._headers import Branch
+from ._scope import Context, Scope, context, using
+
+_FAILED_TRANSACTION = "25P02"
+_UNDEFINED_FUNCTION = "42883"
+_ROUTINE_ERROR = re.compile(r"assent:([a-z-]+): (.*)")
+
+log = logging.getLogger("assent")
+
+
+@dataclass(frozen=True)
+class Participant[D]:
+    id: str
+    resolver: str
+    database: Database[D]
+
+    @property
+    def endpoint(self) -> str:
+        return self.resolver.removesuffix("/assent/v1/branches") + "/assent/v1/branches"
+
+
+class LocalBranch[D]:
+    """After `open` has been called, `finish` must run, even if `open` has failed."""
+
+    _local: LocalTransaction[D]
+
+    def __init__(self, participant: Participant[D], scope: Scope) -> None:
+        self._participant = participant
+        self._scope = scope
+        self._cleanup = AsyncExitStack()
+        # Both IDs have been validated, and can contain no quote.
+        self._arguments = f"'{scope.id}', '{participant.id}'"
+        self.callbacks: Sequence[Callable[[], object]] = ()
+
+    @property
+    def db(self) -> D:
+        return self._local.db
+
+    async def open(self) -> None:
+        scope, participant = self._scope, self._participant
+        self._local = await participant.database.begin(scope, self._cleanup)
+        try:
+            self._schema = await self._local.query(f"SELECT assent_begin({self._arguments})")
+            await self._local.query("COMMIT AND CHAIN")
+            millis = math.ceil(scope.remaining * 1000)
+            await self._local.query(f"SELECT {self._schema}.assent_enter({self._arguments}, {millis})")
+        except Exception as error:
+            if sqlstate(error) == _UNDEFINED_FUNCTION:
+                detail = "Assent's routines are not on the search_path. Start a resolver for this database."
+                raise RejectedError(503, "not-ready", detail) from error
+            if rejection := _rejection(error):
+                raise rejection from error
+            raise
+        await self._local.restore_settings()
+        scope.branches[participant.id] = Branch(participant.id, participant.endpoint)
+        scope.waiting.append(participant.id)
+
+    async def flush(self) -> None:
+        self._scope.check()
+        if not self._scope.failure:
+            await self._local.flush()
+
+    async def finish(self, enlist: Callable[[], Awaitable[None]] | None = None) -> None:
+        """Ends the scope, prepares unless it has failed, and releases the connection. An error fails the scope."""
+        scope = self._scope
+        try:
+            await self._prepare(enlist)
+        except Exception as error:
+            if sqlstate(error) == _FAILED_TRANSACTION:
+                scope.abort(
+                    "The application caught an SQL error, after which PostgreSQL discards all of the branch's work. "
+                    "Use a savepoint around a statement that may fail."
+                )
+            scope.fail(_rejection(error) or error)
+        finally:
+            scope.end()
+            try:
+                await self._cleanup.aclose()
+            except Exception:
+                log.warning("Could not release the connection of transaction %s", scope.id, exc_info=True)
+
+    async def _prepare(self, enlist: Callable[[], Awaitable[None]] | None) -> None:
+        scope = self._scope
+        scope.check()
+        if not scope.failure:
+            scope.require_time()
+            with using(context, Context(scope)):
+                self.callbacks = await self._local.before_prepare()
+        scope.end()
+        if scope.failure:
+            return
+        if enlist:
+            await enlist()
+        name = await self._local.query(f"SELECT {self._schema}.assent_leave({self._arguments})")
+        await self._local.prepare(f"PREPARE TRANSACTION '{name}'")
+
+
+def _rejection(error: Exception) -> RejectedError | None:
+    """Translates an error of the resolver's routines."""
+    if not (match := _ROUTINE_ERROR.search(str(error))):
+        return None
+    if match[1] in ("branch-prepared", "transaction-over"):
+        return RejectedError(409, match[1], match[2])
+    return RejectedError(500, "about:blank", match[0])

@@ -1,0 +1,49 @@
+"""The part of `@branch` that all frameworks share."""
+
+import inspect
+from collections.abc import Awaitable, Callable
+from typing import Any
+
+from ._client import Assent, Client
+from ._errors import RejectedError
+from ._participant import Call
+from ._runtime import run_blocking
+from ._scope import check_tasks, current_scope
+
+
+def check_client(client: Any, kind: type = Client) -> None:
+    if not issubclass(type(client), kind):
+        raise TypeError("Write @branch(assent), with an Assent instance. Only FastAPI also accepts AsyncAssent.")
+    client.require_participant()
+
+
+async def run_handler(
+    call: Call, client: Client[Any, Any], handler: Callable[[], Awaitable[Any]], reject: Callable[[RejectedError], Any]
+) -> Any:
+    """Returns the handler's result, or the response that `reject` creates if the branch cannot open."""
+    try:
+        working = await call.open(client)
+    except RejectedError as error:
+        return reject(error)
+    with working:
+        result = await handler()
+        if inspect.isawaitable(result):
+            raise call.require_scope().misuse("The handler returned an awaitable. Await it in an `async def` handler.")
+        await call.flush()
+        return result
+
+
+def run_blocking_handler(
+    call: Call, client: Assent[Any], handler: Callable[[], Any], reject: Callable[[RejectedError], Any]
+) -> Any:
+    async def run() -> Any:
+        return handler()
+
+    return run_blocking(run_handler(call, client, run, reject))
+
+
+async def await_handler(handler: Callable[[], Awaitable[Any]]) -> Any:
+    result = await handler()
+    if scope := current_scope():
+        check_tasks(scope)
+    return result

@@ -1,0 +1,97 @@
+"""Business calls: propagates the transaction, and collects the branches that the responses report."""
+
+from collections.abc import Iterator
+from contextlib import contextmanager
+
+import httpx
+
+from ._headers import Branch, format_duration, parse_branches, quote
+from ._scope import Scope
+
+_SAFE_METHODS = ("GET", "HEAD", "OPTIONS")
+
+
+class PropagatingTransport(httpx.BaseTransport):
+    def __init__(self, scope: Scope, transport: httpx.BaseTransport) -> None:
+        self._scope = scope
+        self._transport = transport
+
+    def handle_request(self, request: httpx.Request) -> httpx.Response:
+        with _call(self._scope, request):
+            return _record(self._scope, request, self._transport.handle_request(request))
+
+
+class AsyncPropagatingTransport(httpx.AsyncBaseTransport):
+    def __init__(self, scope: Scope, transport: httpx.AsyncBaseTransport) -> None:
+        self._scope = scope
+        self._transport = transport
+
+    async def handle_async_request(self, request: httpx.Request) -> httpx.Response:
+        with _call(self._scope, request):
+            return _record(self._scope, request, await self._transport.handle_async_request(request))
+
+
+def _describe(request: httpx.Request) -> str:
+    return f"{request.method} {request.url.copy_with(userinfo=b'', query=None)}"
+
+
+@contextmanager
+def _call(scope: Scope, request: httpx.Request) -> Iterator[None]:
+    with scope.operation():
+        # This also stops a redirect or a retry, because the response that causes one has failed the scope.
+        if scope.failure:
+            raise scope.failure
+        scope.require_time()
+        remaining = scope.remaining
+        request.headers["Assent-Transaction"] = scope.id
+        request.headers["Assent-Timeout"] = format_duration(remaining)
+        # The Spring SDK then sends Assent-Branch even if the call used no branch.
+        request.headers["Assent-Path"] = "unproven"
+        if scope.protocol:
+            request.headers["Assent-Protocol"] = scope.protocol
+        if scope.waiting:
+            request.headers["Assent-Waiting"] = ", ".join(map(quote, scope.waiting))
+        timeouts = request.extensions["timeout"].items()
+        request.extensions["timeout"] = {phase: min(limit or remaining, remaining) for phase, limit in timeouts}
+        try:
+            yield
+        except BaseException as error:
+            scope.abort(f"{_describe(request)} received no response ({type(error).__name__}).")
+            raise
+
+
+def _record(scope: Scope, request: httpx.Request, response: httpx.Response) -> httpx.Response:
+    header = response.headers.get("Assent-Branch", "")
+    try:
+        for branch in parse_branches(header):
+            with scope.lock:
+                _merge(scope, branch)
+    except ValueError as error:
+        scope.abort(f"The Assent-Branch header of {_describe(request)} is invalid: {error}.")
+    if response.has_redirect_location:
+        scope.abort(f"{_describe(request)} was redirected. Call the final URL, and check its trailing slash.")
+    elif request.method not in _SAFE_METHODS:
+        if not response.is_success:
+            hint = " A Python or Node.js participant accepts one call in a transaction."
+            repeated = response.status_code == 409 and scope.branches and not header
+            scope.abort(f"{_describe(request)} failed with status {response.status_code}.{hint if repeated else ''}")
+        elif not header:
+            scope.abort(
+                f"{_describe(request)} responded without Assent-Branch, so its work may have committed separately. "
+                "Make the route a branch and let gateways pass the Assent headers. Use another HTTP client for a "
+                "service that does not take part."
+            )
+    return response
+
+
+def _merge(scope: Scope, branch: Branch) -> None:
+    if branch.refused:
+        cause = branch.reason or "It gave no reason."
+        scope.abort(f"{branch.participant} rolled back: {cause}", "DEADLOCK" if branch.deadlock else "VOTE_NO")
+    known = scope.branches.setdefault(branch.participant, branch)
+    if known is branch:
+        return
+    if (known.token, known.endpoint) != (branch.token, branch.endpoint):
+        scope.abort(f"{branch.participant} reported two branches. It restarted, or two services share that ID.")
+    known.seen += branch.seen
+    known.calls = max(known.calls, branch.calls)

@@ -1,0 +1,170 @@
+"""The handling of an incoming call, independent of the web framework."""
+
+import json
+from collections.abc import Callable, Iterator
+from contextlib import AbstractContextManager, contextmanager, suppress
+from contextvars import ContextVar
+from dataclasses import replace
+from typing import Any
+
+from ._branch import LocalBranch, log
+from ._client import Client
+from ._errors import (
+    CoordinatorRefusedError,
+    CoordinatorUnavailableError,
+    HeuristicOutcomeError,
+    RejectedError,
+    UsageError,
+)
+from ._headers import MAX_BRANCH_HEADER, TRANSACTION_ID, parse_duration, parse_list, unquote
+from ._initiator import DEFAULT_TIMEOUT, describe, request_abort
+from ._scope import Context, Scope, context, using
+
+PROBLEM_TYPE = "application/problem+json"
+_ENLIST_PATIENCE = 5.0
+
+_current: ContextVar["Call | None"] = ContextVar("assent.call", default=None)
+
+
+class Call:
+    """One request. A framework's middleware creates and finishes it, and `@branch` opens its branch.
+
+    The branch stays open until the response is complete, so a failure to serialize the result rolls it back.
+    """
+
+    def __init__(self, header: Callable[[str], str | None]) -> None:
+        """Raises RejectedError if a header is malformed."""
+        self.scope = _scope_of(header)
+        self.client: Client[Any, Any] | None = None
+        self.header: str | None = None
+        self._branch: LocalBranch[Any] | None = None
+
+    @staticmethod
+    def current(setup: str) -> "Call":
+        if call := _current.get():
+            return call
+        raise UsageError(f"A @branch handler ran outside Assent's middleware. {setup}")
+
+    @contextmanager
+    def serving(self) -> Iterator[None]:
+        with using(_current, self), using(context, Context(self.scope) if self.scope else None):
+            yield
+
+    def require_scope(self) -> Scope:
+        if not self.scope:
+            raise RejectedError(
+                428,
+                "transaction-required",
+                "The Assent-Transaction header is missing. Call this route in a transaction.",
+            )
+        return self.scope
+
+    async def open(self, client: Client[Any, Any]) -> AbstractContextManager[None]:
+        """Opens the branch, and returns the context in which its handler runs."""
+        scope = self.require_scope()
+        scope.require_open()
+        participant = client.require_participant()
+        if self.client not in (None, client):
+            raise scope.misuse("One request cannot use the branches of two clients. Give each its own route.")
+        try:
+            if not self._branch:
+                if participant.id in scope.waiting:
+                    raise RejectedError(409, "branch-waiting", f"{participant.id} cannot be called by its own branch.")
+                self.client = client
+                self._branch = LocalBranch(participant, scope)
+                await self._branch.open()
+        except BaseException as error:
+            scope.fail(error)
+            raise
+        return client.working(scope, self._branch)
+
+    async def flush(self) -> None:
+        """Writes the ORM's changes before the handler's result is serialized, so that it has generated values."""
+        if self._branch:
+            await self._branch.flush()
+
+    def reject_streaming(self) -> UsageError:
+        return self.require_scope().misuse(
+            "A branch cannot stream its response, because its work must end first. Return the complete body."
+        )
+
+    async def finish(self, outcome: int | BaseException) -> RejectedError | None:
+        """Prepares or rolls back, given the response's status. Returns the error that replaces the response, if any."""
+        scope = self.scope
+        if not scope or scope.ended:
+            return None
+        successful = isinstance(outcome, int) and 200 <= outcome < 300
+        if isinstance(outcome, BaseException):
+            scope.fail(outcome)
+        elif self._branch and not successful:
+            scope.abort(f"The handler responded with status {outcome}.")
+        if self.client and self._branch:
+            await self._finish_branch(self.client, self._branch, scope)
+        scope.end()
+        if not (successful and scope.failure):
+            return None
+        log.error("The call in transaction %s was rolled back", scope.id, exc_info=scope.failure)
+        if isinstance(scope.failure, RejectedError):
+            return scope.failure
+        return RejectedError(500, "about:blank", describe(scope.failure))
+
+    async def _finish_branch(self, client: Client[Any, Any], branch: LocalBranch[Any], scope: Scope) -> None:
+        async def enlist() -> None:
+            if branch.callbacks:
+                raise UsageError(
+                    "A branch cannot have on_commit callbacks or after_commit listeners, because it commits after "
+                    "its request has ended. Write the work to an outbox table in the branch instead."
+                )
+            self.header = ", ".join(entry.to_header() for entry in scope.branches.values())
+            if len(self.header) > MAX_BRANCH_HEADER:
+                raise UsageError("The Assent-Branch header would exceed 6 KiB. Call fewer services from one branch.")
+            await _enlist(client, scope)
+
+        await branch.finish(enlist)
+        # A call that never entered the branch, such as a duplicate, must not vote for the call that did.
+        if scope.failure and (own := scope.branches.get(client.require_participant().id)):
+            deadlock = getattr(scope.failure, "reason", None) == "DEADLOCK"
+            self.header = replace(own, refused=True, reason=describe(scope.failure), deadlock=deadlock).to_header()
+            with suppress(HeuristicOutcomeError):  # A late call, whose work the transaction does not include.
+                await request_abort(client.coordinators, scope)
+
+
+def problem_body(error: RejectedError) -> str:
+    kind = error.problem if error.problem == "about:blank" else f"urn:assent:problem:{error.problem}"
+    return json.dumps({"type": kind, "status": error.status, "detail": error.detail})
+
+
+def _scope_of(header: Callable[[str], str | None]) -> Scope | None:
+    transaction_id = header("Assent-Transaction")
+    if transaction_id is None:
+        return None
+    if not TRANSACTION_ID.fullmatch(transaction_id):
+        raise RejectedError(400, "malformed-id", "Assent-Transaction must have 40 characters from 0-9 and a-v.")
+
+    def parsed[T](name: str, parse: Callable[[str], T], default: T) -> T:
+        try:
+            return default if (value := header(name)) is None else parse(value)
+        except ValueError as error:
+            raise RejectedError(400, "invalid-request", f"{name} is invalid: {error}.") from error
+
+    scope = Scope(transaction_id, parsed("Assent-Timeout", parse_duration, DEFAULT_TIMEOUT), header("Assent-Protocol"))
+    scope.waiting = [unquote(member) for member, _ in parsed("Assent-Waiting", parse_list, parse_list(""))]
+    return scope
+
+
+async def _enlist(client: Client[Any, Any], scope: Scope) -> None:
+    for branch in scope.branches.values():
+        try:
+            reply = await client.coordinators.request(
+                f"/{scope.id}/branches", branch.to_json() | {"calls": 0}, min(scope.remaining, _ENLIST_PATIENCE)
+            )
+            reply.require_success()
+        except CoordinatorUnavailableError as error:
+            raise RejectedError(503, "not-ready", f"The branch could not enlist. {error}") from error
+        except CoordinatorRefusedError as error:
+            detail = f"The branch could not enlist. {error.detail}"
+            if error.problem in ("not-active", "not-found", "expired", "transaction-aborted"):
+                raise RejectedError(409, "transaction-over", detail) from error
+            if error.problem in ("unsupported-protocol", "malformed-id"):
+                raise RejectedError(error.status, error.problem, detail) from error
+            raise RejectedError(503, "not-ready", detail) from error

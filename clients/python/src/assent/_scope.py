@@ -1,0 +1,130 @@
+"""The state of a transaction in this process, and the context through which application code reaches it."""
+
+import asyncio
+import inspect
+import threading
+import time
+from collections.abc import Callable, Iterator
+from contextlib import AbstractContextManager, contextmanager
+from contextvars import ContextVar
+from dataclasses import dataclass
+
+from ._errors import TransactionAbortedError, UsageError
+from ._headers import Branch
+
+
+class Scope:
+    """One `transaction()` block or one incoming call.
+
+    The scope remembers its first failure, so the transaction aborts even if the application catches the exception.
+    """
+
+    def __init__(self, transaction_id: str, timeout: float, protocol: str | None) -> None:
+        self.id = transaction_id
+        self.protocol = protocol
+        self.waiting: list[str] = []
+        self.branches: dict[str, Branch] = {}
+        self.failure: BaseException | None = None
+        self.ended = False
+        self.lock = threading.RLock()
+        # Each check runs when the handler returns and when the scope ends. The key is the object that it examines.
+        self.checks: dict[object, Callable[[], None]] = {}
+        self._deadline = time.monotonic() + timeout
+        self._operations = 0
+
+    @property
+    def remaining(self) -> float:
+        return max(0.0, self._deadline - time.monotonic())
+
+    def fail[E: BaseException](self, error: E) -> E:
+        """Prevents the commit, and returns the error for the caller to raise."""
+        self.failure = self.failure or error
+        return error
+
+    def misuse(self, message: str) -> UsageError:
+        return self.fail(UsageError(message))
+
+    def abort(self, message: str, reason: str = "INITIATOR") -> TransactionAbortedError:
+        return self.fail(TransactionAbortedError(self.id, message, reason))
+
+    def require_open(self) -> None:
+        if self.ended:
+            raise self.misuse(
+                f"Transaction {self.id} was used after its block or handler had ended. "
+                "Wait for all threads and tasks, and do not keep its `db` or `http`."
+            )
+
+    def require_time(self) -> None:
+        if not self.remaining:
+            raise self.abort("The deadline has passed. Increase the timeout, or do less work.", "TIMEOUT")
+
+    @contextmanager
+    def operation(self) -> Iterator[None]:
+        """Encloses a statement or an outgoing call, which must finish before the scope ends."""
+        with self.lock:
+            self.require_open()
+            self._operations += 1
+        try:
+            yield
+        finally:
+            with self.lock:
+                self._operations -= 1
+
+    def check(self) -> None:
+        """Fails the scope if the application has left work unfinished."""
+        for check in list(self.checks.values()):
+            check()
+        if self._operations:
+            self.misuse("A call or statement was still running at the end. Wait for all threads and tasks.")
+
+    def end(self) -> None:
+        with self.lock:
+            self.ended = True
+            self.check()
+            self.checks.clear()
+
+
+@dataclass(frozen=True, eq=False)
+class Context:
+    """The transaction of the running code. It has a `client` only inside a block or a branch's handler."""
+
+    scope: Scope | None
+    client: object = None
+    transaction: object = None
+
+
+INDEPENDENT = Context(None)
+context: ContextVar[Context | None] = ContextVar("assent.context", default=None)
+# Tells a framework about the transactions that its request initiates.
+on_begin: ContextVar[Callable[[Scope], None] | None] = ContextVar("assent.on_begin", default=None)
+
+
+def current_scope() -> Scope | None:
+    return current.scope if (current := context.get()) else None
+
+
+@contextmanager
+def using[T](variable: ContextVar[T], value: T) -> Iterator[None]:
+    token = variable.set(value)
+    try:
+        yield
+    finally:
+        variable.reset(token)
+
+
+def independent() -> AbstractContextManager[None]:
+    """Permits writes on other connections and tasks that take effect regardless of the transaction's outcome."""
+    return using(context, INDEPENDENT)
+
+
+def check_tasks(scope: Scope) -> None:
+    """Fails the scope if a task that the current block or handler created has not finished."""
+    own = context.get()
+    for task in asyncio.all_tasks() - {asyncio.current_task()}:
+        # The event loop closes abandoned generators in tasks that have no coroutine.
+        coroutine = task.get_coro()
+        if task.get_context().get(context) is own and inspect.iscoroutine(coroutine) and not task.cancelling():
+            scope.misuse(
+                f"The task {coroutine.__qualname__} was still running at the end of the transaction. "
+                "Await it, or create it in `with independent():` if it is unrelated."
+            )

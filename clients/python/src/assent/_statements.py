@@ -1,0 +1,116 @@
+"""The rules for the application's SQL: it cannot end the branch, and it cannot write outside the branch."""
+
+import re
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
+from contextlib import asynccontextmanager, contextmanager, suppress
+from dataclasses import dataclass
+from typing import Any
+
+from ._database import sqlstate
+from ._errors import UsageError
+from ._runtime import run_blocking
+from ._scope import INDEPENDENT, Scope, context, current_scope
+
+_TEXT = re.compile(r"""\b[eE]'(?:[^'\\]|\\.|'')*'|'[^']*'|"[^"]*"|--[^\n]*|/\*.*?\*/|(\$\w*\$).*?\1""", re.DOTALL)
+_ENDS = re.compile(r"(commit|end|abort|prepare\s+transaction|rollback(?!(\s+\w+)?\s+to\b))\b")
+_CONTROLS = re.compile(r"(begin|start|commit|rollback|savepoint|release|set|reset|show|pragma)\b")
+_READ_ONLY_VIOLATION = "25006"
+
+
+@dataclass(frozen=True)
+class Session:
+    """A PostgreSQL connection on which the client can make a single statement read-only."""
+
+    execute: Callable[[str], Awaitable[object]]
+    in_transaction: bool
+
+    @staticmethod
+    def of(connection: Any) -> "Session":
+        """Adapts a DB-API connection."""
+
+        async def execute(sql: str) -> object:
+            return first_value(connection, sql)
+
+        return Session(execute, not connection.autocommit)
+
+
+def first_value(connection: Any, sql: str) -> Any:
+    """Runs a statement on a DB-API connection."""
+    cursor = connection.cursor()
+    try:
+        cursor.execute(sql)
+        return cursor.fetchone()[0] if cursor.description else None
+    finally:
+        cursor.close()
+
+
+def ended_by_application(scope: Scope) -> UsageError:
+    return scope.misuse(
+        "The application tried to commit, roll back or close the connection of a branch, which only the "
+        "transaction's outcome can end. Remove the call: flush instead of committing, raise an exception to "
+        "abort, or use a savepoint to undo part of the work."
+    )
+
+
+def write_outside_branch(scope: Scope) -> UsageError:
+    return scope.misuse(
+        f"A write outside the branch would not commit or roll back with transaction {scope.id}. Decorate the route "
+        "with @branch and write through `assent.db`, or use `with independent():` for unrelated work."
+    )
+
+
+@asynccontextmanager
+async def guard(sql: str, owner: Scope | None, session: Session | None) -> AsyncIterator[None]:
+    """Encloses a statement. `owner` is the scope whose branch has the connection.
+
+    Without a `session`, the database cannot tell whether the statement writes, so only SELECT counts as a read.
+    """
+    statements = [text for part in _TEXT.sub(" ", sql).lower().split(";") if (text := part.strip())]
+    ends = any(map(_ENDS.match, statements))
+    scope = current_scope()
+    if owner:
+        if ends:
+            raise ended_by_application(owner)
+        if context.get() is INDEPENDENT:
+            raise owner.misuse("Independent work used the branch's connection. Use another session or database alias.")
+        with owner.operation():
+            owner.require_time()
+            yield
+    elif not scope or all(map(_CONTROLS.match, statements)):
+        yield
+    elif session and not ends:
+        async with _read_only(scope, session):
+            yield
+    elif all(statement.startswith("select") for statement in statements):
+        yield
+    else:
+        raise write_outside_branch(scope)
+
+
+@contextmanager
+def blocking_guard(sql: str, owner: Scope | None, session: Session | None) -> Iterator[None]:
+    manager = guard(sql, owner, session)
+    run_blocking(manager.__aenter__())
+    try:
+        yield
+    except BaseException as error:
+        run_blocking(manager.__aexit__(type(error), error, error.__traceback__))
+        raise
+    run_blocking(manager.__aexit__(None, None, None))
+
+
+@asynccontextmanager
+async def _read_only(scope: Scope, session: Session) -> AsyncIterator[None]:
+    # PostgreSQL restores the read-write mode when it releases the savepoint.
+    nested = session.in_transaction
+    try:
+        await session.execute("SAVEPOINT assent_read" if nested else "BEGIN")
+        await session.execute("SET TRANSACTION READ ONLY")
+        yield
+    except BaseException as error:
+        with suppress(Exception):
+            await session.execute("ROLLBACK TO assent_read" if nested else "ROLLBACK")
+        if sqlstate(error) == _READ_ONLY_VIOLATION:
+            raise write_outside_branch(scope) from error
+        raise
+    await session.execute("RELEASE assent_read" if nested else "COMMIT")

@@ -1,0 +1,168 @@
+"""Branches in Django's views and ORM."""
+
+import functools
+import inspect
+from collections.abc import Callable, Sequence
+from contextlib import AsyncExitStack
+from typing import Any, cast
+from weakref import WeakKeyDictionary
+
+from asgiref.sync import async_to_sync
+from django.db import DEFAULT_DB_ALIAS, OperationalError, connections, transaction
+from django.db.backends.base.base import BaseDatabaseWrapper
+from django.db.backends.signals import connection_created
+from django.http import HttpRequest, HttpResponse, HttpResponseBase
+
+from ._client import Assent
+from ._database import BlockingDatabase, LocalTransaction, discard, no_connection, require_postgresql
+from ._errors import RejectedError, UsageError
+from ._handlers import await_handler, check_client, run_blocking_handler
+from ._participant import PROBLEM_TYPE, Call, problem_body
+from ._runtime import run_blocking
+from ._scope import Scope, current_scope
+from ._statements import Session, blocking_guard, ended_by_application, first_value
+
+__all__ = ["AssentMiddleware", "Django", "branch"]
+
+_owners: WeakKeyDictionary[BaseDatabaseWrapper, Scope] = WeakKeyDictionary()
+
+
+class Django(BlockingDatabase[BaseDatabaseWrapper]):
+    """Runs each branch in an atomic block on one database alias, so that models join it."""
+
+    def __init__(self, using: str = DEFAULT_DB_ALIAS) -> None:
+        self.using = using
+
+    async def begin(self, scope: Scope, cleanup: AsyncExitStack) -> LocalTransaction[BaseDatabaseWrapper]:
+        connection = connections[self.using]
+        require_postgresql(connection.vendor)
+        _guard_connections()
+        try:
+            enclosed = connection.in_atomic_block or not connection.get_autocommit()
+        except OperationalError as error:
+            raise no_connection() from error
+        if enclosed:
+            raise UsageError(
+                "A distributed transaction cannot begin inside a local one. Move `atomic` inside it, and leave "
+                "AUTOCOMMIT on. With ATOMIC_REQUESTS, decorate the view with `non_atomic_requests`."
+            )
+        return _Transaction(connection, scope, cleanup)
+
+
+class _Transaction(LocalTransaction[BaseDatabaseWrapper]):
+    def __init__(self, connection: BaseDatabaseWrapper, scope: Scope, cleanup: AsyncExitStack) -> None:
+        def reject() -> None:
+            raise ended_by_application(scope)
+
+        self.db = connection
+        self._scope = scope
+        self._prepared = False
+        cleanup.enter_context(transaction.atomic(connection.alias))
+        cleanup.callback(connection.set_rollback, True)
+        _owners[connection] = scope
+        cleanup.callback(_owners.pop, connection)
+        # These calls must fail the transaction even if the application catches their exception.
+        for method in ("commit", "rollback", "close"):
+            setattr(connection, method, reject)
+            cleanup.callback(delattr, connection, method)
+        cleanup.push_async_callback(self._discard)
+
+    async def _discard(self) -> None:
+        if not self._prepared:
+            await discard(self.query, self.db.connection.close)
+
+    async def query(self, sql: str) -> Any:
+        with self.db.wrap_database_errors:
+            return first_value(self.db.connection, sql)
+
+    async def prepare(self, sql: str) -> None:
+        await self.query(f"{sql}; BEGIN READ ONLY")
+        self._prepared = True
+
+    async def before_prepare(self) -> Sequence[Callable[[], object]]:
+        if self.db.needs_rollback:
+            raise self._scope.abort(
+                "Django marked the branch for rollback, after `set_rollback` or a caught SQL error. "
+                "Use a savepoint (`atomic`) around a statement that may fail."
+            )
+        return [callback for _, callback, _ in self.db.run_on_commit]
+
+
+class AssentMiddleware:
+    """Prepares branches and rejects writes outside them. List it last in `MIDDLEWARE`."""
+
+    def __init__(self, get_response: Callable[[HttpRequest], HttpResponseBase]) -> None:
+        self._get_response = get_response
+
+    def __call__(self, request: HttpRequest) -> HttpResponseBase:
+        try:
+            call = Call(request.headers.get)
+        except RejectedError as error:
+            return _problem(error)
+        _guard_connections()
+        try:
+            with call.serving():
+                response = self._get_response(request)
+        except BaseException as error:
+            run_blocking(call.finish(error))
+            raise
+        if call.client and response.streaming:
+            call.reject_streaming()
+        if rejection := run_blocking(call.finish(response.status_code)):
+            response = _problem(rejection)
+        if call.header:
+            response["Assent-Branch"] = call.header
+        return response
+
+
+def branch[F: Callable[..., Any]](assent: Assent[Any]) -> Callable[[F], F]:
+    """Runs a view in its caller's transaction, which replaces that of ATOMIC_REQUESTS."""
+    check_client(assent, Assent)
+    database = assent.require_participant().database
+
+    def decorate(handler: F) -> F:
+        @functools.wraps(handler, updated=())
+        def view(*args: Any, **kwargs: Any) -> Any:
+            work = functools.partial(handler, *args, **kwargs)
+            if assent.active:
+                return work()
+            if inspect.iscoroutinefunction(handler):
+                # The ORM's asynchronous methods then run on this thread, which has the branch's connection.
+                work = functools.partial(async_to_sync(await_handler), work)
+            call = Call.current('Add "assent.django.AssentMiddleware" to MIDDLEWARE.')
+            return run_blocking_handler(call, assent, work, _problem)
+
+        # The view is synchronous even if `as_view` has marked the handler as a coroutine function.
+        vars(view).update({name: value for name, value in vars(handler).items() if "_is_coroutine" not in name})
+        return cast(F, transaction.non_atomic_requests(database.using)(view) if isinstance(database, Django) else view)
+
+    return decorate
+
+
+def _problem(error: RejectedError) -> HttpResponse:
+    return HttpResponse(problem_body(error), status=error.status, content_type=PROBLEM_TYPE)
+
+
+def _guard_statement(execute: Callable[..., Any], sql: Any, params: Any, many: bool, context: dict[str, Any]) -> Any:
+    connection = context["connection"]
+    owner = _owners.get(connection)
+    if not (owner or current_scope()):
+        return execute(sql, params, many, context)
+    session = Session.of(connection.connection) if connection.vendor == "postgresql" else None
+    with blocking_guard(str(sql), owner, session):
+        return execute(sql, params, many, context)
+
+
+def _guard_connection(connection: BaseDatabaseWrapper, **_: object) -> None:
+    if _guard_statement not in connection.execute_wrappers:
+        # `execute_wrapper` removes the last entry when its block ends.
+        connection.execute_wrappers.insert(0, _guard_statement)
+
+
+def _guard_connections() -> None:
+    """Covers the connections that this thread opened before the module was imported."""
+    for connection in connections.all(initialized_only=True):
+        _guard_connection(connection)
+
+
+connection_created.connect(_guard_connection)

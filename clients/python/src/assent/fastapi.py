@@ -1,0 +1,183 @@
+"""Branches in FastAPI."""
+
+import asyncio
+import functools
+import inspect
+from collections.abc import Callable
+from contextlib import suppress
+from typing import Any, cast
+
+import anyio
+import anyio.to_thread
+from fastapi import BackgroundTasks, Depends, FastAPI
+from starlette.datastructures import Headers, MutableHeaders
+from starlette.middleware import Middleware
+from starlette.responses import FileResponse, Response, StreamingResponse
+from starlette.types import ASGIApp, Message, Receive, Scope, Send
+
+from . import _scope
+from ._client import Assent, AsyncAssent
+from ._errors import RejectedError
+from ._handlers import await_handler, check_client, run_blocking_handler, run_handler
+from ._participant import PROBLEM_TYPE, Call, problem_body
+from ._runtime import run_blocking, uninterrupted
+
+__all__ = ["branch", "install"]
+
+_CALLS = "assent.calls"
+_TASKS = "assent_background_tasks"
+
+
+def install(app: FastAPI) -> None:
+    """Adds the middleware that prepares branches and rejects writes outside them."""
+    if hasattr(app.state, "assent_installed"):
+        return
+    app.state.assent_installed = True
+    # The branch ends inside all other middleware. Its header is added outside, to reach error responses too.
+    app.user_middleware.append(Middleware(_BranchMiddleware))
+    build = app.build_middleware_stack
+    vars(app)["build_middleware_stack"] = lambda: _HeaderMiddleware(build())
+
+
+def branch[F: Callable[..., Any]](assent: Assent[Any] | AsyncAssent[Any]) -> Callable[[F], F]:
+    """Runs a path operation in its caller's transaction. Put this decorator below that of the route."""
+    check_client(assent)
+
+    def decorate(handler: F) -> F:
+        original = inspect.unwrap(handler)
+        if inspect.isgeneratorfunction(original) or inspect.isasyncgenfunction(original):
+            raise TypeError("A branch cannot stream its response. Return the complete body.")
+        if any(map(inspect.iscoroutinefunction, (handler, original))) != isinstance(assent, AsyncAssent):
+            raise TypeError("An `async def` handler needs AsyncAssent, and a `def` handler needs Assent.")
+
+        # FastAPI awaits the endpoint, so a branch that holds locks never waits for a thread to serialize its result.
+        @inspect.markcoroutinefunction
+        @functools.wraps(handler)
+        def endpoint(*args: Any, **kwargs: Any) -> Any:
+            if _TASKS in kwargs:
+                tasks = kwargs.pop(_TASKS)
+                return _serve(assent, functools.partial(handler, *args, **kwargs), tasks)
+            _ = assent.current  # A direct call joins the current transaction, and fails if there is none.
+            return handler(*args, **kwargs)
+
+        signature = inspect.signature(handler)
+        extra = inspect.Parameter(_TASKS, inspect.Parameter.KEYWORD_ONLY, default=Depends(_background_tasks))
+        vars(endpoint)["__signature__"] = signature.replace(parameters=[*signature.parameters.values(), extra])
+        return cast(F, endpoint)
+
+    return decorate
+
+
+async def _background_tasks(tasks: BackgroundTasks) -> BackgroundTasks:
+    return tasks
+
+
+async def _serve(assent: Assent[Any] | AsyncAssent[Any], handler: Callable[[], Any], tasks: BackgroundTasks) -> Any:
+    call = Call.current("Call assent.fastapi.install(app).")
+    if isinstance(assent, Assent):
+        result = await uninterrupted(anyio.to_thread.run_sync(run_blocking_handler, call, assent, handler, _problem))
+    else:
+        result = await run_handler(call, assent, lambda: await_handler(handler), _problem)
+    if isinstance(result, StreamingResponse | FileResponse):
+        raise call.reject_streaming()
+    if call.scope and (tasks.tasks or (isinstance(result, Response) and result.background)):
+        raise call.scope.misuse(
+            "A branch cannot have background tasks, because they would run even if the transaction aborts. "
+            "Write the work to an outbox table in the branch instead."
+        )
+    return result
+
+
+def _problem(error: RejectedError) -> Response:
+    return Response(problem_body(error), error.status, media_type=PROBLEM_TYPE)
+
+
+async def _finish(call: Call, outcome: int | BaseException) -> RejectedError | None:
+    if not call.client:
+        return await call.finish(outcome)
+    if isinstance(call.client, Assent):
+        # Calls that wait for this branch's locks can occupy every thread of the default limiter.
+        limiter = anyio.CapacityLimiter(1)
+        return await uninterrupted(anyio.to_thread.run_sync(run_blocking, call.finish(outcome), limiter=limiter))
+    return await uninterrupted(call.finish(outcome))
+
+
+class _InitiatedTransactions:
+    """Stops a response that would precede the commit, as it does if a dependency yields a transaction."""
+
+    def __init__(self) -> None:
+        self._task = asyncio.current_task()
+        self._scopes: list[_scope.Scope] = []
+
+    def add(self, scope: _scope.Scope) -> None:
+        with suppress(RuntimeError):  # A worker thread has no task.
+            if asyncio.current_task() is not self._task:
+                return
+        self._scopes = [other for other in self._scopes if not other.ended] + [scope]
+
+    def require_ended(self) -> None:
+        for scope in self._scopes:
+            if not scope.ended:
+                raise scope.misuse(
+                    "The response would be sent before the transaction has committed. "
+                    "Put the `transaction()` block in the path operation, not in a dependency."
+                )
+
+
+class _BranchMiddleware:
+    """Holds back a branch's response until the dependencies have exited and the branch is prepared."""
+
+    def __init__(self, app: ASGIApp) -> None:
+        self.app = app
+
+    async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
+        if scope["type"] != "http":
+            return await self.app(scope, receive, send)
+        headers = Headers(scope=scope)
+        try:
+            call = Call(lambda name: ", ".join(headers.getlist(name)) if name in headers else None)
+        except RejectedError as error:
+            return await _problem(error)(scope, receive, send)
+        scope[_CALLS].append(call)
+        held: list[Message] = []
+        initiated = _InitiatedTransactions()
+
+        async def hold(message: Message) -> None:
+            if message["type"] == "http.response.start":
+                initiated.require_ended()
+            if call.client:
+                if message.get("more_body"):
+                    raise call.reject_streaming()
+                held.append(message)
+            elif message["type"] == "http.response.start" and (failure := await _finish(call, message["status"])):
+                raise failure
+            else:
+                await send(message)
+
+        try:
+            with call.serving(), _scope.using(_scope.on_begin, initiated.add):
+                await self.app(scope, receive, hold)
+        except BaseException as error:
+            await _finish(call, error)
+            raise
+        status = next((message["status"] for message in held if "status" in message), 500)
+        if rejection := await _finish(call, status):
+            return await _problem(rejection)(scope, receive, send)
+        for message in held:
+            await send(message)
+
+
+class _HeaderMiddleware:
+    def __init__(self, app: ASGIApp) -> None:
+        self.app = app
+
+    async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
+        calls: list[Call] = []
+        scope[_CALLS] = calls
+
+        async def report(message: Message) -> None:
+            if message["type"] == "http.response.start" and calls and (header := calls[-1].header):
+                MutableHeaders(scope=message)["Assent-Branch"] = header
+            await send(message)
+
+        await self.app(scope, receive, report)

@@ -1,0 +1,243 @@
+"""Branches in a SQLAlchemy session.
+
+Importing this module adds listeners to all engines and sessions. They change nothing outside a distributed transaction.
+"""
+
+import functools
+import re
+from collections.abc import Awaitable, Callable, Sequence
+from contextlib import AsyncExitStack, suppress
+from typing import Any
+from weakref import WeakKeyDictionary
+
+from sqlalchemy import Connection, Engine, event, exc
+from sqlalchemy.ext.asyncio import AsyncSession, async_sessionmaker
+from sqlalchemy.orm import Session, scoped_session, sessionmaker
+from sqlalchemy.orm.attributes import instance_state
+
+from . import _statements
+from ._database import AsyncDatabase, BlockingDatabase, LocalTransaction, discard, no_connection, require_postgresql
+from ._errors import UsageError
+from ._runtime import run_blocking
+from ._scope import Scope, current_scope
+from ._statements import blocking_guard, ended_by_application, first_value, write_outside_branch
+
+__all__ = ["AsyncSQLAlchemy", "SQLAlchemy"]
+
+_MAX_FLUSHES = 100
+_MAX_SETTINGS = 100
+_LOCAL_SETTING = re.compile(r"\s*(set\s+local\b|select\s+(pg_catalog\.)?set_config\b)", re.IGNORECASE)
+# The statements with which a request has selected its tenant or schema before its branch opens.
+_settings: WeakKeyDictionary[Connection, list[tuple[Any, ...]]] = WeakKeyDictionary()
+_owners: WeakKeyDictionary[Connection | Session, Scope] = WeakKeyDictionary()
+
+
+class SQLAlchemy[S: Session](BlockingDatabase[S]):
+    """Runs each branch in a new session of a `sessionmaker`, or in the current session of a `scoped_session`."""
+
+    def __init__(self, sessions: sessionmaker[S] | scoped_session[S]) -> None:
+        if not isinstance(sessions, sessionmaker | scoped_session):
+            raise TypeError(
+                "SQLAlchemy needs `sessionmaker(engine)` or a scoped session, such as Flask-SQLAlchemy's "
+                "`db.session`. For an async_sessionmaker, use AsyncSQLAlchemy."
+            )
+        _check_bind(sessions.session_factory if isinstance(sessions, scoped_session) else sessions)
+        self._sessions = sessions
+
+    async def begin(self, scope: Scope, cleanup: AsyncExitStack) -> LocalTransaction[S]:
+        shared = isinstance(self._sessions, scoped_session)
+        session = self._sessions() if shared else self._sessions(close_resets_only=False)
+        if shared:
+            _require_no_work(session)
+
+        async def run(step: Callable[[Session], Any]) -> Any:
+            return step(session)
+
+        return await _Transaction(session, run, scope, shared=shared).begin(cleanup)
+
+
+class AsyncSQLAlchemy[S: AsyncSession](AsyncDatabase[S]):
+    """Runs each branch in a new session of an `async_sessionmaker`."""
+
+    def __init__(self, sessions: async_sessionmaker[S]) -> None:
+        if not isinstance(sessions, async_sessionmaker):
+            raise TypeError("AsyncSQLAlchemy needs `async_sessionmaker(engine)`. For a sessionmaker, use SQLAlchemy.")
+        _check_bind(sessions)
+        self._sessions = sessions
+
+    async def begin(self, scope: Scope, cleanup: AsyncExitStack) -> LocalTransaction[S]:
+        session = self._sessions(close_resets_only=False)
+        return await _Transaction(session, session.run_sync, scope, shared=False).begin(cleanup)
+
+
+class _Transaction[S](LocalTransaction[S]):
+    """Does each step on the blocking session, which `run` provides."""
+
+    def __init__(
+        self, db: S, run: Callable[[Callable[[Session], Any]], Awaitable[Any]], scope: Scope, *, shared: bool
+    ) -> None:
+        self.db = db
+        self._run = run
+        self._scope = scope
+        self._shared = shared
+        self._prepared = False
+        self._closing = False
+
+    async def begin(self, cleanup: AsyncExitStack) -> LocalTransaction[S]:
+        cleanup.push_async_callback(self._run, self._close)
+        await self._run(self._connect)
+        return self
+
+    def _connect(self, session: Session) -> None:
+        try:
+            bind = session.get_bind()
+        except exc.UnboundExecutionError as error:
+            raise UsageError("The session has no default engine. Pass the participant's engine as `bind`.") from error
+        require_postgresql(bind.dialect.name)
+        if session.twophase or not isinstance(bind, Engine):
+            raise UsageError("A branch needs a session that is bound to an engine and does not set `twophase`.")
+        if not session.in_transaction():
+            session.begin()
+        try:
+            self._connection = session.connection()
+        except exc.TimeoutError as error:
+            raise no_connection() from error
+        if self._connection.connection.autocommit:
+            raise UsageError(
+                "The engine is in AUTOCOMMIT mode, so it would commit each statement. Bind the session to "
+                '`engine.execution_options(isolation_level="READ COMMITTED")`.'
+            )
+        _owners[session] = _owners[self._connection] = self._scope
+        event.listen(self._connection, "commit", self._on_commit)
+        event.listen(self._connection, "rollback", self._on_rollback)
+
+    def _on_commit(self, connection: Connection) -> None:
+        error = ended_by_application(self._scope)
+        # After a failed commit, SQLAlchemy returns the connection to the pool without a rollback.
+        connection.invalidate()
+        raise error
+
+    def _on_rollback(self, connection: Connection) -> None:
+        if not self._closing:
+            self._scope.abort(
+                "The branch's session was rolled back or closed, by the application or by a failed flush. "
+                "Use `begin_nested()` to undo only part of the work."
+            )
+        if not (self._prepared or connection.invalidated):
+            run_blocking(discard(_statements.Session.of(connection.connection).execute, connection.invalidate))
+
+    async def restore_settings(self) -> None:
+        def step(session: Session) -> None:
+            connection = self._connection
+            settings = _settings.pop(connection, [])
+            if len(settings) > _MAX_SETTINGS:
+                raise UsageError(f"The session has made over {_MAX_SETTINGS} local settings. Commit it first.")
+            connection.dispatch.begin(connection)
+            session.dispatch.after_begin(session, session.get_transaction(), connection)
+            for setting in settings:
+                connection.exec_driver_sql(*setting)
+
+        await self._run(step)
+
+    async def query(self, sql: str) -> Any:
+        return await self._run(lambda _: first_value(self._connection.connection, sql))
+
+    async def prepare(self, sql: str) -> None:
+        await self.query(sql)
+        self._prepared = True
+        # Only psycopg notices that the transaction has ended.
+        if self._connection.dialect.driver != "psycopg":
+            await self.query("BEGIN READ ONLY")
+
+    async def flush(self) -> None:
+        await self._run(_flush)
+
+    async def before_prepare(self) -> Sequence[Callable[[], object]]:
+        def step(session: Session) -> list[Callable[[], object]]:
+            session.dispatch.before_commit(session)
+            _flush(session)
+            return [functools.partial(listener, session) for listener in session.dispatch.after_commit]
+
+        return list(await self._run(step))
+
+    def _close(self, session: Session) -> None:
+        self._closing = True
+        _owners.pop(session, None)
+        if not self._shared:
+            session.close()
+        elif not self._prepared:
+            session.rollback()
+        else:
+            # The request goes on using the session. A rollback would make it forget the inserted objects.
+            instances = list(session)
+            session.reset()
+            session.add_all(instances)
+            if session.expire_on_commit:
+                session.expire_all()
+
+
+def _check_bind(sessions: Any) -> None:
+    if bind := sessions.kw.get("bind"):
+        require_postgresql(bind.dialect.name)
+
+
+def _has_changes(session: Session) -> bool:
+    return bool(session.new or session.deleted or any(map(session.is_modified, session.dirty)))
+
+
+def _require_no_work(session: Session) -> None:
+    require_postgresql(session.get_bind().dialect.name)
+    written = "SELECT pg_current_xact_id_if_assigned() IS NOT NULL"
+    if _has_changes(session) or (session.in_transaction() and first_value(session.connection().connection, written)):
+        raise UsageError("The session already has uncommitted changes. Commit them, or make them in the transaction.")
+
+
+def _flush(session: Session) -> None:
+    # A flush listener can make further changes.
+    for _ in range(_MAX_FLUSHES):
+        session.flush()
+        if not _has_changes(session):
+            break
+    else:
+        raise UsageError(f"The session still has changes after {_MAX_FLUSHES} flushes. Check its flush listeners.")
+    # Values that the database has computed cannot be loaded once the branch is prepared.
+    for instance in list(session):
+        state = instance_state(instance)
+        columns = {column.key for column in state.mapper.column_attrs if not column.deferred}
+        if expired := state.expired_attributes & columns:
+            with suppress(exc.InvalidRequestError):  # A statement has deleted the row.
+                session.refresh(instance, expired)
+
+
+def _guard_statement(method: str, cursor: object, sql: str, *arguments: Any) -> bool:
+    """Runs a statement in place of the dialect if a transaction is active, and returns whether it did."""
+    execution = arguments[-1]
+    if execution is None:
+        return False
+    connection = execution.root_connection
+    if _LOCAL_SETTING.match(sql) and len(settings := _settings.setdefault(connection, [])) <= _MAX_SETTINGS:
+        settings.append((sql, *arguments[:-1]))
+    owner = _owners.get(connection)
+    if not (owner or current_scope()):
+        return False
+    session = _statements.Session.of(connection.connection) if connection.dialect.name == "postgresql" else None
+    with blocking_guard(sql, owner, session):
+        getattr(connection.dialect, method)(cursor, sql, *arguments)
+    return True
+
+
+def _watch_session(session: Session, *_: object) -> None:
+    """Rejects the changes that another session never flushes, which would be lost without an error."""
+    if (scope := current_scope()) and not scope.ended:
+
+        def check() -> None:
+            if session not in _owners and _has_changes(session):
+                write_outside_branch(scope)
+
+        scope.checks[session] = check
+
+
+for _method in ("do_execute", "do_execute_no_params", "do_executemany"):
+    event.listen(Engine, _method, functools.partial(_guard_statement, _method))
+for _event in ("after_transaction_create", "before_attach", "loaded_as_persistent"):
+    event.listen(Session, _event, _watch_session)

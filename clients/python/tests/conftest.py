@@ -1,0 +1,60 @@
+import functools
+from collections.abc import Callable, Iterator
+from contextlib import ExitStack
+from typing import Any
+
+import httpx
+import psycopg
+import pytest
+from psycopg_pool import ConnectionPool
+from services import SERVICES, Service
+from support import ALPHA, BETA, COORDINATOR, Counter, identity
+
+from assent import Assent
+from assent.psycopg import Psycopg
+
+
+def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
+    if "service" in metafunc.fixturenames:
+        marker = metafunc.definition.get_closest_marker("only")
+        names = [name for name in SERVICES if not marker or any(part in name for part in marker.args)]
+        metafunc.parametrize("service", names, indirect=True)
+
+
+@pytest.fixture(scope="session")
+def services() -> Iterator[Callable[[str], Service]]:
+    with ExitStack() as cleanup:
+        yield functools.cache(lambda name: Service(name, cleanup))
+
+
+@pytest.fixture
+def service(request: pytest.FixtureRequest, services: Callable[[str], Service]) -> Service:
+    return services(request.param)
+
+
+@pytest.fixture(scope="session")
+def databases() -> Iterator[list[psycopg.Connection[Any]]]:
+    with psycopg.connect(ALPHA, autocommit=True) as alpha, psycopg.connect(BETA, autocommit=True) as beta:
+        for connection in (alpha, beta):
+            connection.execute("set lock_timeout = '20s'")
+            connection.execute("create table if not exists py_counter (id text primary key, value int not null)")
+        yield [alpha, beta]
+
+
+@pytest.fixture
+def counter(databases: list[psycopg.Connection[Any]]) -> Counter:
+    return Counter(databases)
+
+
+@pytest.fixture(scope="session")
+def beta() -> Iterator[Assent[Any]]:
+    """An initiator with its own database."""
+    with ConnectionPool(BETA, min_size=2, open=False) as pool:
+        yield Assent(COORDINATOR, database=Psycopg(pool), **identity("beta"))
+
+
+@pytest.fixture(scope="session")
+def http() -> Iterator[httpx.Client]:
+    """A client that propagates nothing."""
+    with httpx.Client(timeout=60, trust_env=False, headers={"Connection": "close"}) as client:
+        yield client

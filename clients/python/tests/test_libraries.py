@@ -1,0 +1,207 @@
+"""The rules that are specific to one library."""
+
+from collections.abc import AsyncIterator, Iterator
+from contextlib import suppress
+from typing import Annotated, Any
+
+import httpx
+import pytest
+from django.db import transaction
+from fastapi import BackgroundTasks, Depends
+from psycopg import Connection
+from psycopg_pool import ConnectionPool
+from pydantic import BaseModel
+from services import URL, DjangoRow, Row, Service, done, entered
+from sqlalchemy import NullPool, create_engine, event, make_url, text
+from sqlalchemy.orm import Session, sessionmaker
+from support import ALPHA, BETA, COORDINATOR, Counter, identity
+
+from assent import Assent, RejectedError, TransactionAbortedError, UsageError
+from assent.django import Django
+from assent.fastapi import branch
+from assent.psycopg import Psycopg
+from assent.sqlalchemy import SQLAlchemy
+
+ENGINE = create_engine(URL, poolclass=NullPool)
+
+
+def alpha(database: Any) -> Assent[Any]:
+    return Assent(COORDINATOR, database=database, **identity("alpha"))
+
+
+@pytest.mark.only("sqlalchemy")
+def test_computed_attribute_is_readable_after_commit(service: Service, http: httpx.Client, counter: Counter) -> None:
+    async def work() -> Any:
+        async with entered(service.assent.transaction()) as tx:
+            row = await done(tx.db.get(Row, counter.id))
+            row.value = Row.value + 7
+        assert counter.values() == [7, 0]
+        return {"value": row.value}
+
+    assert service.call(http, work, "plain").json() == {"value": 7}
+
+
+@pytest.mark.only("flask-sqlalchemy")
+def test_scoped_session_joins_and_stays_usable(service: Service, counter: Counter) -> None:
+    with service.app.app_context():
+        row = service.source.get(Row, counter.id)
+        service.source.execute(text("select set_config('py.tenant', :name, true)"), {"name": "ann"})
+        with service.assent.transaction():
+            assert service.source.scalar(text("show py.tenant")) == "ann"
+            row.value += 1
+        assert counter.values() == [1, 0]
+        row.value += 1
+        with pytest.raises(UsageError, match="uncommitted changes"), service.assent.transaction():
+            pass
+        service.source.commit()
+    assert counter.values() == [2, 0]
+
+
+class RowView(BaseModel):
+    value: int
+
+
+@pytest.mark.only("fastapi-sqlalchemy-psycopg")
+def test_fastapi_dependencies_and_background_tasks(service: Service, beta: Assent[Any], counter: Counter) -> None:
+    ran: list[int] = []
+
+    def get_session(mode: str) -> Iterator[Session]:
+        with service.source() as session:
+            yield session
+            if mode == "committed":
+                session.commit()
+
+    @branch(service.assent)
+    def add(mode: "str", other: Annotated[Session, Depends(get_session)], tasks: BackgroundTasks) -> Any:
+        row = (other if mode in ("committed", "forgotten") else service.assent.db).get_one(Row, counter.id)
+        row.value = Row.value + 1 if mode == "correct" else 1
+        if mode == "task":
+            tasks.add_task(ran.append, 1)
+        return row
+
+    service.app.post(f"/{service.name}/add", response_model=RowView)(add)
+    for mode, message in [("committed", "outside the branch"), ("forgotten", "outside the branch"), ("task", "outbox")]:
+        with pytest.raises(TransactionAbortedError, match=message), beta.transaction() as tx:
+            tx.http.post(f"{service.url}/add?mode={mode}")
+    with beta.transaction() as tx:
+        assert tx.http.post(f"{service.url}/add?mode=correct").json() == {"value": 1}
+    assert (counter.values(), ran) == ([1, 0], [])
+
+
+@pytest.mark.only("fastapi-psycopg", "fastapi-sqlalchemy-psycopg")
+def test_transaction_in_a_dependency_reports_no_success(service: Service, http: httpx.Client, counter: Counter) -> None:
+    def blocking() -> Iterator[None]:
+        with service.assent.transaction() as tx:
+            tx.db.execute(text(counter.add))
+            yield
+
+    async def asynchronous() -> AsyncIterator[None]:
+        async with service.assent.transaction() as tx:
+            await tx.db.execute(counter.add)
+            yield
+
+    dependency = Depends(asynchronous if service.asynchronous else blocking)
+    service.app.post(f"/{service.name}/late", dependencies=[dependency])(lambda: None)
+    assert http.post(f"{service.url}/late").status_code == 500
+    assert counter.values() == [0, 0]
+
+
+def test_rejects_a_write_to_a_second_bind(counter: Counter) -> None:
+    other = create_engine(make_url(BETA).set(drivername=URL.drivername), poolclass=NullPool)
+    client = alpha(SQLAlchemy(sessionmaker(ENGINE, binds={Row: other})))
+    with pytest.raises(TransactionAbortedError, match="outside the branch"), client.transaction() as tx:
+        tx.db.get(Row, counter.id).value += 1
+    assert counter.values() == [0, 0]
+
+
+def test_session_that_read_in_a_transaction_can_write_afterwards(beta: Assent[Any], counter: Counter) -> None:
+    with Session(ENGINE) as session:
+        with beta.transaction():
+            session.execute(text("select 1"))
+        session.execute(text(counter.add))
+        session.commit()
+    assert counter.values() == [1, 0]
+
+
+def test_rejects_unsafe_databases() -> None:
+    with pytest.raises(UsageError, match="only PostgreSQL"):
+        SQLAlchemy(sessionmaker(create_engine("sqlite://")))
+    autocommit = SQLAlchemy(sessionmaker(ENGINE.execution_options(isolation_level="AUTOCOMMIT")))
+    for database, message in [(autocommit, "AUTOCOMMIT"), (Django("sqlite"), "only PostgreSQL")]:
+        with pytest.raises(UsageError, match=message), alpha(database).transaction():
+            pass
+    with (
+        transaction.atomic("other"),
+        pytest.raises(UsageError, match="local one"),
+        alpha(Django("other")).transaction(),
+    ):
+        pass
+
+
+@pytest.mark.only("wsgi", "fastapi-sqlalchemy-psycopg")
+def test_commit_hook_runs_only_after_an_initiator_commits(
+    service: Service, beta: Assent[Any], counter: Counter, http: httpx.Client
+) -> None:
+    seen = []
+
+    async def work() -> None:
+        await service.execute(counter.add)
+        if service.library == "orm":
+            transaction.on_commit(lambda: seen.append(counter.values()))
+        else:
+            event.listen(service.assent.db, "after_commit", lambda _: seen.append(counter.values()))
+
+    async def initiate() -> None:
+        with suppress(KeyError), service.assent.transaction():
+            await work()
+            raise KeyError
+        with service.assent.transaction():
+            await work()
+
+    with pytest.raises(TransactionAbortedError, match="outbox"), beta.transaction() as tx:
+        service.call(tx.http, work)
+    service.call(http, initiate, "plain").raise_for_status()
+    assert seen == [[1, 0]]
+
+
+@pytest.mark.only("wsgi")
+def test_set_rollback_aborts(service: Service, beta: Assent[Any], counter: Counter) -> None:
+    async def work() -> None:
+        DjangoRow(counter.id, 1).save()
+        transaction.set_rollback(True)
+
+    with pytest.raises(TransactionAbortedError, match="set_rollback"), beta.transaction() as tx:
+        service.call(tx.http, work)
+    assert counter.values() == [0, 0]
+
+
+@pytest.mark.only("django", "flask")
+def test_async_view_joins_the_branch(service: Service, beta: Assent[Any], counter: Counter) -> None:
+    async def work() -> Any:
+        await (DjangoRow(counter.id, 1).asave() if service.library == "orm" else service.execute(counter.add))
+        return {}
+
+    with beta.transaction() as tx:
+        service.call(tx.http, work, "async")
+    assert counter.values() == [1, 0]
+
+
+def test_psycopg_cursor_works_only_in_its_transaction(beta: Assent[Any], counter: Counter) -> None:
+    with beta.transaction() as tx:
+        assert isinstance(tx.db, Connection)
+        cursor = tx.db.cursor()
+        cursor.executemany(counter.add, [[], []])
+        with cursor.copy("copy (select 1) to stdout") as copy:
+            assert list(copy.rows()) == [("1",)]
+        with tx.db.cursor("named") as named:
+            assert named.execute("select 1").fetchall() == list(cursor.stream("select 1"))
+    with pytest.raises(UsageError, match="had ended"):
+        cursor.execute(counter.add)
+    assert counter.values() == [0, 2]
+
+
+def test_reports_an_exhausted_pool() -> None:
+    with ConnectionPool(ALPHA, min_size=1, timeout=0.05, open=False) as pool, pool.connection(timeout=60):
+        client = alpha(Psycopg(pool))
+        with pytest.raises(RejectedError, match="not-ready"), client.transaction():
+            pass
