@@ -17,7 +17,10 @@ public final class OptionalLibraries implements AutoConfigurationImportFilter, E
             "org.springframework.modulith",
             "io.github.resilience4j",
             "org.springframework.boot.webclient",
-            "org.springframework.boot.reactor");
+            "org.springframework.boot.reactor",
+            // Spring Boot 3.5 configures these without a starter.
+            "org.springframework.boot.autoconfigure.data.redis",
+            "org.springframework.boot.autoconfigure.session");
 
     private List<String> excluded = PREFIXES;
 

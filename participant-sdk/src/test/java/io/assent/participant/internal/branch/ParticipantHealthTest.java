@@ -21,6 +21,7 @@ class ParticipantHealthTest {
             61,
             "management.endpoints.web.exposure.include=health",
             "management.endpoint.health.show-details=always",
+            "management.endpoint.health.probes.enabled=true",
             "management.endpoint.health.group.transfers.include=assent",
             "management.endpoint.health.group.transfers.status.http-mapping.unknown=503");
 
