@@ -56,8 +56,10 @@ public final class PropagationInterceptor implements ClientHttpRequestIntercepto
             return execution.execute(request, body);
         }
         String template = request.getAttributes().get(TEMPLATE) instanceof String text ? text : null;
-        try (OutgoingCall call = propagator.start(context, request.getMethod().name(), request.getURI(), template)) {
-            return send(call, request, body, execution);
+        try (RepeatableExecution repeatable = new RepeatableExecution(this, execution);
+                OutgoingCall call =
+                        propagator.start(context, request.getMethod().name(), request.getURI(), template)) {
+            return send(call, request, body, repeatable);
         }
     }
 

@@ -95,6 +95,26 @@ class RejectedCallTest extends InitiatorFixture {
     }
 
     @Test
+    void branchFromARetryByAnEarlierInterceptorIsCommitted() {
+        bankA.respondWithoutBranches();
+        RestClient retrying = http.mutate()
+                .requestInterceptors(all -> all.addFirst((request, body, execution) -> {
+                    execution.execute(request, body).close();
+                    bankA.respondWithBranches(A + ";token=\"k3\";calls=1");
+                    return execution.execute(request, body);
+                }))
+                .build();
+
+        template()
+                .execute(transaction -> retrying.post()
+                        .uri(bankA.url() + "/accounts/1/debit")
+                        .retrieve()
+                        .toBodilessEntity());
+
+        assertThat(coordinator.commitBody().path("branches").size()).isEqualTo(1);
+    }
+
+    @Test
     void secondBranchElsewhereResponseIsThrownWithoutAnotherRetry() {
         bankA.respond(elsewhere(bankB.url()));
         bankB.respond(elsewhere(bankA.url()));
