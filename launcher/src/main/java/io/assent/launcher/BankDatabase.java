@@ -4,10 +4,13 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
+import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -66,9 +69,36 @@ public record BankDatabase(
         return url.replace(";IFEXISTS=TRUE", ";DB_CLOSE_ON_EXIT=FALSE");
     }
 
+    /** Returns the URL of a database server in the form that the drivers for Node.js and Python accept. */
+    public String clientUrl() {
+        return url.replace("jdbc:", "").replace("mariadb:", "mysql:").replace("://", "://" + USER + "@");
+    }
+
+    /** Returns the servers of the databases that are not embedded. */
+    public static List<Server> serversOf(List<BankDatabase> databases) {
+        return databases.stream()
+                .flatMap(database -> Stream.ofNullable(database.server()))
+                .toList();
+    }
+
     /** Opens a connection. An embedded database must not be open in its bank. */
     public Connection connect() throws SQLException {
         return DriverManager.getConnection(url, USER, "");
+    }
+
+    /** Returns the number of prepared branches that the database lists. */
+    public int preparedBranches() {
+        try (Connection connection = connect();
+                Statement statement = connection.createStatement();
+                ResultSet rows = statement.executeQuery(engine.inDoubtQuery())) {
+            int count = 0;
+            while (rows.next()) {
+                count++;
+            }
+            return count;
+        } catch (SQLException e) {
+            throw new LauncherException("Failed to read the database " + url + ": " + e.getMessage(), e);
+        }
     }
 
     /** Waits until the server accepts connections. Returns immediately for an embedded database. */

@@ -82,8 +82,12 @@ public final class Coordinators {
 
     /** Returns the command-line argument that points a service to these coordinators. */
     public static String argumentFor(List<Server> coordinators) {
-        return coordinators.stream()
-                .map(server -> server.url().toString())
-                .collect(Collectors.joining(",", "--assent.coordinators=", ""));
+        return "--assent.coordinators="
+                + join(coordinators.stream().map(Server::url).toList());
+    }
+
+    /** Returns the URLs of coordinators as one property value. */
+    public static String join(List<URI> urls) {
+        return urls.stream().map(URI::toString).collect(Collectors.joining(","));
     }
 }

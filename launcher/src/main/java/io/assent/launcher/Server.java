@@ -1,11 +1,15 @@
 package io.assent.launcher;
 
+import java.io.IOException;
 import java.net.URI;
+import java.net.URLConnection;
 import java.nio.file.Path;
 import java.util.List;
 
 /** A child process that listens at a known URL. */
 public final class Server extends ChildProcess {
+
+    private static final int PROBE_TIMEOUT_MILLIS = 15_000;
 
     private final URI url;
     private volatile boolean listening;
@@ -39,6 +43,21 @@ public final class Server extends ChildProcess {
     public void start(String... extraArguments) {
         listening = false;
         super.start(extraArguments);
+    }
+
+    /** Returns whether the readiness probe of this Spring Boot application succeeds. */
+    public boolean reportsReady() {
+        try {
+            URLConnection probe =
+                    url.resolve("/actuator/health/readiness").toURL().openConnection();
+            probe.setConnectTimeout(PROBE_TIMEOUT_MILLIS);
+            probe.setReadTimeout(PROBE_TIMEOUT_MILLIS);
+            // An error status throws.
+            probe.getInputStream().close();
+            return true;
+        } catch (IOException e) {
+            return false;
+        }
     }
 
     /** Returns whether the process is running but has not opened its port yet. */

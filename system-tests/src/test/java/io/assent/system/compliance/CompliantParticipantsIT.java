@@ -1,7 +1,6 @@
 package io.assent.system.compliance;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.assent.compliance.Result;
 import io.assent.compliance.Scenario;
@@ -9,6 +8,7 @@ import io.assent.compliance.ScenarioRunner;
 import io.assent.compliance.ServiceUnderTest;
 import io.assent.compliance.Testbed;
 import io.assent.launcher.BankDatabase;
+import io.assent.launcher.ClientLibrary;
 import io.assent.launcher.Command;
 import io.assent.launcher.Jvm;
 import io.assent.protocol.Sampled;
@@ -21,11 +21,9 @@ import io.assent.system.TestJars;
 import io.assent.system.Timeouts;
 import java.io.File;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -39,22 +37,10 @@ import org.junit.jupiter.params.provider.MethodSource;
 class CompliantParticipantsIT {
 
     private static final Path KIT = Path.of("..", "compliance-kit", "target", "assent-compliance.jar");
+    private static final Path CLIENTS = Path.of("..", "clients");
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     Path directory;
-
-    enum Client {
-        TYPESCRIPT("node_modules", "exec node examples/counter.mjs"),
-        PYTHON(".venv", "PYTHONPATH=src exec .venv/bin/python examples/counter.py");
-
-        private final String installation;
-        private final String command;
-
-        Client(String installation, String command) {
-            this.installation = installation;
-            this.command = command;
-        }
-    }
 
     @Test
     void manualsExamplePassesFromTheCommandLine() {
@@ -82,9 +68,9 @@ class CompliantParticipantsIT {
         }
     }
 
-    static List<Client> clients() {
+    static List<ClientLibrary> clients() {
         Sample sample = Sample.current();
-        List<Client> clients = sample.choose(1, List.of(Client.values()));
+        List<ClientLibrary> clients = sample.choose(1, List.of(ClientLibrary.values()));
         sample.print("Clients under the compliance kit", clients);
         return clients;
     }
@@ -92,21 +78,22 @@ class CompliantParticipantsIT {
     @Sampled
     @ParameterizedTest
     @MethodSource("clients")
-    void clientPassesWithAResolver(Client client) throws IOException {
-        Path home = Path.of("..", "clients", client.name().toLowerCase(Locale.ROOT));
-        assumeTrue(
-                Files.exists(home.resolve(client.installation)), "skipped: needs " + home.resolve(client.installation));
+    void clientPassesWithAResolver(ClientLibrary client) throws IOException {
+        client.install(CLIENTS);
         try (BankDatabase database = TestDatabases.startPostgres(directory)) {
-            String url = database.url().replace("jdbc:postgresql://", "postgresql://bank@");
             assertPasses(
-                    "cd " + home + " && DATABASE_URL=" + url + " " + client.command,
+                    "DATABASE_URL=" + database.clientUrl() + " " + exec(client.example(CLIENTS, "counter")),
                     springBoot(Jvm.jar(TestJars.RESOLVER), database));
         }
     }
 
     private static String springBoot(List<String> program, BankDatabase database) {
-        return Jvm.command(program, database.arguments()).stream().collect(Collectors.joining("' '", "exec '", "'"))
+        return exec(Jvm.command(program, database.arguments()))
                 + " --server.address=127.0.0.1 --server.port=$PORT --assent.participant.id=$ASSENT_PARTICIPANT";
+    }
+
+    private static String exec(List<String> command) {
+        return command.stream().collect(Collectors.joining("' '", "exec '", "'"));
     }
 
     private void assertPasses(String command, @Nullable String resolver) throws IOException {
