@@ -4,6 +4,7 @@ import io.assent.demo.cluster.CheckoutCluster;
 import io.assent.demo.cluster.Databases;
 import io.assent.demo.cluster.DemoException;
 import io.assent.demo.cluster.LocalCluster;
+import io.assent.demo.cluster.PolyglotCluster;
 import io.assent.launcher.Jvm;
 import io.assent.launcher.LauncherException;
 import io.assent.protocol.Protocol;
@@ -36,7 +37,9 @@ public final class Demo {
      *
      * @param arguments {@code --coordinator-jar=}, {@code --bank-jar=}, {@code --dir=} (an empty or new directory),
      *     {@code --protocol=} (two-phase, three-phase or paxos-commit), {@code --database=} (h2, postgres, mariadb, or two
-     *     joined by +) with {@code --database-program=}, and {@code --exit}. With {@code --checkout-jar=}, the demo runs the checkout scenario instead of the transfers.
+     *     joined by +) with {@code --database-program=}, and {@code --exit}. With {@code --checkout-jar=}, the demo
+     *     runs the checkout scenario. With {@code --resolver-jar=} and {@code --clients=} (the directory of the client
+     *     libraries), it runs the polyglot scenario.
      */
     public static void main(String[] arguments) {
         quietLogs();
@@ -72,6 +75,14 @@ public final class Demo {
             CheckoutCluster cluster = new CheckoutCluster(programs, directory(options), databases, List.of());
             stopAtExit(cluster::close, output, idleAfterSuccess);
             CheckoutScenario scenario = new CheckoutScenario(cluster, output);
+            passed = scenario.run();
+            leaveRunning = scenario::leaveRunning;
+        } else if (options.containsProperty("resolver-jar")) {
+            PolyglotCluster.Programs programs = new PolyglotCluster.Programs(
+                    coordinator, bank, Jvm.jar(file(options, "resolver-jar")), Path.of(required(options, "clients")));
+            PolyglotCluster cluster = new PolyglotCluster(programs, directory(options), databases);
+            stopAtExit(cluster::close, output, idleAfterSuccess);
+            PolyglotScenario scenario = new PolyglotScenario(cluster, protocol(required(options, "protocol")), output);
             passed = scenario.run();
             leaveRunning = scenario::leaveRunning;
         } else {

@@ -1,5 +1,6 @@
 package io.assent.demo;
 
+import io.assent.demo.cluster.TransferLoad;
 import io.assent.launcher.Server;
 import java.io.PrintStream;
 import java.time.Duration;
@@ -46,6 +47,15 @@ final class DemoOutput {
         line("");
         line("The servers keep running until you press Ctrl-C:");
         servers.forEach(server -> line("  " + server.name() + "  " + server.url() + "  log " + server.log()));
+    }
+
+    /** Prints commands that read an account and transfer money from it. */
+    void transferCommands(Server from, Server to) {
+        String bank = from.url().toString();
+        line("  curl -s " + bank + "/accounts/" + TransferLoad.account(0));
+        line("  curl -s -H 'Content-Type: application/json' " + bank + "/transfers -d '{\"from\":{\"bank\":\""
+                + bank + "\",\"account\":\"" + TransferLoad.account(0) + "\"},\"to\":{\"bank\":\""
+                + to.url() + "\",\"account\":\"" + TransferLoad.account(1) + "\"},\"amount\":1.50}'");
     }
 
     /** Suppresses further output, which during shutdown would only report the servers being stopped. */

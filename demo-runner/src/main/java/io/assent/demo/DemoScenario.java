@@ -73,7 +73,7 @@ final class DemoScenario {
         }
         cluster.databases().forEach(this::killDatabaseServer);
         killBankBetweenTwoCalls();
-        awaitCommits();
+        load.awaitCommits();
         load.stop();
         Duration laterGap = load.takeLongestCommitGap();
         resolveDeadlock();
@@ -128,14 +128,7 @@ final class DemoScenario {
     }
 
     private Server leader() {
-        return Polling.untilPresent("a coordinator leads", TIMEOUT, () -> {
-            List<Server> alive =
-                    cluster.coordinators().stream().filter(Server::isAlive).toList();
-            return alive.stream()
-                    .flatMap(server -> client.leader(server).stream())
-                    .flatMap(id -> alive.stream().filter(server -> server.name().equals(id)))
-                    .findFirst();
-        });
+        return client.awaitLeader(cluster.coordinators());
     }
 
     /** Returns the longest time without a commit during the failover. */
@@ -143,7 +136,7 @@ final class DemoScenario {
         output.heading("kill -9 of the leading coordinator, in the middle of commits");
         load.takeLongestCommitGap();
         kill(leader, "Killed the leader, " + leader.name() + ".");
-        awaitCommits();
+        load.awaitCommits();
         Duration gap = load.takeLongestCommitGap();
         output.event(leader().name() + " is the new leader. Commits paused for " + gap.toMillis() + " ms.");
         // The node starts while the next step runs. The other two are a majority.
@@ -178,7 +171,7 @@ final class DemoScenario {
                 () -> !client.prepared(victim).isEmpty());
         kill(victim, "Killed " + victim.name() + ".");
         restart(List.of(victim));
-        awaitCommits();
+        load.awaitCommits();
         output.event(victim.name() + " recovered its prepared branches. Transfers commit again.");
     }
 
@@ -193,7 +186,7 @@ final class DemoScenario {
         server.start();
         database.awaitUp();
         announce(server);
-        awaitCommits();
+        load.awaitCommits();
         output.event(database.bank() + " recovered its branches without a restart. Transfers commit again.");
     }
 
@@ -215,7 +208,7 @@ final class DemoScenario {
         output.event("The banks completed " + (inDoubt.size() - blocked.size()) + " by themselves, because one bank"
                 + " knew the decision or had not voted. Waiting for a coordinator: " + blocked.size());
         restart(cluster.coordinators());
-        awaitCommits();
+        load.awaitCommits();
         output.event(leader().name() + " is the new leader. Transfers commit again.");
     }
 
@@ -263,12 +256,6 @@ final class DemoScenario {
         output.event(message + " " + inFlight);
     }
 
-    /** Waits for more commits than there are clients, so that at least one transfer began after this call. */
-    private void awaitCommits() {
-        int before = load.committed();
-        await("transfers commit again", () -> load.committed() > before + TransferLoad.CLIENTS);
-    }
-
     private static void await(String description, BooleanSupplier condition) {
         Polling.until(description, TIMEOUT, condition);
     }
@@ -302,14 +289,10 @@ final class DemoScenario {
     void leaveRunning() {
         output.heading("Starting the banks again");
         restart(cluster.banks());
-        String bank = cluster.bankA().url().toString();
         output.runningServers(Stream.concat(cluster.all().stream(), cluster.databaseServers().stream())
                 .toList());
         output.line("Open the console at " + consoleUrl() + ", or try these commands:");
-        output.line("  curl -s " + bank + "/accounts/" + TransferLoad.account(0));
-        output.line("  curl -s -H 'Content-Type: application/json' " + bank + "/transfers -d '{\"from\":{\"bank\":\""
-                + bank + "\",\"account\":\"" + TransferLoad.account(0) + "\"},\"to\":{\"bank\":\""
-                + cluster.bankB().url() + "\",\"account\":\"" + TransferLoad.account(1) + "\"},\"amount\":1.50}'");
+        output.transferCommands(cluster.bankA(), cluster.bankB());
         output.line("  curl -s " + cluster.coordinators().getFirst().url() + "/v1/cluster");
     }
 }

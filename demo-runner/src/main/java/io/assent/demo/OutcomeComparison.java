@@ -15,6 +15,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /** Compares the outcomes that the coordinators report with the contents of the databases. */
 final class OutcomeComparison {
@@ -34,7 +35,7 @@ final class OutcomeComparison {
         Set<String> known = new TreeSet<>(audit.committed());
         attempts.stream().map(Attempt::transaction).filter(Objects::nonNull).forEach(known::add);
         List<LookupRequest.Item> items = known.stream()
-                .flatMap(id -> banks.stream().map(bank -> new LookupRequest.Item(id, bank.name())))
+                .flatMap(id -> banksOf(id, audit).map(bank -> new LookupRequest.Item(id, bank)))
                 .toList();
         List<String> found = new ArrayList<>();
         for (int from = 0; from < items.size(); from += MAX_LOOKUP_ITEMS) {
@@ -48,6 +49,14 @@ final class OutcomeComparison {
             }
         }
         return found;
+    }
+
+    /** Returns the banks that have ledger entries for the transaction, or all banks if none has. */
+    private Stream<String> banksOf(String transaction, LedgerAudit audit) {
+        List<LedgerAudit.Entry> entries = audit.entries().get(transaction);
+        return entries == null
+                ? banks.stream().map(Server::name)
+                : entries.stream().map(LedgerAudit.Entry::bank).distinct();
     }
 
     /** Under Paxos Commit, a lookup may return PENDING while it makes the acceptors decide. */

@@ -128,9 +128,7 @@ public final class CheckoutCluster implements AutoCloseable {
     }
 
     private List<Server> databaseServers() {
-        return databases().stream()
-                .flatMap(database -> Stream.ofNullable(database.server()))
-                .toList();
+        return BankDatabase.serversOf(databases());
     }
 
     /** Kills the applications, and stops the database servers. */

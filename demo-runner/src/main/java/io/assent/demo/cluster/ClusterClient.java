@@ -1,5 +1,6 @@
 package io.assent.demo.cluster;
 
+import io.assent.launcher.Polling;
 import io.assent.launcher.Server;
 import io.assent.participant.internal.http.propagation.PropagationInterceptor;
 import io.assent.protocol.api.ClusterView;
@@ -85,6 +86,17 @@ public final class ClusterClient {
     /** Returns the leader of the first group, as this coordinator sees it. */
     public Optional<String> leader(Server coordinator) {
         return firstGroup(coordinator).map(ClusterView.Group::leader);
+    }
+
+    /** Waits until a running coordinator names a running leader of the first group, and returns that leader. */
+    public Server awaitLeader(List<Server> coordinators) {
+        return Polling.untilPresent("a coordinator leads", Duration.ofMinutes(1), () -> {
+            List<Server> alive = coordinators.stream().filter(Server::isAlive).toList();
+            return alive.stream()
+                    .flatMap(server -> leader(server).stream())
+                    .flatMap(id -> alive.stream().filter(server -> server.name().equals(id)))
+                    .findFirst();
+        });
     }
 
     /** Returns the role that this coordinator reports for itself in the first group. */

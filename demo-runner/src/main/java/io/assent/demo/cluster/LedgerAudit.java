@@ -79,12 +79,7 @@ public record LedgerAudit(
         if (wrong.signum() != 0) {
             found.add(wrong + " accounts of " + database.bank() + " do not match their ledger");
         }
-        int inDoubt = 0;
-        try (ResultSet rows = statement.executeQuery(database.engine().inDoubtQuery())) {
-            while (rows.next()) {
-                inDoubt++;
-            }
-        }
+        int inDoubt = database.preparedBranches();
         if (inDoubt != 0) {
             found.add(inDoubt + " branches are still in doubt in " + database.url());
         }

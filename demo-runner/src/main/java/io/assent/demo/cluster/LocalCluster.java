@@ -121,9 +121,7 @@ public final class LocalCluster implements AutoCloseable {
 
     /** Returns the database servers. H2 has none. */
     public List<Server> databaseServers() {
-        return databases.stream()
-                .flatMap(database -> Stream.ofNullable(database.server()))
-                .toList();
+        return BankDatabase.serversOf(databases);
     }
 
     public List<Server> coordinators() {
@@ -160,7 +158,11 @@ public final class LocalCluster implements AutoCloseable {
      * takes so much processor time that a start lasts several times as long on a small machine.
      */
     public void throttleWhileStarting() {
-        Polling.within(MAX_THROTTLE, () -> all().stream().noneMatch(Server::isStarting));
+        throttleWhileStarting(all());
+    }
+
+    static void throttleWhileStarting(List<Server> servers) {
+        Polling.within(MAX_THROTTLE, () -> servers.stream().noneMatch(Server::isStarting));
     }
 
     /** Stops every server gracefully. The database servers stop last, because a stopping bank still needs them. */

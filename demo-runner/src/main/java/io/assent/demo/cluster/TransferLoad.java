@@ -1,5 +1,6 @@
 package io.assent.demo.cluster;
 
+import io.assent.launcher.Polling;
 import io.assent.launcher.Server;
 import io.assent.protocol.Protocol;
 import java.io.IOException;
@@ -21,7 +22,7 @@ import org.springframework.web.client.RestClient;
 import org.springframework.web.client.RestClient.RequestHeadersSpec.ConvertibleClientHttpResponse;
 import org.springframework.web.client.RestClientException;
 
-/** Concurrent clients that transfer money between the two banks, in both directions, until they are stopped. */
+/** Concurrent clients that transfer money between banks, in all directions, until they are stopped. */
 public final class TransferLoad {
 
     /** The number of accounts at each bank, named by {@link #account}. */
@@ -31,10 +32,12 @@ public final class TransferLoad {
 
     private static final int MAX_CENTS = 500;
     private static final Duration PAUSE_AFTER_FAILURE = Duration.ofMillis(100);
+    private static final Duration COMMIT_TIMEOUT = Duration.ofMinutes(1);
 
     private final RestClient http =
             ClusterClient.restClient(Duration.ofSeconds(40)).build();
-    private final LocalCluster cluster;
+    private final List<Server> banks;
+    private final Runnable throttle;
     private final List<Protocol> protocols;
     private final Queue<Attempt> attempts = new ConcurrentLinkedQueue<>();
     private final AtomicInteger committed = new AtomicInteger();
@@ -44,7 +47,17 @@ public final class TransferLoad {
 
     /** Creates a load in which each transfer uses one of the protocols, chosen at random. */
     public TransferLoad(LocalCluster cluster, List<Protocol> protocols) {
-        this.cluster = cluster;
+        this(cluster.banks(), cluster::throttleWhileStarting, protocols);
+    }
+
+    /**
+     * Creates a load on two or more banks.
+     *
+     * @param throttle runs after each transfer, and may pause the client
+     */
+    public TransferLoad(List<Server> banks, Runnable throttle, List<Protocol> protocols) {
+        this.banks = banks;
+        this.throttle = throttle;
         this.protocols = protocols;
     }
 
@@ -70,7 +83,7 @@ public final class TransferLoad {
                 } else {
                     stopped.await(PAUSE_AFTER_FAILURE.toMillis(), TimeUnit.MILLISECONDS);
                 }
-                cluster.throttleWhileStarting();
+                throttle.run();
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -78,16 +91,28 @@ public final class TransferLoad {
     }
 
     private Attempt transfer(Random random) {
-        List<Server> banks = cluster.banks();
         int from = random.nextInt(banks.size());
+        int to = (from + 1 + random.nextInt(banks.size() - 1)) % banks.size();
+        Server initiator = banks.get(random.nextInt(banks.size()));
+        return transfer(initiator, banks.get(from), banks.get(to), random);
+    }
+
+    /** Sends one transfer beside those of the clients, and records it with theirs. */
+    public Attempt transferOnce(Server initiator, Server from, Server to) {
+        Attempt attempt = transfer(initiator, from, to, new Random(attempts.size()));
+        attempts.add(attempt);
+        return attempt;
+    }
+
+    private Attempt transfer(Server initiator, Server from, Server to, Random random) {
         Map<String, Object> body = Map.of(
-                "from", randomAccount(banks.get(from), random),
-                "to", randomAccount(banks.get(1 - from), random),
+                "from", randomAccount(from, random),
+                "to", randomAccount(to, random),
                 "amount", BigDecimal.valueOf(1 + random.nextInt(MAX_CENTS), 2),
                 "protocol", protocols.get(random.nextInt(protocols.size())).name());
         try {
             return http.post()
-                    .uri(banks.get(random.nextInt(banks.size())).url() + "/transfers")
+                    .uri(initiator.url() + "/transfers")
                     .contentType(MediaType.APPLICATION_JSON)
                     .body(body)
                     .exchangeForRequiredValue((request, response) -> read(response));
@@ -109,6 +134,12 @@ public final class TransferLoad {
     /** Returns the number of transfers reported as committed so far. */
     public int committed() {
         return committed.get();
+    }
+
+    /** Waits for more commits than there are clients, so that at least one transfer began after this call. */
+    public void awaitCommits() {
+        int before = committed();
+        Polling.until("transfers commit again", COMMIT_TIMEOUT, () -> committed() > before + CLIENTS);
     }
 
     /** Returns the longest time between two commits since the previous call. */
