@@ -18,9 +18,10 @@ from sqlalchemy.orm.attributes import instance_state
 from . import _statements
 from ._database import AsyncDatabase, BlockingDatabase, LocalTransaction, discard, no_connection, require_postgresql
 from ._errors import UsageError
+from ._orm_changes import branch_sessions, has_changes, watch_changes
 from ._runtime import run_blocking
 from ._scope import Scope, current_scope
-from ._statements import blocking_guard, ended_by_application, first_value, write_outside_branch
+from ._statements import blocking_guard, ended_by_application, first_value
 
 __all__ = ["AsyncSQLAlchemy", "SQLAlchemy"]
 
@@ -29,7 +30,7 @@ _MAX_SETTINGS = 100
 _LOCAL_SETTING = re.compile(r"\s*(set\s+local\b|select\s+(pg_catalog\.)?set_config\b)", re.IGNORECASE)
 # The statements with which a request has selected its tenant or schema before its branch opens.
 _settings: WeakKeyDictionary[Connection, list[tuple[Any, ...]]] = WeakKeyDictionary()
-_owners: WeakKeyDictionary[Connection | Session, Scope] = WeakKeyDictionary()
+_owners: WeakKeyDictionary[Connection, Scope] = WeakKeyDictionary()
 
 
 class SQLAlchemy[S: Session](BlockingDatabase[S]):
@@ -107,7 +108,8 @@ class _Transaction[S](LocalTransaction[S]):
                 "The engine is in AUTOCOMMIT mode, so it would commit each statement. Bind the session to "
                 '`engine.execution_options(isolation_level="READ COMMITTED")`.'
             )
-        _owners[session] = _owners[self._connection] = self._scope
+        branch_sessions.add(session)
+        _owners[self._connection] = self._scope
         event.listen(self._connection, "commit", self._on_commit)
         event.listen(self._connection, "rollback", self._on_rollback)
 
@@ -162,7 +164,7 @@ class _Transaction[S](LocalTransaction[S]):
 
     def _close(self, session: Session) -> None:
         self._closing = True
-        _owners.pop(session, None)
+        branch_sessions.discard(session)
         if not self._shared:
             session.close()
         elif not self._prepared:
@@ -181,14 +183,10 @@ def _check_bind(sessions: Any) -> None:
         require_postgresql(bind.dialect.name)
 
 
-def _has_changes(session: Session) -> bool:
-    return bool(session.new or session.deleted or any(map(session.is_modified, session.dirty)))
-
-
 def _require_no_work(session: Session) -> None:
     require_postgresql(session.get_bind().dialect.name)
     written = "SELECT pg_current_xact_id_if_assigned() IS NOT NULL"
-    if _has_changes(session) or (session.in_transaction() and first_value(session.connection().connection, written)):
+    if has_changes(session) or (session.in_transaction() and first_value(session.connection().connection, written)):
         raise UsageError("The session already has uncommitted changes. Commit them, or make them in the transaction.")
 
 
@@ -196,7 +194,7 @@ def _flush(session: Session) -> None:
     # A flush listener can make further changes.
     for _ in range(_MAX_FLUSHES):
         session.flush()
-        if not _has_changes(session):
+        if not has_changes(session):
             break
     else:
         raise UsageError(f"The session still has changes after {_MAX_FLUSHES} flushes. Check its flush listeners.")
@@ -226,18 +224,6 @@ def _guard_statement(method: str, cursor: object, sql: str, *arguments: Any) -> 
     return True
 
 
-def _watch_session(session: Session, *_: object) -> None:
-    """Rejects the changes that another session never flushes, which would be lost without an error."""
-    if (scope := current_scope()) and not scope.ended:
-
-        def check() -> None:
-            if session not in _owners and _has_changes(session):
-                write_outside_branch(scope)
-
-        scope.checks[session] = check
-
-
 for _method in ("do_execute", "do_execute_no_params", "do_executemany"):
     event.listen(Engine, _method, functools.partial(_guard_statement, _method))
-for _event in ("after_transaction_create", "before_attach", "loaded_as_persistent"):
-    event.listen(Session, _event, _watch_session)
+watch_changes()

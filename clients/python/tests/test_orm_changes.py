@@ -1,0 +1,64 @@
+"""SQLAlchemy sessions and objects that were in use before a transaction began."""
+
+from collections.abc import Iterator
+from typing import Any
+
+import pytest
+from services import URL, Row
+from sqlalchemy import NullPool, create_engine, text
+from sqlalchemy.orm import Session, sessionmaker
+from support import COORDINATOR, Counter, identity
+
+from assent import Assent, TransactionAbortedError, independent
+from assent.sqlalchemy import SQLAlchemy
+
+ENGINE = create_engine(URL, poolclass=NullPool)
+
+
+@pytest.fixture(scope="module")
+def alpha() -> Assent[Session]:
+    return Assent(COORDINATOR, database=SQLAlchemy(sessionmaker(ENGINE)), **identity("alpha"))
+
+
+@pytest.fixture
+def other() -> Iterator[Session]:
+    with Session(ENGINE) as session:
+        yield session
+
+
+@pytest.mark.parametrize("detached", [False, True])
+def test_change_outside_the_branch_aborts(alpha: Assent[Any], other: Session, counter: Counter, detached: bool) -> None:
+    row = other.get_one(Row, counter.id)
+    if detached:
+        other.close()
+    with pytest.raises(TransactionAbortedError, match=r"Row\.value"), alpha.transaction() as tx:
+        tx.db.execute(text(counter.add))
+        row.value += 10
+    assert counter.values() == [0, 0]
+
+
+def test_delete_in_another_session_aborts(alpha: Assent[Any], other: Session, counter: Counter) -> None:
+    row = other.get_one(Row, counter.id)
+    with pytest.raises(TransactionAbortedError, match="outside the branch"), alpha.transaction():
+        other.delete(row)
+
+
+@pytest.mark.parametrize("method", ["add", "merge"])
+def test_change_passed_to_the_branch_commits(alpha: Assent[Any], other: Session, counter: Counter, method: str) -> None:
+    row = other.get_one(Row, counter.id)
+    other.close()
+    with alpha.transaction() as tx:
+        row.value += 10
+        getattr(tx.db, method)(row)
+    assert counter.values() == [10, 0]
+
+
+def test_unchanged_value_and_independent_change_commit(alpha: Assent[Any], other: Session, counter: Counter) -> None:
+    row = other.get_one(Row, counter.id)
+    with alpha.transaction():
+        row.value = 0
+    with alpha.transaction() as tx:
+        tx.db.execute(text(counter.add))
+        with independent():
+            row.value = 10
+    assert counter.values() == [1, 0]
