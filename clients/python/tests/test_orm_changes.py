@@ -6,10 +6,10 @@ from typing import Any
 import pytest
 from services import URL, Row
 from sqlalchemy import NullPool, create_engine, text
-from sqlalchemy.orm import Session, sessionmaker
+from sqlalchemy.orm import Session, scoped_session, sessionmaker
 from support import COORDINATOR, Counter, identity
 
-from assent import Assent, TransactionAbortedError, independent
+from assent import Assent, TransactionAbortedError, UsageError, independent
 from assent.sqlalchemy import SQLAlchemy
 
 ENGINE = create_engine(URL, poolclass=NullPool)
@@ -62,3 +62,30 @@ def test_unchanged_value_and_independent_change_commit(alpha: Assent[Any], other
         with independent():
             row.value = 10
     assert counter.values() == [1, 0]
+
+
+@pytest.mark.parametrize("level", ["REPEATABLE READ", "SERIALIZABLE"])
+def test_scoped_session_loses_no_update_under_snapshot_isolation(counter: Counter, level: str) -> None:
+    sessions = scoped_session(sessionmaker(ENGINE.execution_options(isolation_level=level)))
+    client = Assent(COORDINATOR, database=SQLAlchemy(sessions), **identity("alpha"))
+    with sessions() as session:
+        row = session.get_one(Row, counter.id)
+        with ENGINE.begin() as connection:
+            connection.execute(text(counter.add))
+        with client.transaction():
+            row.value += 10
+    assert counter.values() == [11, 0]
+
+
+@pytest.mark.parametrize("lock", ["select pg_advisory_xact_lock(7)", "lock table py_counter in row share mode"])
+@pytest.mark.usefixtures("databases")
+def test_scoped_session_that_holds_a_lock_is_rejected(lock: str) -> None:
+    sessions = scoped_session(sessionmaker(ENGINE))
+    client = Assent(COORDINATOR, database=SQLAlchemy(sessions), **identity("alpha"))
+    with sessions() as session:
+        session.execute(text(lock))
+        with pytest.raises(UsageError, match="holds a lock"), client.transaction():
+            pass
+        session.commit()
+        with client.transaction():
+            session.execute(text(lock))

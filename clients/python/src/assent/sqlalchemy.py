@@ -8,7 +8,7 @@ import re
 from collections.abc import Awaitable, Callable, Sequence
 from contextlib import AsyncExitStack, suppress
 from typing import Any
-from weakref import WeakKeyDictionary
+from weakref import WeakKeyDictionary, WeakSet
 
 from sqlalchemy import Connection, Engine, event, exc
 from sqlalchemy.ext.asyncio import AsyncSession, async_sessionmaker
@@ -30,6 +30,9 @@ _MAX_SETTINGS = 100
 _LOCAL_SETTING = re.compile(r"\s*(set\s+local\b|select\s+(pg_catalog\.)?set_config\b)", re.IGNORECASE)
 # The statements with which a request has selected its tenant or schema before its branch opens.
 _settings: WeakKeyDictionary[Connection, list[tuple[Any, ...]]] = WeakKeyDictionary()
+_LOCK = re.compile(r"^\s*lock\b|\bpg_(try_)?advisory_xact_lock", re.IGNORECASE)
+# The connections that hold an explicit lock, which opening a branch would release.
+_locking: WeakSet[Connection] = WeakSet()
 _owners: WeakKeyDictionary[Connection, Scope] = WeakKeyDictionary()
 
 
@@ -50,6 +53,7 @@ class SQLAlchemy[S: Session](BlockingDatabase[S]):
         session = self._sessions() if shared else self._sessions(close_resets_only=False)
         if shared:
             _require_no_work(session)
+            _expire_snapshot(session)
 
         async def run(step: Callable[[Session], Any]) -> Any:
             return step(session)
@@ -188,6 +192,15 @@ def _require_no_work(session: Session) -> None:
     written = "SELECT pg_current_xact_id_if_assigned() IS NOT NULL"
     if has_changes(session) or (session.in_transaction() and first_value(session.connection().connection, written)):
         raise UsageError("The session already has uncommitted changes. Commit them, or make them in the transaction.")
+    if session.in_transaction() and session.connection() in _locking:
+        raise UsageError("The session holds a lock that opening the branch would release. Take it in the transaction.")
+
+
+def _expire_snapshot(session: Session) -> None:
+    """Expires the objects of a snapshot that ends when the branch opens, as PostgreSQL then detects no lost update."""
+    isolated = "SELECT current_setting('transaction_isolation') IN ('repeatable read', 'serializable')"
+    if session.in_transaction() and first_value(session.connection().connection, isolated):
+        session.expire_all()
 
 
 def _flush(session: Session) -> None:
@@ -216,6 +229,8 @@ def _guard_statement(method: str, cursor: object, sql: str, *arguments: Any) -> 
     if _LOCAL_SETTING.match(sql) and len(settings := _settings.setdefault(connection, [])) <= _MAX_SETTINGS:
         settings.append((sql, *arguments[:-1]))
     owner = _owners.get(connection)
+    if not owner and _LOCK.search(sql):
+        _locking.add(connection)
     if not (owner or current_scope()):
         return False
     session = _statements.Session.of(connection.connection) if connection.dialect.name == "postgresql" else None
