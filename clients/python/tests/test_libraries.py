@@ -205,3 +205,27 @@ def test_reports_an_exhausted_pool() -> None:
         client = alpha(Psycopg(pool))
         with pytest.raises(RejectedError, match="not-ready"), client.transaction():
             pass
+
+
+def test_search_path_without_the_routines_is_rejected_with_the_remedy() -> None:
+    engine = create_engine(URL, poolclass=NullPool, connect_args={"options": "-csearch_path=tenant"})
+    with pytest.raises(RejectedError, match="Add their schema"), alpha(SQLAlchemy(sessionmaker(engine))).transaction():
+        pass
+
+
+@pytest.mark.only("fastapi-sqlalchemy-psycopg")
+def test_dependency_that_uses_the_branch_is_rejected_with_the_remedy(service: Service, beta: Assent[Any]) -> None:
+    errors = []
+
+    def get_session() -> None:
+        try:
+            _ = service.assent.db
+        except UsageError as error:
+            errors.append(str(error))
+
+    service.app.post(f"/{service.name}/early", dependencies=[Depends(get_session)])(
+        branch(service.assent)(lambda: None)
+    )
+    with pytest.raises(TransactionAbortedError), beta.transaction() as tx:
+        tx.http.post(f"{service.url}/early")
+    assert "dependency" in errors[0]

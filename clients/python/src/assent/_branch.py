@@ -57,7 +57,10 @@ class LocalBranch[D]:
             await self._local.query(f"SELECT {self._schema}.assent_enter({self._arguments}, {millis})")
         except Exception as error:
             if sqlstate(error) == _UNDEFINED_FUNCTION:
-                detail = "Assent's routines are not on the search_path. Start a resolver for this database."
+                detail = (
+                    "Assent's routines are not on the search_path. Add their schema (usually public) to the path, "
+                    "or start a resolver if this database has none."
+                )
                 raise RejectedError(503, "not-ready", detail) from error
             if rejection := _rejection(error):
                 raise rejection from error

@@ -76,7 +76,8 @@ class Client[D, H](ABC):
             return cast(Transaction[D, H], current.transaction)
         error = UsageError(
             "No transaction of this client is active here. Put @branch(assent) below the route's decorator, or use "
-            "`assent.transaction()`. Pass `assent.current` to other threads explicitly."
+            "`assent.transaction()`. A dependency, hook or middleware runs outside the branch, so move its work into "
+            "the handler. Pass `assent.current` to other threads explicitly."
         )
         raise scope.fail(error) if (scope := current_scope()) else error
 
