@@ -229,3 +229,13 @@ def test_dependency_that_uses_the_branch_is_rejected_with_the_remedy(service: Se
     with pytest.raises(TransactionAbortedError), beta.transaction() as tx:
         tx.http.post(f"{service.url}/early")
     assert "dependency" in errors[0]
+
+
+@pytest.mark.only("fastapi-psycopg")
+def test_response_to_an_unhandled_exception_closes_the_connection(service: Service, beta: Assent[Any]) -> None:
+    async def work() -> None:
+        raise KeyError
+
+    with pytest.raises(TransactionAbortedError), beta.transaction() as tx:
+        response = service.call(tx.http, work)
+    assert (response.status_code, response.headers.get("Connection")) == (500, "close")

@@ -176,8 +176,13 @@ class _HeaderMiddleware:
         scope[_CALLS] = calls
 
         async def report(message: Message) -> None:
-            if message["type"] == "http.response.start" and calls and (header := calls[-1].header):
-                MutableHeaders(scope=message)["Assent-Branch"] = header
+            if message["type"] == "http.response.start" and calls and calls[-1].scope:
+                headers = MutableHeaders(scope=message)
+                if header := calls[-1].header:
+                    headers["Assent-Branch"] = header
+                # After an unhandled exception, uvicorn closes the connection that the caller's next call would use.
+                if message["status"] == 500 and scope.get("http_version") == "1.1":
+                    headers["Connection"] = "close"
             await send(message)
 
         await self.app(scope, receive, report)
