@@ -20,8 +20,11 @@ export async function call(scope: Scope, input: string | URL | Request, init: Ca
         description = `${request.method} ${request.url.replace(/[?#].*/, "")}`;
         propagate(scope, request.headers);
         scope.shared = true;
+        const sent = { description, joined: false, undone: false };
+        scope.calls.push(sent);
         const response = await send(scope, request, init.signal ?? request.signal);
         const reported = scope.branches.merge(response.headers.get("assent-branch") ?? "");
+        sent.joined = reported > 0;
         const veto = scope.branches.veto();
         if (veto) scope.fail(new TransactionAbortedError(scope.id, veto));
         if (init.optional) return response;

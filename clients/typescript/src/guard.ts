@@ -1,8 +1,9 @@
 import { AsyncResource } from "node:async_hooks";
 import { types } from "node:util";
 import { complete, type Method } from "./intercept.js";
+import type { Savepoints } from "./savepoints.js";
 import type { Scope } from "./scope.js";
-import { transactionControl } from "./statements.js";
+import { statementsOf, transactionControl } from "./statements.js";
 
 const FORBIDDEN = ["beginTransaction", "commit", "rollback", "end", "close", "destroy", "changeUser", "reset"];
 const REMEDY = "Assent ends the transaction: return to commit, throw to roll back, or use a savepoint.";
@@ -23,6 +24,7 @@ export class Guard {
         private readonly connection: object,
         private readonly postgres: boolean,
         private readonly scope: Scope,
+        private readonly savepoints: Savepoints,
     ) {
         this.view = new Proxy(connection, { get: (_, name) => this.member(name) });
     }
@@ -45,7 +47,8 @@ export class Guard {
     private query(send: Method, args: unknown[]): unknown {
         const query = args[0] as string | { text?: string; sql?: string; submit?: unknown } | undefined;
         const sql = typeof query === "string" ? query : (query?.text ?? query?.sql ?? "");
-        const control = transactionControl(sql, this.postgres);
+        const statements = statementsOf(sql, this.postgres);
+        const control = transactionControl(statements, this.postgres);
         if (this.scope.state === "opening" && (control || /^set transaction isolation/i.test(sql))) {
             // The library is beginning its transaction, which the branch has already done.
             return complete(args, null, { rows: [], rowCount: 0, affectedRows: 0 });
@@ -59,7 +62,9 @@ export class Guard {
             return complete(args, error as Error);
         }
         this.used = true;
+        const failed = this.savepoints.record(statements);
         return observe(send, args, (error) => {
+            if (error) failed(error);
             if (error && (error as { code?: string }).code !== "25P02") this.lastError = error;
             done();
         });

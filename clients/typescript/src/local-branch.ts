@@ -5,6 +5,7 @@ import { type Dialect, entryFailure, mysqlDialect, postgresDialect } from "./dia
 import { messageOf } from "./errors.js";
 import { Guard } from "./guard.js";
 import { MAX_TIMEOUT, oneOf } from "./options.js";
+import { Savepoints } from "./savepoints.js";
 import type { Scope } from "./scope.js";
 
 export interface Participant<Db> {
@@ -20,6 +21,7 @@ const SERVER_MARGIN = 100;
 /** The work of one transaction in this service's database, until it is prepared or rolled back. */
 export class LocalBranch<Db> {
     private readonly guard: Guard;
+    private readonly savepoints: Savepoints;
     private readonly dialect: Dialect;
 
     private constructor(
@@ -28,7 +30,8 @@ export class LocalBranch<Db> {
         private readonly connection: Connection<Db>,
     ) {
         const postgres = participant.database.driver === "pg";
-        this.guard = new Guard(connection.lease.connection, postgres, scope);
+        this.savepoints = new Savepoints(scope);
+        this.guard = new Guard(connection.lease.connection, postgres, scope, this.savepoints);
         this.dialect = (postgres ? postgresDialect : mysqlDialect)(
             (sql) => connection.query(sql),
             scope.id,
@@ -60,7 +63,8 @@ export class LocalBranch<Db> {
     }
 
     async open(): Promise<Db> {
-        return this.connection.lease.open(this.guard.view, (message) => this.scope.misuse(message));
+        const db = await this.connection.lease.open(this.guard.view, (message) => this.scope.misuse(message));
+        return this.savepoints.watch(db);
     }
 
     async flush(): Promise<void> {

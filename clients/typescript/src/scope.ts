@@ -9,6 +9,15 @@ export interface Propagation {
     branches: string;
 }
 
+/** A call to another service. */
+export interface Call {
+    description: string;
+    /** Whether the response reported a branch. */
+    joined: boolean;
+    /** Whether the application has rolled back to a savepoint that precedes the call. */
+    undone: boolean;
+}
+
 /**
  * One run of an application's callback in a transaction.
  *
@@ -16,6 +25,7 @@ export interface Propagation {
  */
 export class Scope {
     readonly branches = new Branches();
+    readonly calls: Call[] = [];
     state: "opening" | "running" | "ended" = "opening";
     failure: Error | undefined;
     /** Whether the callback is executing, which it can continue to do after the deadline. */
@@ -68,6 +78,13 @@ export class Scope {
         this.state = "ended";
         const [operation] = this.pending;
         if (operation) this.misuse(`${operation.description} was still running when the callback returned. Await it.`);
+        const call = this.calls.find(({ joined, undone }) => joined && undone);
+        if (call) {
+            this.misuse(
+                `${call.description} was sent inside a savepoint or nested transaction that rolled back, which cannot ` +
+                    "undo the work of another service. Make the call before or after it.",
+            );
+        }
         this.check();
     }
 

@@ -4,24 +4,39 @@ const MYSQL_TOKEN =
     /(?:--(?=\s)|#)[^\n]*|\/\*[^]*?(?:\*\/|$)|'(?:[^'\\]+|\\[^])*'?|"(?:[^"\\]+|\\[^])*"?|`[^`]*`?|[\w$]+|;/g;
 const CONTROL =
     /^(?:begin(?! not )|start transaction|commit|rollback(?! (?:work |transaction )?to )|abort|prepare transaction|xa) /i;
+const SAVEPOINT = /^(?:savepoint|(release|rollback(?: work| transaction)? to)(?: savepoint)?) ["`]?([^"`]+)/;
 
-/** Returns the first words of a statement in `sql` that begins or ends a transaction. Savepoints do not count. */
-export function transactionControl(sql: string, postgres: boolean): string | undefined {
+/** Returns the first five words of each statement in `sql`. */
+export function statementsOf(sql: string, postgres: boolean): string[][] {
     const pattern = new RegExp(postgres ? POSTGRES_TOKEN : MYSQL_TOKEN);
     let words: string[] = [];
+    const statements = [words];
     for (;;) {
         const token = pattern.exec(sql)?.[0];
-        if (token === undefined || token === ";") {
-            const start = words.join(" ");
-            if (CONTROL.test(`${start} `) || (postgres && /^end\b/i.test(start))) return start;
-            if (token === undefined) return undefined;
-            words = [];
-        } else if (token === "/*") {
-            pattern.lastIndex = endOfNestedComment(sql, pattern.lastIndex);
-        } else if (words.length < 3 && !/^[-#/]/.test(token)) {
-            words.push(token);
-        }
+        if (token === undefined) return statements;
+        if (token === ";") statements.push((words = []));
+        else if (token === "/*") pattern.lastIndex = endOfNestedComment(sql, pattern.lastIndex);
+        else if (words.length < 5 && !/^[-#/]/.test(token)) words.push(token);
     }
+}
+
+/** Returns the first words of a statement that begins or ends a transaction. Savepoints do not count. */
+export function transactionControl(statements: string[][], postgres: boolean): string | undefined {
+    return statements
+        .map((words) => words.slice(0, 3).join(" "))
+        .find((start) => CONTROL.test(`${start} `) || (postgres && /^end\b/i.test(start)));
+}
+
+export interface SavepointCommand {
+    action: "set" | "release" | "rollback";
+    name: string;
+}
+
+/** Parses a statement that sets, releases or rolls back to a savepoint. */
+export function savepointCommand(words: string[]): SavepointCommand | undefined {
+    const [, verb, name] = SAVEPOINT.exec(words.join(" ").toLowerCase()) ?? [];
+    if (name === undefined) return undefined;
+    return { action: verb === undefined ? "set" : verb === "release" ? verb : "rollback", name };
 }
 
 function endOfNestedComment(sql: string, start: number): number {

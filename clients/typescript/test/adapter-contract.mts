@@ -10,6 +10,8 @@ export interface Library<Db> {
     add(db: Db, id: string): PromiseLike<unknown>;
     raw(db: Db, sql: string): PromiseLike<unknown>;
     nested(db: Db, work: (db: Db) => Promise<unknown>): Promise<unknown>;
+    /** Whether `nested` writes its own savepoint statements, because the library has no nested transactions. */
+    manualSavepoints?: boolean;
     /** The ways to write through the pool or the global client. */
     strays: ((id: string) => PromiseLike<unknown>)[];
     /** The library's own calls that are not allowed in a branch. */
@@ -80,6 +82,82 @@ export function adapterContract<Db>(name: string, site: Site, library: Library<D
             await site.assertPresent(kept);
             await site.assertAbsent(undone);
         });
+
+        it("aborts if a nested transaction undoes a concurrent write", { skip: library.manualSavepoints }, () =>
+            assertAborts(/one at a time/, async (db) => {
+                const [started, written] = [signal(), signal()];
+                const failing = caught(() =>
+                    nested(db, async () => {
+                        started.resolve();
+                        await written.promise;
+                        throw new Error("declined");
+                    }),
+                );
+                await started.promise;
+                await add(db, randomUUID());
+                written.resolve();
+                await failing;
+            }),
+        );
+
+        it(
+            "keeps exactly the successful concurrent nested transactions, or aborts",
+            { skip: library.manualSavepoints },
+            async () => {
+                const ids = [randomUUID(), randomUUID()];
+                const kept = await assent
+                    .transaction(async ({ db }) => {
+                        const attempts = ids.map((id, index) =>
+                            nested(db, async (inner) => {
+                                await add(inner, id);
+                                if (index === 0) await raw(inner, "SELECT no_such_column");
+                            }),
+                        );
+                        return (await Promise.allSettled(attempts)).map(({ status }) => status === "fulfilled");
+                    })
+                    .catch((error: unknown) => {
+                        assert.match(String(error), /one at a time/);
+                        return [];
+                    });
+                for (const [index, id] of ids.entries())
+                    await (kept[index] ? site.assertPresent(id) : site.assertAbsent(id));
+            },
+        );
+
+        it(
+            "commits if a nested transaction fails after using the outer db and an inner level",
+            { skip: library.manualSavepoints },
+            async () => {
+                const [kept, undone] = [randomUUID(), randomUUID()];
+                await assent.transaction(async ({ db }) => {
+                    await caught(() =>
+                        nested(db, async (inner) => {
+                            await add(db, undone);
+                            await nested(inner, async (innermost) => add(innermost, randomUUID()));
+                            throw new Error("declined");
+                        }),
+                    );
+                    await add(db, kept);
+                });
+                await site.assertPresent(kept);
+                await site.assertAbsent(undone);
+            },
+        );
+
+        it("aborts if a failed nested transaction writes after its rollback", { skip: library.manualSavepoints }, () =>
+            assertAborts(/after its rollback/, async (db) => {
+                const rolledBack = signal();
+                let late: Promise<unknown> | undefined;
+                await caught(() =>
+                    nested(db, async () => {
+                        late = rolledBack.promise.then(() => add(db, randomUUID()));
+                        throw new Error("declined");
+                    }),
+                );
+                rolledBack.resolve();
+                await caught(() => late);
+            }),
+        );
 
         it("rejects the pool inside a transaction, but not outside", async () => {
             for (const stray of library.strays) {

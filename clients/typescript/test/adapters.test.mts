@@ -62,6 +62,7 @@ async function savepoint<Db extends { query(sql: string): Promise<unknown> }>(
         add: (db, id) => db.query("INSERT INTO ts_item VALUES ($1)", [id]),
         raw: (db, sql) => db.query(sql),
         nested: savepoint,
+        manualSavepoints: true,
         strays: [(id) => pool.query(insert(id))],
         close: () => pool.end(),
     });
@@ -73,6 +74,7 @@ async function savepoint<Db extends { query(sql: string): Promise<unknown> }>(
         add: (db, id) => db.execute("INSERT INTO ts_item VALUES (?)", [id]),
         raw: (db, sql) => db.query(sql),
         nested: savepoint,
+        manualSavepoints: true,
         strays: [(id) => pool.query(insert(id)), (id) => pool.execute(insert(id))],
         forbidden: [(db) => db.commit(), (db) => db.rollback(), (db) => db.beginTransaction(), (db) => db.end()],
         close: () => pool.end(),

@@ -1,0 +1,112 @@
+import { AsyncLocalStorage } from "node:async_hooks";
+import { types } from "node:util";
+import { messageOf } from "./errors.js";
+import type { Method } from "./intercept.js";
+import type { Scope } from "./scope.js";
+import { type SavepointCommand, savepointCommand } from "./statements.js";
+
+/** One run of a library's nested transaction. */
+interface Nested {
+    /** Whether it has sent its first statement, which sets the savepoint. Knex queues nested transactions. */
+    started: boolean;
+    /** Whether other code has sent a statement since then. */
+    interrupted: boolean;
+    /** The state of its callback, which is "undone" once the library has rolled back after an error. */
+    callback: "running" | "failed" | "undone";
+    failure?: Error;
+}
+
+const NESTING_METHODS: unknown[] = ["transaction", "$transaction"];
+const OVERLAP =
+    "A nested transaction rolled back after other code had used the same connection, which can undo the wrong work. " +
+    "Await nested transactions one at a time, and run no other query beside them.";
+const LATE =
+    "A failed nested transaction sent a query after its rollback. " +
+    "Let its queries finish before it throws, for example with Promise.allSettled.";
+
+/** The nested transactions that enclose the running code, outermost first. */
+const enclosing = new AsyncLocalStorage<Nested[]>();
+/** The same, but without the statements that the library sends around each callback. */
+const enclosingCallbacks = new AsyncLocalStorage<Nested[]>();
+
+/**
+ * Forbids the commit if a rollback to a savepoint undoes more or less than the application expects.
+ *
+ * The database undoes every later statement of the connection, whichever code sent it, and no work of another service.
+ */
+export class Savepoints {
+    private readonly running = new Set<Nested>();
+    /** The open savepoints, each with the number of calls that preceded it. */
+    private readonly marks: { name: string; calls: number }[] = [];
+
+    constructor(private readonly scope: Scope) {}
+
+    /** Returns a view of a library's transaction object whose nested transactions can be told apart. */
+    watch<Db>(db: Db): Db {
+        const target = db as object;
+        if (!NESTING_METHODS.some((name) => Reflect.get(target, name as string))) return db;
+        return new Proxy(target, {
+            get: (_, name) => {
+                const value: unknown = Reflect.get(target, name);
+                if (typeof value !== "function" || !NESTING_METHODS.includes(name)) return value;
+                return (...args: unknown[]) => {
+                    const begin = (value as Method).bind(target);
+                    return args.some((arg) => typeof arg === "function") ? this.nest(begin, args) : begin(...args);
+                };
+            },
+        }) as Db;
+    }
+
+    private async nest(begin: Method, args: unknown[]): Promise<unknown> {
+        const nested: Nested = { started: false, interrupted: false, callback: "running" };
+        const watched = args.map((arg) =>
+            typeof arg === "function" ? (inner: unknown) => this.invoke(nested, arg as Method, inner) : arg,
+        );
+        this.running.add(nested);
+        try {
+            return await enclosing.run([...(enclosing.getStore() ?? []), nested], async () => await begin(...watched));
+        } catch (error) {
+            if (!nested.failure) throw error;
+            throw Object.assign(nested.failure, { cause: error });
+        } finally {
+            this.running.delete(nested);
+        }
+    }
+
+    private invoke(nested: Nested, callback: Method, db: unknown): unknown {
+        const callbacks = [...(enclosingCallbacks.getStore() ?? []), nested];
+        const result = enclosingCallbacks.run(callbacks, callback, this.watch(db));
+        // The result stays as it is, because Knex commits only if the callback returns a promise.
+        if (types.isPromise(result)) result.catch(() => (nested.callback = "failed"));
+        return result;
+    }
+
+    /** Records statements that are about to be sent, and returns the function that receives their error. */
+    record(statements: string[][]): (error: unknown) => void {
+        if (enclosingCallbacks.getStore()?.some(({ callback }) => callback === "undone")) this.scope.misuse(LATE);
+        const senders = enclosing.getStore() ?? [];
+        for (const nested of this.running) {
+            if (senders.includes(nested)) nested.started = true;
+            else if (nested.started) nested.interrupted = true;
+        }
+        const commands = statements.map(savepointCommand).filter((command) => command !== undefined);
+        commands.forEach((command) => this.mark(command));
+        const sender = senders.at(-1);
+        if (!sender || !commands.some(({ action }) => action === "rollback")) return () => {};
+        if (sender.callback === "failed") sender.callback = "undone";
+        if (sender.interrupted) sender.failure = this.scope.misuse(OVERLAP);
+        // TypeORM hides this error, and MySQL would then commit the work of the nested transaction.
+        return (error) =>
+            this.scope.abort("VOTE_NO", `A nested transaction could not roll back: ${messageOf(error)}`, error);
+    }
+
+    private mark({ action, name }: SavepointCommand): void {
+        const { calls } = this.scope;
+        if (action === "set") return void this.marks.push({ name, calls: calls.length });
+        const index = this.marks.map((mark) => mark.name).lastIndexOf(name);
+        const mark = this.marks[index];
+        if (!mark) return;
+        this.marks.length = action === "release" ? index : index + 1;
+        if (action === "rollback") calls.slice(mark.calls).forEach((call) => (call.undone = true));
+    }
+}
