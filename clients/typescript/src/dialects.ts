@@ -65,7 +65,25 @@ export function entryFailure(cause: unknown, participant: string): Error {
         );
     }
     if (rule === "transaction-over") return reject(409, rule, message);
+    if (rule === "wrong-order" || errno === 1400) {
+        return new UsageError(
+            "The pool provided a connection with an unfinished transaction, which is now rolled back. " +
+                "Find the code that releases a connection without a commit or a rollback.",
+            { cause },
+        );
+    }
     if (rule) return new UsageError(message, { cause });
     const remedy = code === "42883" || errno === 1305 ? ". Start a resolver on this database and schema." : "";
     return reject(503, "not-ready", `${participant} could not open a branch: ${message}${remedy}`);
+}
+
+/** Adds the cause and the remedy to the error with which MySQL and MariaDB refuse a statement in an active branch. */
+export function explainRefusal(error: unknown): void {
+    const refusal = error as { errno?: number; message: string; sqlMessage?: string } | null | undefined;
+    if (refusal?.errno !== 1399 || !/\bACTIVE\b/.test(refusal.message)) return;
+    const remedy =
+        ". Statements such as TRUNCATE, LOCK TABLES and DDL commit implicitly. " +
+        "Use DELETE or SELECT FOR UPDATE, or run the statement outside the transaction.";
+    refusal.message += remedy;
+    if (refusal.sqlMessage) Reflect.set(refusal, "sqlMessage", refusal.sqlMessage + remedy);
 }

@@ -1,5 +1,6 @@
 import { AsyncResource } from "node:async_hooks";
 import { types } from "node:util";
+import { explainRefusal } from "./dialects.js";
 import { complete, type Method } from "./intercept.js";
 import type { Savepoints } from "./savepoints.js";
 import type { Scope } from "./scope.js";
@@ -64,6 +65,7 @@ export class Guard {
         this.used = true;
         const failed = this.savepoints.record(statements);
         return observe(send, args, (error) => {
+            explainRefusal(error);
             if (error) failed(error);
             if (error && (error as { code?: string }).code !== "25P02") this.lastError = error;
             done();

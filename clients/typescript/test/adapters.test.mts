@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
+import { randomUUID } from "node:crypto";
 import { after, it } from "node:test";
-import { UsageError } from "@assent/client";
+import { type Assent, UsageError } from "@assent/client";
 import { drizzle } from "@assent/client/drizzle";
 import { knex } from "@assent/client/knex";
 import { mysql } from "@assent/client/mysql2";
@@ -172,6 +173,32 @@ it("applies TypeORM's isolation level and before-commit hooks, and rejects after
     );
     source.subscribers.push({ afterTransactionCommit: ignore });
     await assert.rejects(assent.transaction(ignore), /afterTransactionCommit/);
+});
+
+it("explains a statement that MariaDB refuses because it would commit", async (t) => {
+    const pool = mysqlPool();
+    t.after(() => pool.end());
+    await assert.rejects(
+        gamma.assent(mysql(pool)).transaction(({ db }) => db.query("CREATE TABLE ts_refused (id int)")),
+        { errno: 1399, message: /commit implicitly.*outside the transaction/ },
+    );
+});
+
+it("explains a pooled connection that has an unfinished transaction, and discards it", async (t) => {
+    const [postgresPool, mariadbPool] = [pgPool(), mysqlPool()];
+    t.after(() => Promise.all([postgresPool.end(), mariadbPool.end()]));
+    const cases: [Site, Pick<Assent<unknown>, "transaction">, (sql: string) => Promise<unknown>][] = [
+        [alpha, alpha.assent(postgres(postgresPool)), (sql: string) => postgresPool.query(sql)],
+        [gamma, gamma.assent(mysql(mariadbPool)), (sql: string) => mariadbPool.query(sql)],
+    ];
+    for (const [site, assent, query] of cases) {
+        const id = randomUUID();
+        await query("BEGIN");
+        await query(insert(id));
+        await assert.rejects(assent.transaction(ignore), /unfinished transaction/);
+        await site.assertAbsent(id);
+        await assent.transaction(ignore);
+    }
 });
 
 it("rejects unsupported drivers at startup", () => {
