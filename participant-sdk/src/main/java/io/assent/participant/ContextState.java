@@ -17,6 +17,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -49,6 +50,7 @@ public final class ContextState {
     private final Queue<Runnable> afterCommit = new ConcurrentLinkedQueue<>();
     private final List<TransactionSynchronization> synchronizations = new CopyOnWriteArrayList<>();
     private final Queue<Thread> joinedThreads = new ConcurrentLinkedQueue<>();
+    private final Queue<Consumer<String>> writingCallListeners = new ConcurrentLinkedQueue<>();
     private final Thread creator = Thread.currentThread();
     private int callsInFlight;
     private volatile boolean rollbackDeliberate;
@@ -245,6 +247,17 @@ public final class ContextState {
     public void answered(String host, List<BranchMember> members) {
         branches.addReported(members).ifPresent(this::setRollbackOnly);
         branches.addLive(host, members);
+    }
+
+    /** Records that a call to the given host may have changed data in the branches that its response reported. */
+    public void wroteRemotely(String host) {
+        writingCallListeners.forEach(listener -> listener.accept(host));
+    }
+
+    /** Passes the host of each {@linkplain #wroteRemotely writing call} to the listener, until the scope is closed. */
+    public Scope onWritingCall(Consumer<String> listener) {
+        writingCallListeners.add(listener);
+        return () -> writingCallListeners.remove(listener);
     }
 
     /** Records the branches in which the initiating service itself has worked. */

@@ -1,5 +1,6 @@
 package io.assent.participant.internal.spring;
 
+import io.assent.participant.ContextState;
 import io.assent.participant.ResourceBranch;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.branch.LiveBranch;
@@ -50,6 +51,7 @@ final class UnitOfWork implements LiveBranch.Unit {
     private final TransactionContext context;
     private final PlatformTransactionManager manager;
     private final BranchAccess access;
+    private final TransactionContext.Scope watchingCalls;
     private UnitCallbacks callbacks = new UnitCallbacks();
     private List<Object> enclosingResources = List.of();
     private @Nullable TransactionExecution execution;
@@ -62,6 +64,10 @@ final class UnitOfWork implements LiveBranch.Unit {
 
     private boolean advised;
     private boolean overlapped;
+
+    /** The host of a call whose changes a rollback of this unit's work would not undo. */
+    private volatile @Nullable String calledHost;
+
     private @Nullable String failure;
 
     UnitOfWork(
@@ -70,6 +76,13 @@ final class UnitOfWork implements LiveBranch.Unit {
         this.context = context;
         this.manager = manager;
         this.access = binding.access().apply(() -> enter().resource());
+        this.watchingCalls = ContextState.of(context).onWritingCall(this::recordWritingCall);
+    }
+
+    private void recordWritingCall(String host) {
+        calledHost = host;
+        access.sealSavepoints("a rollback to a savepoint cannot undo the call to " + host
+                + ". Make the call before the savepoint or nested transaction, or after its end");
     }
 
     /** Records the branch that has admitted this unit, and returns the unit. */
@@ -209,7 +222,10 @@ final class UnitOfWork implements LiveBranch.Unit {
 
     /** Undoes the work of a failed attempt, and returns whether the branch can take another one. */
     boolean undo() {
-        if (state != State.COMMITTED && !overlapped && access.undoAttempt()) {
+        if (calledHost != null) {
+            failure = "the method cannot be retried, because it has called " + calledHost + ", whose changes would be"
+                    + " made twice. Retry the whole distributed transaction. The method failed with " + failure;
+        } else if (state != State.COMMITTED && !overlapped && access.undoAttempt()) {
             state = State.UNDONE;
         }
         return state == State.UNDONE;
@@ -267,6 +283,7 @@ final class UnitOfWork implements LiveBranch.Unit {
      * @return whether the branch can still commit
      */
     boolean end(List<TransactionSynchronization> afterOutcome) {
+        watchingCalls.close();
         access.end();
         if (entered == null) {
             return isLocallyCommitted() && access.violation() == null;

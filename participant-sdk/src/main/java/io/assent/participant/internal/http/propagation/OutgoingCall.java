@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
@@ -42,6 +43,8 @@ final class OutgoingCall implements AutoCloseable {
 
     private static final Duration RESEND_PAUSE = Duration.ofMillis(250);
     private static final Logger LOG = LoggerFactory.getLogger(OutgoingCall.class);
+
+    private static final Set<String> SAFE_METHODS = Set.of("GET", "HEAD", "OPTIONS");
 
     private final Propagator propagator;
     private final ProvenPaths paths;
@@ -133,6 +136,9 @@ final class OutgoingCall implements AutoCloseable {
         List<String> lines = headers.getOrEmpty(Headers.BRANCH);
         Optional<BranchField.Answer> reported = lines.isEmpty() ? Optional.empty() : recordBranches(lines);
         reportedWork = reported.filter(header -> !header.members().isEmpty()).isPresent();
+        if (reportedWork && !SAFE_METHODS.contains(method)) {
+            ContextState.of(context).wroteRemotely(host);
+        }
         boolean success = status >= 200 && status < 300;
         reported.ifPresent(header -> updatePath(success, header.ended()));
         if (lines.isEmpty() && proven && success) {

@@ -203,6 +203,7 @@ public final class BranchSession implements BranchAccess {
         if (readOnly && sql.writesRows()) {
             recordViolation("a method that is declared read-only has changed data. Remove readOnly = true");
         }
+        seal.check(sql).ifPresent(this::recordViolation);
         hasSessionState = hasSessionState || sql.mayKeepSessionState();
         if (readModifyWrite != null) {
             readModifyWrite.observe(sql);
