@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
@@ -54,6 +55,7 @@ public final class History implements Archive, DisposableBean {
     private final Counter droppedCommits;
     private final Counter droppedAborts;
     private final Thread writer;
+    private final AtomicBoolean idle = new AtomicBoolean();
     private volatile boolean closed;
     private boolean failing;
 
@@ -107,7 +109,7 @@ public final class History implements Archive, DisposableBean {
         if (shed || !queue.offer(new Pending(transaction, timeline))) {
             countDropped(transaction);
         }
-        if (remaining == CAPACITY || remaining < CAPACITY / 2) {
+        if (idle.getAndSet(false) || remaining < CAPACITY / 2) {
             LockSupport.unpark(writer);
         }
     }
@@ -125,9 +127,12 @@ public final class History implements Archive, DisposableBean {
                         clock.millis() - properties.retention().toMillis(),
                         properties.maxSize().toBytes()));
             }
+            // Set before the check, so that an entry is either seen here or followed by a wake-up.
+            idle.set(true);
             if (queue.isEmpty()) {
                 LockSupport.parkNanos(this, PRUNE_NANOS);
             } else {
+                idle.set(false);
                 if (queue.size() < MAX_BATCH_SIZE && !closed) {
                     LockSupport.parkNanos(this, BATCH_NANOS); // Let the batch fill; larger batches cost less.
                 }
