@@ -74,7 +74,7 @@ final class SlotTransfer {
                 .orElse(0);
         String cause = failure;
         return "is copying idempotency keys to group " + move.target() + " (" + copied + " of "
-                + (move.slots().to() - first + 1) + " slots)"
+                + move.slots().size() + " slots)"
                 + (cause == null ? "" : ", and retries after a failure: " + cause);
     }
 
@@ -98,7 +98,7 @@ final class SlotTransfer {
             SlotExport export = exportOf(source, move);
             SlotPart part = export.released().orElse(null);
             if (part != null) {
-                sendAll(export, part);
+                sendAll(source, export, part);
             }
             LogRecord.Released next = export.nextRelease(part).orElse(null);
             if (next == null) {
@@ -115,19 +115,25 @@ final class SlotTransfer {
         return new SlotExport(move, source.state(), PART_SIZE, PAGE_SIZE);
     }
 
-    private void sendAll(SlotExport export, SlotPart part) {
+    private void sendAll(Log source, SlotExport export, SlotPart part) {
         LogRecord.Imported page = export.page(part, null);
-        while (!sendPaced(export.move().target(), page).acquired()) {
+        while (!sendPaced(source, export.move(), page).acquired()) {
             page = export.page(part, page.keys().getLast().key());
         }
         failure = null;
     }
 
-    /** Repeats a page, which has no further effect, until the target has room for the next one. */
-    private ImportResult sendPaced(int target, LogRecord.Imported page) {
-        ImportResult result = send(target, page);
+    /**
+     * Repeats a page, which has no further effect, until the target has room for the next one. It fails once this node
+     * no longer leads the source, because the new leader continues the move.
+     */
+    private ImportResult sendPaced(Log source, SlotMove move, LogRecord.Imported page) {
+        ImportResult result = send(move.target(), page);
         while (Boolean.TRUE.equals(result.backlogged())) {
-            result = send(target, page);
+            if (!source.leadership().ready()) {
+                throw new CompletionException(new NoLeaderException(move.source(), null));
+            }
+            result = send(move.target(), page);
         }
         return result;
     }

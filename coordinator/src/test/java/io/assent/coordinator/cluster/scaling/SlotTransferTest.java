@@ -24,6 +24,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests that a slot move adapts to the speed of its target's store. */
@@ -42,18 +43,35 @@ class SlotTransferTest {
         return log;
     }
 
-    @Test
-    void moveWaitsWhileTheTargetsStoreIsBacklogged() {
-        Log source = leaderOf(0, List.of(new SlotRange(0, SlotRange.SLOTS - 1)));
-        Log target = leaderOf(1, List.of());
-        AtomicBoolean backlogged = new AtomicBoolean(true);
+    private final Log source = leaderOf(0, List.of(new SlotRange(0, SlotRange.SLOTS - 1)));
+    private final Log target = leaderOf(1, List.of());
+    private final AtomicBoolean backlogged = new AtomicBoolean(true);
+    private final Logs logs = mock();
+    private SlotTransfer transfer;
+
+    @BeforeEach
+    void leadBothGroups() {
         when(target.isStoreBacklogged()).thenAnswer(call -> backlogged.get());
-        Logs logs = mock();
         when(logs.of(1)).thenReturn(Optional.of(target));
         LeaderRouting routing = mock();
         when(routing.ledHere(1)).thenReturn(Optional.of(mock(Group.class)));
-        SlotTransfer transfer = new SlotTransfer(mock(), logs, routing, mock());
+        transfer = new SlotTransfer(mock(), logs, routing, mock());
+    }
 
+    @Test
+    void moveStopsWaitingWhenTheSourceLosesItsLeadership() {
+        AtomicBoolean leading = new AtomicBoolean(true);
+        when(source.leadership()).thenAnswer(call -> new Log.Leadership(1, "n1", leading.get()));
+        transfer.advance(source, MOVE);
+        verify(logs, timeout(MAX_WAIT.toMillis()).atLeastOnce()).of(1);
+
+        leading.set(false);
+
+        await().atMost(MAX_WAIT).until(() -> transfer.status(source, MOVE).contains("retries after a failure"));
+    }
+
+    @Test
+    void moveWaitsWhileTheTargetsStoreIsBacklogged() {
         assertThat(transfer.advance(source, MOVE)).isFalse();
         verify(logs, timeout(MAX_WAIT.toMillis()).atLeast(2)).of(1);
 
