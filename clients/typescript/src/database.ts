@@ -17,6 +17,8 @@ export interface Lease<Db> {
     readonly connection: object;
     /** Builds the library's transaction object on the guarded view of the connection. */
     open(guarded: object, misuse: (message: string) => Error): Db | Promise<Db>;
+    /** Registers a listener for a timeout after which the library leaves its query running. */
+    onAbandon?(listener: (error: unknown) => void): void;
     /** Runs the library's before-commit hooks. */
     flush?(): Promise<void>;
     /** Returns the connection to the pool, which must discard it if it is closed. */

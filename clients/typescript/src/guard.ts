@@ -63,14 +63,21 @@ export class Guard {
             return complete(args, error as Error);
         }
         this.used = true;
-        const failed = this.savepoints.record(statements);
+        const ended = this.savepoints.record(statements);
         return observe(send, args, (error) => {
             explainRefusal(error);
-            if (error) failed(error);
+            if (isDriverTimeout(error)) this.savepoints.abandon(error);
+            ended(error);
             if (error && (error as { code?: string }).code !== "25P02") this.lastError = error;
             done();
         });
     }
+}
+
+/** Recognizes the query timeouts of pg and mysql2, which stop waiting but do not cancel the statement. */
+function isDriverTimeout(error: unknown): boolean {
+    const { code, message } = (error ?? {}) as { code?: string; message?: string };
+    return code === "PROTOCOL_SEQUENCE_TIMEOUT" || (code === undefined && message === "Query read timeout");
 }
 
 /** Calls `settled` when a query ends. A stream counts as ended at once, because the driver queues the prepare behind it. */

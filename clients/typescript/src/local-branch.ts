@@ -31,6 +31,7 @@ export class LocalBranch<Db> {
     ) {
         const postgres = participant.database.driver === "pg";
         this.savepoints = new Savepoints(scope);
+        connection.lease.onAbandon?.((error) => this.savepoints.abandon(error));
         this.guard = new Guard(connection.lease.connection, postgres, scope, this.savepoints);
         this.dialect = (postgres ? postgresDialect : mysqlDialect)(
             (sql) => connection.query(sql),
@@ -69,6 +70,7 @@ export class LocalBranch<Db> {
 
     async flush(): Promise<void> {
         await this.connection.lease.flush?.();
+        this.savepoints.rejectAbandoned();
     }
 
     /** Lists the branch in the scope. This precedes the prepare, so that an abort reaches it even if the result is lost. */

@@ -1,6 +1,6 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { types } from "node:util";
-import { messageOf } from "./errors.js";
+import { messageOf, UsageError } from "./errors.js";
 import type { Method } from "./intercept.js";
 import type { Scope } from "./scope.js";
 import { type SavepointCommand, savepointCommand } from "./statements.js";
@@ -23,6 +23,9 @@ const OVERLAP =
 const LATE =
     "A failed nested transaction sent a query after its rollback. " +
     "Let its queries finish before it throws, for example with Promise.allSettled.";
+const ABANDONED =
+    "A query timed out in the client, but the database continued to run it, so its changes could commit. " +
+    "Rethrow the error, roll back to a savepoint that precedes the query, or use the server's statement timeout.";
 
 /** The nested transactions that enclose the running code, outermost first. */
 const enclosing = new AsyncLocalStorage<Nested[]>();
@@ -36,8 +39,14 @@ const enclosingCallbacks = new AsyncLocalStorage<Nested[]>();
  */
 export class Savepoints {
     private readonly running = new Set<Nested>();
-    /** The open savepoints, each with the number of calls that preceded it. */
-    private readonly marks: { name: string; calls: number }[] = [];
+    /** The open savepoints, each with the number of calls that preceded it and the position of its query. */
+    private readonly marks: { name: string; calls: number; position: number }[] = [];
+    /** The position of the latest query, counted from 1. */
+    private position = 0;
+    /** The positions of the queries that have not ended. */
+    private readonly unfinished = new Set<number>();
+    /** The queries whose result the application did not wait for, and that no rollback has undone. */
+    private abandoned: { position: number; cause: unknown }[] = [];
 
     constructor(private readonly scope: Scope) {}
 
@@ -81,8 +90,31 @@ export class Savepoints {
         return result;
     }
 
-    /** Records statements that are about to be sent, and returns the function that receives their error. */
+    /** Records a query that is about to be sent, and returns the function to call when it ends. */
     record(statements: string[][]): (error: unknown) => void {
+        const position = ++this.position;
+        this.unfinished.add(position);
+        const failed = this.attribute(statements);
+        return (error) => {
+            if (error) failed(error);
+            this.unfinished.delete(position);
+        };
+    }
+
+    /** Records that a library has stopped waiting for a query, which can be any of the unfinished ones. */
+    abandon(cause: unknown): void {
+        const [position = this.position] = this.unfinished;
+        this.abandoned.push({ position, cause });
+    }
+
+    /** Forbids the commit if it would include a query that the application saw fail. */
+    rejectAbandoned(): void {
+        const [query] = this.abandoned;
+        if (query) this.scope.fail(new UsageError(ABANDONED, { cause: query.cause }));
+    }
+
+    /** Assigns statements to their nested transaction, and returns the function that receives their error. */
+    private attribute(statements: string[][]): (error: unknown) => void {
         if (enclosingCallbacks.getStore()?.some(({ callback }) => callback === "undone")) this.scope.misuse(LATE);
         const senders = enclosing.getStore() ?? [];
         for (const nested of this.running) {
@@ -102,11 +134,13 @@ export class Savepoints {
 
     private mark({ action, name }: SavepointCommand): void {
         const { calls } = this.scope;
-        if (action === "set") return void this.marks.push({ name, calls: calls.length });
+        if (action === "set") return void this.marks.push({ name, calls: calls.length, position: this.position });
         const index = this.marks.map((mark) => mark.name).lastIndexOf(name);
         const mark = this.marks[index];
         if (!mark) return;
         this.marks.length = action === "release" ? index : index + 1;
-        if (action === "rollback") calls.slice(mark.calls).forEach((call) => (call.undone = true));
+        if (action === "release") return;
+        calls.slice(mark.calls).forEach((call) => (call.undone = true));
+        this.abandoned = this.abandoned.filter(({ position }) => position <= mark.position);
     }
 }

@@ -27,11 +27,20 @@ export function knex(instance: Knex): Database<Knex.Transaction> {
             }),
         async borrow() {
             const connection = (await client.acquireConnection()) as { __knex__disposed?: string };
+            let abandon: ((error: unknown) => void) | undefined;
             return {
                 connection,
+                onAbandon: (listener) => (abandon = listener),
                 async open(guarded, misuse) {
+                    // Knex marks the connection with the error of a timeout if it has not canceled the query.
+                    const watched = new Proxy(guarded, {
+                        set(target, name, value: unknown) {
+                            if (name === "__knex__disposed") abandon?.(value);
+                            return Reflect.set(target, name, value);
+                        },
+                    });
                     return Object.defineProperty(
-                        await instance.transaction({ connection: guarded }),
+                        await instance.transaction({ connection: watched }),
                         "executionPromise",
                         {
                             enumerable: false,
