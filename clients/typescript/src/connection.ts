@@ -49,10 +49,10 @@ export class Connection<Db> {
         }
     }
 
-    /** Runs SQL, and returns its first value as text. */
-    async query(sql: string): Promise<string> {
+    /** Runs SQL, and returns its first row. */
+    async query(sql: string): Promise<unknown[]> {
         if (this.released) throw new Error("The connection has been released");
-        return String((await this.rows(sql))?.[0]?.[0]);
+        return (await this.rows(sql))?.[0] ?? [];
     }
 
     private async rows(sql: string): Promise<Rows> {

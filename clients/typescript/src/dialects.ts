@@ -10,22 +10,27 @@ export interface Dialect {
     rollBack(): Promise<unknown>;
 }
 
-type Query = (sql: string) => Promise<string>;
+type Query = (sql: string) => Promise<unknown[]>;
 
 export function postgresDialect(query: Query, transaction: string, participant: string): Dialect {
     const ids = `'${transaction}', '${participant}'`;
-    let schema: string;
+    let schema: unknown, role: unknown;
     return {
         closesAfterPrepare: false,
         async enter(isolation, millis) {
             const begin = isolation ? `BEGIN ISOLATION LEVEL ${isolation}` : "BEGIN";
-            schema = await query(
-                `${begin}; SELECT assent_begin(${ids}); COMMIT AND CHAIN; SELECT assent_enter(${ids}, ${millis})`,
+            [schema, role] = await query(
+                `${begin}; SELECT assent_begin(${ids}), pg_catalog.quote_ident(current_user); ` +
+                    `COMMIT AND CHAIN; SELECT assent_enter(${ids}, ${millis})`,
             );
         },
         async prepare() {
-            const name = await query(`SELECT ${schema}.assent_leave(${ids})`);
-            await query(`PREPARE TRANSACTION '${name}'`);
+            // The resolver needs a branch of the pool's role. Deferred triggers run first, in the application's role.
+            const [name] = await query(
+                `SET CONSTRAINTS ALL IMMEDIATE; SET LOCAL ROLE ${String(role)}; ` +
+                    `SELECT ${String(schema)}.assent_leave(${ids})`,
+            );
+            await query(`PREPARE TRANSACTION '${String(name)}'`);
         },
         rollBack: () => query("ROLLBACK AND CHAIN; RESET default_transaction_read_only; COMMIT"),
     };
