@@ -81,14 +81,3 @@ export function entryFailure(cause: unknown, participant: string): Error {
     const remedy = code === "42883" || errno === 1305 ? ". Start a resolver on this database and schema." : "";
     return reject(503, "not-ready", `${participant} could not open a branch: ${message}${remedy}`);
 }
-
-/** Adds the cause and the remedy to the error with which MySQL and MariaDB refuse a statement in an active branch. */
-export function explainRefusal(error: unknown): void {
-    const refusal = error as { errno?: number; message: string; sqlMessage?: string } | null | undefined;
-    if (refusal?.errno !== 1399 || !/\bACTIVE\b/.test(refusal.message)) return;
-    const remedy =
-        ". Statements such as TRUNCATE, LOCK TABLES and DDL commit implicitly. " +
-        "Use DELETE or SELECT FOR UPDATE, or run the statement outside the transaction.";
-    refusal.message += remedy;
-    if (refusal.sqlMessage) Reflect.set(refusal, "sqlMessage", refusal.sqlMessage + remedy);
-}

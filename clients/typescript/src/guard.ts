@@ -1,7 +1,7 @@
 import { AsyncResource } from "node:async_hooks";
 import { types } from "node:util";
-import { explainRefusal } from "./dialects.js";
-import { complete, type Method } from "./intercept.js";
+import { complete, type Method, replace } from "./intercept.js";
+import { explainRefusal } from "./refusals.js";
 import type { Savepoints } from "./savepoints.js";
 import type { Scope } from "./scope.js";
 import { statementsOf, transactionControl } from "./statements.js";
@@ -63,6 +63,7 @@ export class Guard {
             return complete(args, error as Error);
         }
         this.used = true;
+        if (typeof query === "object" && query.submit) this.watchCursor(query);
         const ended = this.savepoints.record(statements);
         return observe(send, args, (error) => {
             explainRefusal(error);
@@ -71,6 +72,18 @@ export class Guard {
             if (error && (error as { code?: string }).code !== "25P02") this.lastError = error;
             done();
         });
+    }
+
+    /** A cursor or stream of pg blocks later queries until the driver tells it of its end or of an error. */
+    private watchCursor(cursor: object): void {
+        const { cursors } = this.scope;
+        cursors.add(cursor);
+        for (const name of ["handleReadyForQuery", "handleError"]) {
+            replace(cursor, name, (original) => (...args) => {
+                cursors.delete(cursor);
+                return original.apply(cursor, args);
+            });
+        }
     }
 }
 

@@ -2,9 +2,10 @@ import { Connection } from "./connection.js";
 import { type Database, ISOLATION_LEVELS } from "./database.js";
 import { Deadline } from "./deadline.js";
 import { type Dialect, entryFailure, mysqlDialect, postgresDialect } from "./dialects.js";
-import { messageOf } from "./errors.js";
+import { messageOf, TransactionAbortedError } from "./errors.js";
 import { Guard } from "./guard.js";
 import { MAX_TIMEOUT, oneOf } from "./options.js";
+import { explainPrepareRefusal } from "./refusals.js";
 import { Savepoints } from "./savepoints.js";
 import type { Scope } from "./scope.js";
 
@@ -84,6 +85,8 @@ export class LocalBranch<Db> {
             await this.scope.inTime(this.dialect.prepare());
         } catch (error) {
             await this.connection.release(true);
+            if (error instanceof TransactionAbortedError) throw error;
+            explainPrepareRefusal(error);
             const caught = (error as { code?: string }).code === "25P02";
             const cause = caught ? (this.guard.lastError ?? error) : error;
             const remedy = caught ? ". PostgreSQL cannot continue after an error. Rethrow it, or use a savepoint." : "";

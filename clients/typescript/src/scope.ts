@@ -26,6 +26,8 @@ export interface Call {
 export class Scope {
     readonly branches = new Branches();
     readonly calls: Call[] = [];
+    /** The open cursors and streams of pg. */
+    readonly cursors = new Set<object>();
     state: "opening" | "running" | "ended" = "opening";
     failure: Error | undefined;
     /** Whether the callback is executing, which it can continue to do after the deadline. */
@@ -89,7 +91,13 @@ export class Scope {
     }
 
     inTime<T>(work: T | PromiseLike<T>): Promise<T> {
-        return this.deadline.race(work, () => this.abort("TIMEOUT", "The work did not finish before the deadline."));
+        return this.deadline.race(work, () => {
+            const hint = " A cursor or stream was open, which blocks other queries and the commit. Close it first.";
+            return this.abort(
+                "TIMEOUT",
+                `The work did not finish before the deadline.${this.cursors.size > 0 ? hint : ""}`,
+            );
+        });
     }
 }
 

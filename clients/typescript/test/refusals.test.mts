@@ -1,0 +1,68 @@
+import assert from "node:assert/strict";
+import { randomUUID } from "node:crypto";
+import { after, it } from "node:test";
+import { mysql } from "@assent/client/mysql2";
+import { postgres } from "@assent/client/pg";
+import mysql2 from "mysql2/promise";
+import pg from "pg";
+import { ignore, insert, Site } from "./support.mjs";
+
+const [alpha, gamma] = [await Site.open("ALPHA"), await Site.open("GAMMA")];
+const pgPool = new pg.Pool({ connectionString: alpha.url, max: 1 });
+const mysqlPool = mysql2.createPool(gamma.url);
+const [onPostgres, onMariaDb] = [alpha.assent(postgres(pgPool)), gamma.assent(mysql(mysqlPool))];
+after(() => Promise.all([alpha.close(), gamma.close(), pgPool.end(), mysqlPool.end()]));
+
+for (const [sql, remedy] of [
+    ["SET TRANSACTION ISOLATION LEVEL SERIALIZABLE", /isolation option/],
+    ["NOTIFY ts_channel", /outbox/],
+    ["CREATE TEMPORARY TABLE ts_scratch (id int) ON COMMIT DROP", /ordinary table/],
+] as const) {
+    it(`names the remedy if PostgreSQL refuses ${sql}`, () =>
+        assert.rejects(
+            onPostgres.transaction(({ db }) => db.query(sql)),
+            remedy,
+        ));
+}
+
+for (const [sql, remedy] of [
+    ["SET TRANSACTION ISOLATION LEVEL SERIALIZABLE", /isolation option/],
+    ["USE information_schema", /switch back/],
+] as const) {
+    it(`names the remedy if MariaDB refuses a branch with ${sql}`, () =>
+        assert.rejects(
+            onMariaDb.transaction(({ db }) => db.query(sql)),
+            remedy,
+        ));
+}
+
+for (const [action, retries] of [
+    ["retries the statement", true],
+    ["returns", false],
+] as const) {
+    it(`names the deadlock if the callback catches one on MariaDB and ${action}`, async (t) => {
+        const [mine, theirs] = [randomUUID(), randomUUID()];
+        const rival = await mysql2.createConnection(gamma.url);
+        t.after(() => rival.end());
+        await rival.query("BEGIN");
+        // The server rolls back the transaction that has changed fewer rows.
+        for (const id of [theirs, ...Array.from({ length: 20 }, () => randomUUID())]) await rival.query(insert(id));
+        await assert.rejects(
+            onMariaDb.transaction(async ({ db }) => {
+                await db.query(insert(mine));
+                await Promise.all([rival.query(insert(mine)), db.query(insert(theirs)).catch(ignore)]);
+                if (retries) await db.query(insert(randomUUID()));
+            }),
+            /deadlock.*Retry the whole transaction/,
+        );
+    });
+}
+
+it("names an open cursor if the transaction times out behind it", () =>
+    assert.rejects(
+        onPostgres.transaction({ timeout: "2s" }, ({ db }) => {
+            // Like an unread cursor, this occupies the connection and never lets the server report that it is ready.
+            db.query({ submit: ignore, handleError: ignore, handleReadyForQuery: ignore });
+        }),
+        { name: "TransactionAbortedError", message: /^Transaction \w+ aborted: TIMEOUT: .*cursor/ },
+    ));
