@@ -1,6 +1,7 @@
 """Business calls: propagates the transaction, and collects the branches that the responses report."""
 
-from collections.abc import Iterator
+import functools
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 
 import httpx
@@ -17,8 +18,8 @@ class PropagatingTransport(httpx.BaseTransport):
         self._transport = transport
 
     def handle_request(self, request: httpx.Request) -> httpx.Response:
-        with _call(self._scope, request):
-            return _record(self._scope, request, self._transport.handle_request(request))
+        with _call(self._scope, request) as record:
+            return record(self._transport.handle_request(request))
 
 
 class AsyncPropagatingTransport(httpx.AsyncBaseTransport):
@@ -27,8 +28,8 @@ class AsyncPropagatingTransport(httpx.AsyncBaseTransport):
         self._transport = transport
 
     async def handle_async_request(self, request: httpx.Request) -> httpx.Response:
-        with _call(self._scope, request):
-            return _record(self._scope, request, await self._transport.handle_async_request(request))
+        with _call(self._scope, request) as record:
+            return record(await self._transport.handle_async_request(request))
 
 
 def _describe(request: httpx.Request) -> str:
@@ -36,7 +37,7 @@ def _describe(request: httpx.Request) -> str:
 
 
 @contextmanager
-def _call(scope: Scope, request: httpx.Request) -> Iterator[None]:
+def _call(scope: Scope, request: httpx.Request) -> Iterator[Callable[[httpx.Response], httpx.Response]]:
     with scope.operation():
         # This also stops a redirect or a retry, because the response that causes one has failed the scope.
         if scope.failure:
@@ -54,16 +55,19 @@ def _call(scope: Scope, request: httpx.Request) -> Iterator[None]:
         timeouts = request.extensions["timeout"].items()
         request.extensions["timeout"] = {phase: min(limit or remaining, remaining) for phase, limit in timeouts}
         try:
-            yield
+            yield functools.partial(_record, scope, request, scope.savepoints.begin_call(_describe(request)))
         except BaseException as error:
             scope.abort(f"{_describe(request)} received no response ({type(error).__name__}).")
             raise
 
 
-def _record(scope: Scope, request: httpx.Request, response: httpx.Response) -> httpx.Response:
+def _record(
+    scope: Scope, request: httpx.Request, joined: Callable[[], None], response: httpx.Response
+) -> httpx.Response:
     header = response.headers.get("Assent-Branch", "")
     try:
         for branch in parse_branches(header):
+            joined()
             with scope.lock:
                 _merge(scope, branch)
     except ValueError as error:

@@ -11,6 +11,7 @@ from dataclasses import dataclass
 
 from ._errors import TransactionAbortedError, UsageError
 from ._headers import Branch
+from ._savepoints import Savepoints
 
 
 class Scope:
@@ -24,6 +25,7 @@ class Scope:
         self.protocol = protocol
         self.waiting: list[str] = []
         self.branches: dict[str, Branch] = {}
+        self.savepoints = Savepoints()
         self.failure: BaseException | None = None
         self.ended = False
         self.lock = threading.RLock()
@@ -74,6 +76,8 @@ class Scope:
         """Fails the scope if the application has left work unfinished."""
         for check in list(self.checks.values()):
             check()
+        if self.savepoints.violation:
+            self.misuse(self.savepoints.violation)
         if self._operations:
             self.misuse("A call or statement was still running at the end. Wait for all threads and tasks.")
 

@@ -65,7 +65,7 @@ async def guard(sql: str, owner: Scope | None, session: Session | None) -> Async
 
     Without a `session`, the database cannot tell whether the statement writes, so only SELECT counts as a read.
     """
-    statements = [text for part in _TEXT.sub(" ", sql).lower().split(";") if (text := part.strip())]
+    statements = [text for part in _TEXT.sub(_simplify, sql).lower().split(";") if (text := part.strip())]
     ends = any(map(_ENDS.match, statements))
     scope = current_scope()
     if owner:
@@ -76,6 +76,8 @@ async def guard(sql: str, owner: Scope | None, session: Session | None) -> Async
         with owner.operation():
             owner.require_time()
             yield
+            for statement in statements:
+                owner.savepoints.record_statement(statement)
     elif not scope or all(map(_CONTROLS.match, statements)):
         yield
     elif session and not ends:
@@ -85,6 +87,11 @@ async def guard(sql: str, owner: Scope | None, session: Session | None) -> Async
         yield
     else:
         raise write_outside_branch(scope)
+
+
+def _simplify(text: re.Match[str]) -> str:
+    """Removes a literal or comment, and turns a quoted identifier into a word."""
+    return f" {re.sub(r'\W', '_', text[0][1:-1])} " if text[0].startswith('"') else " "
 
 
 @contextmanager

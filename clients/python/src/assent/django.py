@@ -5,7 +5,7 @@ import inspect
 from collections.abc import Callable, Sequence
 from contextlib import AsyncExitStack
 from typing import Any, cast
-from weakref import WeakKeyDictionary
+from weakref import WeakKeyDictionary, WeakSet
 
 from asgiref.sync import async_to_sync
 from django.db import DEFAULT_DB_ALIAS, OperationalError, connections, transaction
@@ -25,6 +25,8 @@ from ._statements import Session, blocking_guard, ended_by_application, first_va
 __all__ = ["AssentMiddleware", "Django", "branch"]
 
 _owners: WeakKeyDictionary[BaseDatabaseWrapper, Scope] = WeakKeyDictionary()
+# The connections on which the application has requested a rollback with `set_rollback`.
+_rolling_back: WeakSet[BaseDatabaseWrapper] = WeakSet()
 
 
 class Django(BlockingDatabase[BaseDatabaseWrapper]):
@@ -54,6 +56,10 @@ class _Transaction(LocalTransaction[BaseDatabaseWrapper]):
         def reject() -> None:
             raise ended_by_application(scope)
 
+        def set_rollback(rollback: bool) -> None:
+            type(connection).set_rollback(connection, rollback)
+            (_rolling_back.add if rollback else _rolling_back.discard)(connection)
+
         self.db = connection
         self._scope = scope
         self._prepared = False
@@ -65,6 +71,9 @@ class _Transaction(LocalTransaction[BaseDatabaseWrapper]):
         for method in ("commit", "rollback", "close"):
             setattr(connection, method, reject)
             cleanup.callback(delattr, connection, method)
+        connection.set_rollback = set_rollback
+        cleanup.callback(delattr, connection, "set_rollback")
+        cleanup.callback(_rolling_back.discard, connection)
         cleanup.push_async_callback(self._discard)
 
     async def _discard(self) -> None:
@@ -165,4 +174,17 @@ def _guard_connections() -> None:
         _guard_connection(connection)
 
 
+def _exit_atomic(block: Any, error_type: object, *details: object) -> None:
+    """Detects a block that rolls back without an exception, as it does after the application has caught an error."""
+    connection = transaction.get_connection(block.using)
+    marked = connection.needs_rollback
+    _original_exit(block, error_type, *details)
+    if marked and not connection.needs_rollback and (owner := _owners.get(connection)):
+        if not error_type and connection not in _rolling_back:
+            owner.savepoints.record_hidden_rollback()
+        _rolling_back.discard(connection)
+
+
+_original_exit = transaction.Atomic.__exit__
+transaction.Atomic.__exit__ = _exit_atomic
 connection_created.connect(_guard_connection)

@@ -2,7 +2,7 @@
 
 import functools
 from collections.abc import AsyncIterator, Iterator
-from contextlib import AsyncExitStack, asynccontextmanager, contextmanager, nullcontext
+from contextlib import AsyncExitStack, ExitStack, asynccontextmanager, contextmanager, nullcontext
 from typing import Any, NoReturn, cast
 from weakref import WeakKeyDictionary
 
@@ -76,6 +76,10 @@ class _Transaction[C](LocalTransaction[C]):
         self._block = block
         _owners[connection] = scope
         cleanup.callback(_owners.pop, connection)
+        # psycopg sends the statements of a nested transaction without a cursor.
+        nested = _async_nested if isinstance(connection, AsyncConnection) else _blocking_nested
+        vars(connection)["transaction"] = functools.partial(nested, cast(Any, connection).transaction, scope)
+        cleanup.callback(delattr, connection, "transaction")
         cleanup.push_async_callback(self._discard)
 
     async def _discard(self) -> None:
@@ -99,6 +103,35 @@ async def _query(connection: Any, sql: str) -> Any:
         cursor = Cursor(connection, row_factory=tuple_row).execute(sql.encode(), prepare=False)
         row = cursor.fetchone() if cursor.description else None
     return row[0] if row else None
+
+
+@contextmanager
+def _blocking_nested(begin: Any, scope: Scope, *args: Any, **kwargs: Any) -> Iterator[Any]:
+    with ExitStack() as after, begin(*args, **kwargs) as block, _track_savepoint(scope, block, after):
+        yield block
+
+
+@asynccontextmanager
+async def _async_nested(begin: Any, scope: Scope, *args: Any, **kwargs: Any) -> AsyncIterator[Any]:
+    with ExitStack() as after:
+        async with begin(*args, **kwargs) as block:
+            with _track_savepoint(scope, block, after):
+                yield block
+
+
+@contextmanager
+def _track_savepoint(scope: Scope, block: Any, after: ExitStack) -> Iterator[None]:
+    """Encloses the body of a nested transaction. `after` records the outcome once psycopg has ended it."""
+    savepoints = scope.savepoints
+    savepoint = savepoints.begin(block.savepoint_name.lower())
+    succeeded = False
+
+    def record() -> None:
+        savepoints.release(savepoint if succeeded else savepoints.roll_back(savepoint))
+
+    after.callback(record)
+    yield
+    succeeded = not block.force_rollback
 
 
 class _Handle:

@@ -112,7 +112,7 @@ class _Transaction[S](LocalTransaction[S]):
                 "The engine is in AUTOCOMMIT mode, so it would commit each statement. Bind the session to "
                 '`engine.execution_options(isolation_level="READ COMMITTED")`.'
             )
-        branch_sessions.add(session)
+        branch_sessions[session] = self._scope
         _owners[self._connection] = self._scope
         event.listen(self._connection, "commit", self._on_commit)
         event.listen(self._connection, "rollback", self._on_rollback)
@@ -168,7 +168,7 @@ class _Transaction[S](LocalTransaction[S]):
 
     def _close(self, session: Session) -> None:
         self._closing = True
-        branch_sessions.discard(session)
+        branch_sessions.pop(session, None)
         if not self._shared:
             session.close()
         elif not self._prepared:

@@ -1,0 +1,133 @@
+"""Detects a rollback to a savepoint that undoes more or less than the application expects.
+
+PostgreSQL undoes every later statement of the connection, whichever task sent it, and no work of another service.
+"""
+
+import re
+import threading
+from collections.abc import Callable
+from contextvars import ContextVar
+from dataclasses import dataclass, replace
+
+_COMMAND = re.compile(r"(savepoint|release|rollback)\b.*\s(\S+)", re.DOTALL)
+_READS = re.compile(r"[\s(]*(select|show|set|reset|lock)\b|with\b(?!.*\b(insert|update|delete|merge)\b)", re.DOTALL)
+
+_OVERLAP = (
+    "A savepoint rolled back after another task or thread had used the same connection, which can undo the wrong "
+    "work. Use savepoints one at a time, and run no other statement beside them."
+)
+_LATE = (
+    "A task or thread that was started in a savepoint continued its work after the rollback. "
+    "Wait for it inside the savepoint, for example with asyncio.TaskGroup."
+)
+_HIDDEN = (
+    "The application caught an error inside `atomic` or `begin_nested`, so the block discarded its earlier writes "
+    "without an exception. Catch the error outside the block, or give the failing statement its own savepoint."
+)
+
+
+@dataclass(eq=False)
+class Savepoint:
+    name: str
+    # The number of the branch's writes that precede the savepoint.
+    writes: int
+    # A call that another service's branch has served since the savepoint was set.
+    call: str | None = None
+
+
+# The savepoints that the running code has set, or has inherited from the code that started it.
+_enclosing: ContextVar[frozenset[Savepoint]] = ContextVar("assent.savepoints", default=frozenset())
+
+
+class Savepoints:
+    """The savepoints of one branch. Statements are recorded when they complete, which is their order in PostgreSQL."""
+
+    def __init__(self) -> None:
+        # The reason why the branch must not commit.
+        self.violation: str | None = None
+        self._lock = threading.RLock()
+        self._open: list[Savepoint] = []
+        self._shared: set[Savepoint] = set()
+        self._undone: set[Savepoint] = set()
+        self._writes = 0
+        self._undid_write = False
+
+    def record_statement(self, statement: str) -> None:
+        """Records a successful statement, given in lowercase without quotes, comments or outer whitespace."""
+        with self._lock:
+            if not (command := _COMMAND.fullmatch(statement)):
+                self.record_use()
+                self._writes += not _READS.match(statement)
+            elif command[1] == "savepoint":
+                self.begin(command[2])
+            elif savepoint := next((entry for entry in reversed(self._open) if entry.name == command[2]), None):
+                (self.release if command[1] == "release" else self.roll_back)(savepoint)
+
+    def record_use(self) -> None:
+        """Records that the running code has used the connection or changed the session."""
+        with self._lock:
+            self._reject_late_work()
+            self._shared |= set(self._open) - _enclosing.get()
+
+    def begin_call(self, description: str) -> Callable[[], None]:
+        """Returns the function to run if the call's response reports a branch."""
+        savepoints = list(self._open)
+
+        def joined() -> None:
+            with self._lock:
+                self._reject_late_work()
+                for savepoint in savepoints:
+                    savepoint.call = description
+                    if savepoint in self._undone:
+                        self._reject_call(description)
+
+        return joined
+
+    def begin(self, name: str) -> Savepoint:
+        with self._lock:
+            self.record_use()
+            return self._push(Savepoint(name, self._writes))
+
+    def release(self, savepoint: Savepoint) -> None:
+        with self._lock:
+            if savepoint in self._open:
+                del self._open[self._open.index(savepoint) :]
+
+    def roll_back(self, savepoint: Savepoint) -> Savepoint:
+        """Returns the entry that replaces `savepoint`, which PostgreSQL keeps open."""
+        with self._lock:
+            if savepoint.call:
+                self._reject_call(savepoint.call)
+            if savepoint in self._shared:
+                self._reject(_OVERLAP)
+            self._undid_write = self._writes > savepoint.writes
+            self._writes = savepoint.writes
+            self.release(savepoint)
+            # Only the tasks that were started in the savepoint keep the old entry.
+            self._undone.add(savepoint)
+            _enclosing.set(_enclosing.get() - {savepoint})
+            return self._push(replace(savepoint))
+
+    def record_hidden_rollback(self) -> None:
+        """Records that the library did not report the latest rollback, because its block ended normally."""
+        if self._undid_write:
+            self._reject(_HIDDEN)
+
+    def _push(self, savepoint: Savepoint) -> Savepoint:
+        self._open.append(savepoint)
+        inherited = _enclosing.get()
+        _enclosing.set(inherited.intersection(self._open) | (inherited & self._undone) | {savepoint})
+        return savepoint
+
+    def _reject_late_work(self) -> None:
+        if not self._undone.isdisjoint(_enclosing.get()):
+            self._reject(_LATE)
+
+    def _reject_call(self, description: str) -> None:
+        self._reject(
+            f"{description} was sent inside a savepoint that rolled back, which cannot undo the work of another "
+            "service. Make the call before or after the savepoint."
+        )
+
+    def _reject(self, message: str) -> None:
+        self.violation = self.violation or message
