@@ -5,7 +5,7 @@ import inspect
 from collections.abc import Callable
 from typing import Any, cast
 
-from flask import Flask, Response, after_this_request, current_app, request
+from flask import Flask, Response, current_app, request
 
 from ._client import Assent
 from ._errors import RejectedError
@@ -15,6 +15,8 @@ from ._runtime import run_blocking
 
 __all__ = ["branch", "install"]
 
+_FAILED_CALL = "assent.failed_call"
+
 
 def install(app: Flask) -> None:
     """Makes the application prepare branches and reject writes outside them."""
@@ -23,6 +25,7 @@ def install(app: Flask) -> None:
     # This method encloses the request hooks and error handlers, and returns before a teardown closes the session.
     dispatch = functools.partial(_dispatch, app.full_dispatch_request)
     app.extensions["assent"] = vars(app)["full_dispatch_request"] = dispatch
+    vars(app)["process_response"] = functools.partial(_process_response, app.process_response)
 
 
 def branch[F: Callable[..., Any]](assent: Assent[Any]) -> Callable[[F], F]:
@@ -50,23 +53,34 @@ def _dispatch(dispatch: Callable[..., Response], *args: object) -> Response:
     except RejectedError as error:
         return _problem(error)
 
-    def report(response: Response) -> Response:
-        if call.header:
-            response.headers["Assent-Branch"] = call.header
-        return response
-
     try:
         with call.serving():
             response = dispatch(*args)
     except BaseException as error:
         run_blocking(call.finish(error))
-        after_this_request(report)
+        request.environ[_FAILED_CALL] = call
         raise
     if call.client and response.is_streamed and response.status_code < 300:
         call.reject_streaming()
     if rejection := run_blocking(call.finish(response.status_code)):
         response = _problem(rejection)
-    return report(response)
+    return _report(call, response)
+
+
+def _process_response(process: Callable[..., Response], *args: Any) -> Response:
+    """Applies the rules to the response hooks that Flask runs, or repeats, after an unhandled exception."""
+    if not (call := request.environ.get(_FAILED_CALL)):
+        return process(*args)
+    # Flask sends the original response if a hook fails.
+    _report(call, args[-1])
+    with call.serving():
+        return _report(call, process(*args))
+
+
+def _report(call: Call, response: Response) -> Response:
+    if call.header:
+        response.headers["Assent-Branch"] = call.header
+    return response
 
 
 def _problem(error: RejectedError) -> Response:
