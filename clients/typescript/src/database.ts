@@ -1,13 +1,16 @@
 export const ISOLATION_LEVELS = ["read uncommitted", "read committed", "repeatable read", "serializable"] as const;
 export type Isolation = (typeof ISOLATION_LEVELS)[number];
 
+/** Throws inside a transaction. A hint extends the message of the error. */
+export type Check = (hint?: string) => void;
+
 /** An adapter for a database library. Create it with a function such as `postgres`; its members are internal. */
 export interface Database<Db> {
     readonly driver: "pg" | "mysql2" | "mariadb";
     /** The library's configured isolation level. */
     readonly isolation?: string | undefined;
     /** Calls `check` whenever the application uses the pool. If `check` throws, that use fails. */
-    watch(check: () => void): void;
+    watch(check: Check): void;
     borrow(): Promise<Lease<Db>>;
 }
 

@@ -33,8 +33,10 @@ export class Service<Db> {
         this.coordinators = new Coordinators(options);
         this.participant = participantOf(options);
         this.name = options.name ?? this.participant?.id;
-        this.participant?.database.watch(() =>
-            this.requireOutside("A query on the pool or the global client would run outside the transaction. Use db."),
+        this.participant?.database.watch((hint = "") =>
+            this.requireOutside(
+                `A query on the pool or the global client would run outside the transaction. Use db. ${hint}`.trim(),
+            ),
         );
     }
 

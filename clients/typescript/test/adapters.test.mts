@@ -201,6 +201,20 @@ it("explains a pooled connection that has an unfinished transaction, and discard
     }
 });
 
+it("aborts if a Prisma extension moves a query into a transaction of the global client", async (t) => {
+    const base = new PrismaClient({ adapter: new PrismaPg({ connectionString: alpha.url }) });
+    t.after(() => base.$disconnect());
+    const extended = base.$extends({
+        query: { item: { create: async ({ args, query }) => (await base.$transaction([query(args)]))[0] } },
+    });
+    const id = randomUUID();
+    await assert.rejects(
+        alpha.assent(prisma(extended)).transaction(({ db }) => db.item.create({ data: { id } })),
+        { name: "UsageError", message: /extension.*on db/ },
+    );
+    await alpha.assertAbsent(id);
+});
+
 it("rejects unsupported drivers at startup", () => {
     assert.throws(() => postgres(new pg.Client() as never), UsageError);
     assert.throws(() => knex(createKnex({ client: "cockroachdb", connection: alpha.url })), UsageError);

@@ -15,7 +15,7 @@ export function mysql(pool: Pool | CallbackPool): Database<Connection> {
     }
     return {
         driver: "mysql2",
-        watch: (check) => checkBefore(core, "getConnection", check),
+        watch: (check) => checkBefore(core, "getConnection", () => check()),
         async borrow() {
             const connection = await promisify(core.getConnection.bind(core))();
             return {

@@ -10,7 +10,7 @@ export function postgres(pool: Pool): Database<ClientBase> {
     }
     return {
         driver: "pg",
-        watch: (check) => checkBefore(pool, "connect", check),
+        watch: (check) => checkBefore(pool, "connect", () => check()),
         async borrow() {
             const connection = await pool.connect();
             return {

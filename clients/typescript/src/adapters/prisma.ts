@@ -7,9 +7,12 @@ import { MAX_TIMEOUT } from "../options.js";
 /** The client of an interactive transaction. */
 export type PrismaTransaction<Client> = Omit<Client, "$connect" | "$disconnect" | "$on" | "$use" | "$extends">;
 
+const EXTENSION =
+    "If a client extension uses the global client, pass a client without it to prisma(), and run its statements on db.";
+
 interface Internals {
     _engineConfig?: { adapter?: { adapterName: string }; transactionOptions?: { isolationLevel?: string } };
-    _originalClient?: { _request?: unknown; _engine?: object };
+    _originalClient?: { _request?: unknown; _executeRequest?: unknown; _engine?: object };
     $transaction(callback: (tx: never) => Promise<void>, options: object): Promise<void>;
 }
 
@@ -29,7 +32,7 @@ export function prisma<Client extends { $connect(): Promise<void> }>(
     const root = internals?._originalClient;
     const engine = root?._engine;
     const driver = factory?.adapterName.replace("@prisma/adapter-", "");
-    if (!factory || !engine || !root._request || (driver !== "pg" && driver !== "mariadb")) {
+    if (!factory || !engine || !root._request || !root._executeRequest || (driver !== "pg" && driver !== "mariadb")) {
         throw new UsageError(
             `prisma() needs a Prisma 7 client with @prisma/adapter-pg or @prisma/adapter-mariadb. Its adapter is ${driver}.`,
         );
@@ -46,11 +49,14 @@ export function prisma<Client extends { $connect(): Promise<void> }>(
         isolation: internals._engineConfig?.transactionOptions?.isolationLevel,
         // Prisma batches the queries of different callers, so the pool cannot tell whose query it receives.
         watch(check) {
-            checkBefore(root, "_request", (request) => {
-                if ((request as { transaction?: { kind: string } }).transaction?.kind !== "itx") check();
-            });
+            // Query extensions run between these two methods, and can move a request out of its transaction.
+            for (const name of ["_request", "_executeRequest"]) {
+                checkBefore(root, name, (request) => {
+                    if ((request as { transaction?: { kind: string } }).transaction?.kind !== "itx") check(EXTENSION);
+                });
+            }
             checkBefore(engine, "transaction", (action, _, options) => {
-                if (action === "start" && !(options as { newTxId?: string }).newTxId) check();
+                if (action === "start" && !(options as { newTxId?: string }).newTxId) check(EXTENSION);
             });
         },
         async borrow() {

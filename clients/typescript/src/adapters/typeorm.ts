@@ -13,7 +13,7 @@ export function typeorm(source: DataSource): Database<EntityManager> {
     return {
         driver: type === "postgres" ? "pg" : "mysql2",
         isolation: source.options.isolationLevel,
-        watch: (check) => checkBefore(source.driver, "obtainMasterConnection", check),
+        watch: (check) => checkBefore(source.driver, "obtainMasterConnection", () => check()),
         async borrow() {
             if (!source.isInitialized)
                 throw new UsageError("The DataSource is not initialized. Await its initialize().");
