@@ -7,6 +7,7 @@ import io.assent.benchmarks.report.Page;
 import io.assent.benchmarks.report.Report;
 import io.assent.benchmarks.retention.RetentionStage;
 import io.assent.benchmarks.scaling.ScalingStage;
+import io.assent.benchmarks.stage.ClientStage;
 import io.assent.benchmarks.stage.ContentionStage;
 import io.assent.benchmarks.stage.FailoverStage;
 import io.assent.benchmarks.stage.OverloadStage;
@@ -109,6 +110,7 @@ public final class LoadGenerator {
             case OVERLOAD -> new OverloadStage(settings, pinning, directory).run(report);
             case FAILOVER -> new FailoverStage(settings, pinning, directory).run(report);
             case STARTUP -> new StartupStage(settings, pinning, directory).run(report);
+            case CLIENTS -> new ClientStage(settings, pinning, directory).run(report);
             case CONTENTION -> ContentionStage.run(settings, pinning, directory, report);
             case PROTOCOLS -> new ProtocolStage(settings, pinning, directory).run(report);
             case GROWTH -> new GrowthStage(settings, pinning, directory).run(report);

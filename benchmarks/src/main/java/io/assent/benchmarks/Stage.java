@@ -15,6 +15,7 @@ enum Stage {
     STARTUP,
     PROTOCOLS,
     ACTIONS,
+    CLIENTS,
     CONTENTION,
     GROWTH,
     RETENTION,
@@ -71,6 +72,7 @@ enum Stage {
             case PEERS -> Map.of("warm-up", "100s", "ramp", "1s", "window", "4s");
             // The JIT compilers of two banks and a coordinator compete with the load.
             case TRANSFERS, ACTIONS -> Map.of("nodes", "1", "warm-up", "150s", "ramp", "1s", "window", "6s");
+            case CLIENTS -> Map.of("nodes", "1", "warm-up", "60s", "ramp", "1s", "window", "6s");
             case CONTENTION -> Map.of("nodes", "1", "jvm", "-XX:TieredStopAtLevel=1", "window", "30s");
             case OVERLOAD -> Map.of("warm-up", "60s", "ramp", "2s", "window", "6s");
             case FAILOVER -> Map.of("warm-up", "20s", "rounds", "5");

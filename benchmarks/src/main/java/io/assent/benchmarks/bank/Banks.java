@@ -2,6 +2,7 @@ package io.assent.benchmarks.bank;
 
 import io.assent.benchmarks.process.Control;
 import io.assent.launcher.BankDatabase;
+import io.assent.launcher.Coordinators;
 import io.assent.launcher.Ports;
 import io.assent.launcher.Server;
 import java.math.BigDecimal;
@@ -11,12 +12,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Two sample bank processes that use all cores. Each has its own database with the same account IDs. */
+/** Two bank processes that use all cores. Each has its own database with the same account IDs. */
 public final class Banks implements AutoCloseable {
 
     public static final List<String> NAMES = List.of("bank-a", "bank-b");
@@ -34,9 +34,10 @@ public final class Banks implements AutoCloseable {
     private static final Duration START = Duration.ofMinutes(4);
 
     private final Control control;
-    private final List<Server> servers = new ArrayList<>();
+    private final List<Server> servers;
 
-    private Banks(Control control) {
+    private Banks(List<Server> servers, Control control) {
+        this.servers = List.copyOf(servers);
         this.control = control;
     }
 
@@ -55,8 +56,8 @@ public final class Banks implements AutoCloseable {
             List<URI> coordinators,
             Control control,
             Path directory) {
-        Banks banks = new Banks(control);
-        String all = coordinators.stream().map(URI::toString).collect(Collectors.joining(","));
+        List<Server> servers = new ArrayList<>();
+        String all = Coordinators.join(coordinators);
         for (int i = 0; i < databases.size(); i++) {
             String name = NAMES.get(i);
             URI url = Ports.freeUrl();
@@ -68,10 +69,15 @@ public final class Banks implements AutoCloseable {
             // Makes a 500 response name its cause.
             arguments.addAll(
                     List.of("--spring.web.error.include-exception=true", "--spring.web.error.include-message=always"));
-            Server server = new Server(name, url, program.command(arguments), directory);
-            server.start();
-            banks.servers.add(server);
+            servers.add(new Server(name, url, program.command(arguments), directory));
         }
+        return start(servers, control);
+    }
+
+    /** Starts two servers that have the routes of the sample bank, and opens their accounts. */
+    public static Banks start(List<Server> servers, Control control) {
+        Banks banks = new Banks(servers, control);
+        servers.forEach(Server::start);
         banks.open();
         return banks;
     }

@@ -29,6 +29,9 @@ public record Transfers(HttpCalls http, List<URI> banks, String route, FailedTra
     /** Like {@link #PLAIN}, but in one distributed transaction. */
     public static final String JOINT = "/joint/transfers";
 
+    /** The endpoint of the sample bank and of the clients' example banks. It calls both banks in one transaction. */
+    public static final String REMOTE = "/transfers";
+
     private static final int ACCOUNTS_PER_SIDE = Banks.ACCOUNTS / 2;
 
     private static final JsonMapper JSON = JsonMapper.builder().build();

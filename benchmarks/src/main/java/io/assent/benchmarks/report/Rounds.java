@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.DoubleSummaryStatistics;
 import java.util.List;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.Collectors;
 import java.util.stream.DoubleStream;
 import java.util.stream.IntStream;
 
@@ -49,6 +50,16 @@ public final class Rounds<T> {
         return results.size() < 2
                 ? median
                 : median + " (" + Table.number(range.getMin()) + "–" + Table.number(range.getMax()) + ")";
+    }
+
+    /** Formats the median share of each part in the sum of all parts, as percentages. */
+    public String shares(List<ToDoubleFunction<T>> parts) {
+        ToDoubleFunction<T> sum = result ->
+                parts.stream().mapToDouble(part -> part.applyAsDouble(result)).sum();
+        return parts.stream()
+                .map(part -> median(result -> 100 * part.applyAsDouble(result) / sum.applyAsDouble(result)))
+                .map(percent -> Long.toString(Math.round(percent)))
+                .collect(Collectors.joining(" / ", "", "%"));
     }
 
     private static double median(DoubleStream values) {

@@ -23,9 +23,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiConsumer;
-import java.util.function.ToDoubleFunction;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * Measures transfers between two banks on real databases. Each engine gets new processes and the same warm-up, so that
@@ -84,7 +81,8 @@ public final class TransferStage {
                             rounds.median(TransferSlice::median),
                             rounds.withRange(TransferSlice::cost),
                             rounds.median(TransferSlice::switches),
-                            shares(rounds),
+                            rounds.shares(List.of(
+                                    TransferSlice::coordinators, TransferSlice::services, TransferSlice::databases)),
                             approach == Approach.ASSENT ? "" : results.cost(Approach.ASSENT, approach)));
             if (engine == Engine.POSTGRES) {
                 report.target(Target.TRANSFER_COST, results.cost(Approach.ASSENT, Approach.PLAIN));
@@ -162,14 +160,5 @@ public final class TransferStage {
                     "transfers", engine.title() + ": pairs of banks whose total changed", fixture.countWrongTotals());
             return new Results(results);
         }
-    }
-
-    /** Formats the shares of CPU time as percentages. */
-    private static String shares(Rounds<TransferSlice> rounds) {
-        return Stream.<ToDoubleFunction<TransferSlice>>of(
-                        TransferSlice::coordinators, TransferSlice::services, TransferSlice::databases)
-                .map(part -> rounds.median(slice -> 100 * part.applyAsDouble(slice) / slice.cost()))
-                .map(percent -> Long.toString(Math.round(percent)))
-                .collect(Collectors.joining(" / ", "", "%"));
     }
 }
