@@ -15,7 +15,7 @@ final class Rotation implements ExecutionCondition {
     /** Each run has one class of each list, so that it always visits some crash points. */
     private static final List<List<String>> TURNS = List.of(
             List.of("BankCrashPointsIT", "CoordinatorCrashPointsIT", "ScalingIT"),
-            List.of("NetworkPartitionIT", "RollingUpgradeIT", "SecuredClusterIT"));
+            List.of("NetworkPartitionIT", "OperatorToolIT", "RollingUpgradeIT", "SecuredClusterIT"));
 
     static final List<String> CLASSES = TURNS.stream().flatMap(List::stream).toList();
 

@@ -10,6 +10,7 @@ import io.assent.launcher.Ports;
 import io.assent.launcher.Server;
 import io.assent.protocol.SystemTest;
 import io.assent.system.PlainHttp;
+import io.assent.system.Rotating;
 import io.assent.system.ServerGroup;
 import io.assent.system.TestJars;
 import io.assent.system.Timeouts;
@@ -32,6 +33,7 @@ import tools.jackson.databind.json.JsonMapper;
  * restores the backup of the last survivor. Node n1, which starts without a replica, is the only endpoint.
  */
 @SystemTest
+@Rotating
 class OperatorToolIT {
 
     private static final String SECRET = "0123456789abcdef0123456789abcdef";
