@@ -14,6 +14,8 @@ from ._scope import Context, Scope, context, using
 
 _FAILED_TRANSACTION = "25P02"
 _UNDEFINED_FUNCTION = "42883"
+_INSUFFICIENT_PRIVILEGE = "42501"
+_ROLE = "pg_catalog.quote_ident(pg_catalog.current_setting('role'))"
 _ROUTINE_ERROR = re.compile(r"assent:([a-z-]+): (.*)")
 
 log = logging.getLogger("assent")
@@ -54,7 +56,8 @@ class LocalBranch[D]:
             self._schema = await self._local.query(f"SELECT assent_begin({self._arguments})")
             await self._local.query("COMMIT AND CHAIN")
             millis = math.ceil(scope.remaining * 1000)
-            await self._local.query(f"SELECT {self._schema}.assent_enter({self._arguments}, {millis})")
+            enter = f"{self._schema}.assent_enter({self._arguments}, {millis})"
+            self._role = await self._local.query(f"SELECT {_ROLE} FROM {enter}")
         except Exception as error:
             if sqlstate(error) == _UNDEFINED_FUNCTION:
                 detail = (
@@ -62,6 +65,12 @@ class LocalBranch[D]:
                     "or start a resolver if this database has none."
                 )
                 raise RejectedError(503, "not-ready", detail) from error
+            if sqlstate(error) == _INSUFFICIENT_PRIVILEGE:
+                detail = (
+                    "The connection's role cannot use Assent's tables. Connect with the resolver's role, and select "
+                    "any other role with SET LOCAL ROLE instead of SET ROLE."
+                )
+                raise RejectedError(500, "about:blank", detail) from error
             if rejection := _rejection(error):
                 raise rejection from error
             raise
@@ -105,8 +114,16 @@ class LocalBranch[D]:
             return
         if enlist:
             await enlist()
+        await self._restore_role()
         name = await self._local.query(f"SELECT {self._schema}.assent_leave({self._arguments})")
         await self._local.prepare(f"PREPARE TRANSACTION '{name}'")
+
+    async def _restore_role(self) -> None:
+        """Returns to the pool's role, because the resolver can complete only a branch of that role."""
+        if await self._local.query(f"SELECT {_ROLE}") != self._role:
+            # Deferred triggers must still run in the application's role.
+            await self._local.query("SET CONSTRAINTS ALL IMMEDIATE")
+            await self._local.query(f"SET ROLE {self._role}")
 
 
 def _rejection(error: Exception) -> RejectedError | None:

@@ -112,6 +112,7 @@ class _Transaction[S](LocalTransaction[S]):
                 "The engine is in AUTOCOMMIT mode, so it would commit each statement. Bind the session to "
                 '`engine.execution_options(isolation_level="READ COMMITTED")`.'
             )
+        _end_local_role(self._connection)
         branch_sessions[session] = self._scope
         _owners[self._connection] = self._scope
         event.listen(self._connection, "commit", self._on_commit)
@@ -201,6 +202,13 @@ def _expire_snapshot(session: Session) -> None:
     isolated = "SELECT current_setting('transaction_isolation') IN ('repeatable read', 'serializable')"
     if session.in_transaction() and first_value(session.connection().connection, isolated):
         session.expire_all()
+
+
+def _end_local_role(connection: Connection) -> None:
+    """Ends a hook's SET LOCAL ROLE, under which the branch could not open. `restore_settings` repeats it."""
+    has_role = "SELECT current_setting('role') <> 'none' AND pg_current_xact_id_if_assigned() IS NULL"
+    if first_value(connection.connection, has_role):
+        first_value(connection.connection, "COMMIT AND CHAIN")
 
 
 def _flush(session: Session) -> None:
