@@ -16,6 +16,7 @@ from django.http import HttpRequest, HttpResponse, HttpResponseBase
 from ._client import Assent
 from ._database import BlockingDatabase, LocalTransaction, discard, no_connection, require_postgresql
 from ._errors import RejectedError, UsageError
+from ._forks import is_inherited, record_process, require_own_pool
 from ._handlers import await_handler, check_client, run_blocking_handler
 from ._participant import PROBLEM_TYPE, Call, problem_body
 from ._runtime import run_blocking
@@ -38,6 +39,10 @@ class Django(BlockingDatabase[BaseDatabaseWrapper]):
     async def begin(self, scope: Scope, cleanup: AsyncExitStack) -> LocalTransaction[BaseDatabaseWrapper]:
         connection = connections[self.using]
         require_postgresql(connection.vendor)
+        require_own_pool(getattr(connection, "pool", None))
+        if is_inherited(vars(connection)) and not connection.in_atomic_block:
+            # Django then reconnects. Closing the connection would also end it for the parent process.
+            connection.connection = None
         _guard_connections()
         try:
             enclosed = connection.in_atomic_block or not connection.get_autocommit()
@@ -162,7 +167,12 @@ def _guard_statement(execute: Callable[..., Any], sql: Any, params: Any, many: b
         return execute(sql, params, many, context)
 
 
-def _guard_connection(connection: BaseDatabaseWrapper, **_: object) -> None:
+def _on_connect(connection: BaseDatabaseWrapper, **_: object) -> None:
+    record_process(vars(connection))
+    _guard_connection(connection)
+
+
+def _guard_connection(connection: BaseDatabaseWrapper) -> None:
     if _guard_statement not in connection.execute_wrappers:
         # `execute_wrapper` removes the last entry when its block ends.
         connection.execute_wrappers.insert(0, _guard_statement)
@@ -187,4 +197,4 @@ def _exit_atomic(block: Any, error_type: object, *details: object) -> None:
 
 _original_exit = transaction.Atomic.__exit__
 transaction.Atomic.__exit__ = _exit_atomic
-connection_created.connect(_guard_connection)
+connection_created.connect(_on_connect)

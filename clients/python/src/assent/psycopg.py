@@ -13,6 +13,7 @@ from psycopg.rows import tuple_row
 from psycopg_pool import AsyncConnectionPool, ConnectionPool, PoolTimeout, TooManyRequests
 
 from ._database import AsyncDatabase, BlockingDatabase, LocalTransaction, discard, no_connection
+from ._forks import require_own_pool
 from ._scope import Scope, current_scope
 from ._statements import Session, blocking_guard, ended_by_application, guard
 
@@ -36,6 +37,7 @@ class Psycopg[C: Connection[Any]](BlockingDatabase[C]):
         vars(pool).setdefault("getconn", getconn)
 
     async def begin(self, scope: Scope, cleanup: AsyncExitStack) -> LocalTransaction[C]:
+        require_own_pool(self._pool)
         try:
             connection = self._pool.getconn(min(scope.remaining, self._pool.timeout))
         except (PoolTimeout, TooManyRequests) as error:

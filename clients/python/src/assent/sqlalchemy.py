@@ -1,6 +1,7 @@
 """Branches in a SQLAlchemy session.
 
-Importing this module adds listeners to all engines and sessions. They change nothing outside a distributed transaction.
+Importing this module adds listeners to all engines and sessions. Outside a distributed transaction, they only replace
+the psycopg connections that a worker has inherited through a fork.
 """
 
 import functools
@@ -10,7 +11,7 @@ from contextlib import AsyncExitStack, suppress
 from typing import Any
 from weakref import WeakKeyDictionary, WeakSet
 
-from sqlalchemy import Connection, Engine, event, exc
+from sqlalchemy import Connection, Engine, Pool, event, exc
 from sqlalchemy.ext.asyncio import AsyncSession, async_sessionmaker
 from sqlalchemy.orm import Session, scoped_session, sessionmaker
 from sqlalchemy.orm.attributes import instance_state
@@ -18,6 +19,7 @@ from sqlalchemy.orm.attributes import instance_state
 from . import _statements
 from ._database import AsyncDatabase, BlockingDatabase, LocalTransaction, discard, no_connection, require_postgresql
 from ._errors import UsageError
+from ._forks import is_inherited, record_process
 from ._orm_changes import branch_sessions, has_changes, watch_changes
 from ._runtime import run_blocking
 from ._scope import Scope, current_scope
@@ -247,6 +249,15 @@ def _guard_statement(method: str, cursor: object, sql: str, *arguments: Any) -> 
     return True
 
 
+def _replace_inherited(connection: object, record: Any, proxy: Any) -> None:
+    if type(connection).__module__.startswith("psycopg") and is_inherited(record.info):
+        # Closing the connection would also end it for the parent process.
+        record.dbapi_connection = proxy.dbapi_connection = None
+        raise exc.DisconnectionError("The connection belongs to the parent process.")
+
+
+event.listen(Pool, "connect", lambda _, record: record_process(record.info))
+event.listen(Pool, "checkout", _replace_inherited)
 for _method in ("do_execute", "do_execute_no_params", "do_executemany"):
     event.listen(Engine, _method, functools.partial(_guard_statement, _method))
 watch_changes()
