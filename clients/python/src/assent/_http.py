@@ -1,8 +1,9 @@
 """Business calls: propagates the transaction, and collects the branches that the responses report."""
 
 import functools
-from collections.abc import Callable, Iterator
+from collections.abc import AsyncIterator, Callable, Iterator
 from contextlib import contextmanager
+from typing import Any
 
 import httpx
 
@@ -30,6 +31,34 @@ class AsyncPropagatingTransport(httpx.AsyncBaseTransport):
     async def handle_async_request(self, request: httpx.Request) -> httpx.Response:
         with _call(self._scope, request) as record:
             return record(await self._transport.handle_async_request(request))
+
+
+class _Body(httpx.SyncByteStream, httpx.AsyncByteStream):
+    """Stops a response body that continues after the deadline. The timeouts of httpx limit only each single read."""
+
+    def __init__(self, scope: Scope, stream: Any) -> None:
+        self._scope = scope
+        self._stream = stream
+
+    def __iter__(self) -> Iterator[bytes]:
+        for chunk in self._stream:
+            self._check()
+            yield chunk
+
+    async def __aiter__(self) -> AsyncIterator[bytes]:
+        async for chunk in self._stream:
+            self._check()
+            yield chunk
+
+    def close(self) -> None:
+        self._stream.close()
+
+    async def aclose(self) -> None:
+        await self._stream.aclose()
+
+    def _check(self) -> None:
+        if not self._scope.ended:
+            self._scope.require_time()
 
 
 def _describe(request: httpx.Request) -> str:
@@ -85,6 +114,7 @@ def _record(
                 "Make the route a branch and let gateways pass the Assent headers. Use another HTTP client for a "
                 "service that does not take part."
             )
+    response.stream = _Body(scope, response.stream)
     return response
 
 

@@ -119,6 +119,14 @@ class _Transaction[S](LocalTransaction[S]):
         _owners[self._connection] = self._scope
         event.listen(self._connection, "commit", self._on_commit)
         event.listen(self._connection, "rollback", self._on_rollback)
+        self._scope.checks[self] = self._check_connection
+
+    def _check_connection(self) -> None:
+        if self._connection.invalidated:
+            self._scope.abort(
+                "The branch lost its connection, and with it all of its work. SQLAlchemy closes a connection whose "
+                "statement is canceled. To continue after a timeout, use `statement_timeout` in a savepoint."
+            )
 
     def _on_commit(self, connection: Connection) -> None:
         error = ended_by_application(self._scope)
