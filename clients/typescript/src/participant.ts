@@ -11,6 +11,9 @@ import { isDeadlock, type Service, type Work } from "./service.js";
 const ENLIST_TIMEOUT = 5000;
 const MAX_HEADER = 6 * 1024;
 
+/** The responses whose latest attempt at a branch has thrown. */
+const failed = new WeakSet<ServerResponse>();
+
 /** Runs the callback of a business call, enlists and prepares its branches, and reports them in the response. */
 export async function participate<Db, T>(
     service: Service<Db>,
@@ -22,6 +25,36 @@ export async function participate<Db, T>(
     service.requireOutside("A branch cannot start inside another. Pass the current db instead.");
     rejectUnknown(options, ["isolation"]);
     const scope = scopeOf(headers, service.participant?.id);
+    // The status that the previous attempt left would roll this one back.
+    if (failed.delete(response) && response.statusCode === 500) response.statusCode = 200;
+    try {
+        return await runBranch(service, scope, response, work, options);
+    } catch (error) {
+        forbidSuccess(response);
+        throw error;
+    }
+}
+
+/** Keeps an error handler from reporting lost work as a success, after which the caller could commit the rest. */
+function forbidSuccess(response: ServerResponse): void {
+    failed.add(response);
+    if (!response.headersSent && response.statusCode < 400) response.statusCode = 500;
+    replace(
+        response,
+        "writeHead",
+        (writeHead) =>
+            (status, ...rest) =>
+                writeHead.call(response, failed.has(response) && Number(status) < 300 ? 500 : status, ...rest),
+    );
+}
+
+async function runBranch<Db, T>(
+    service: Service<Db>,
+    scope: Scope,
+    response: ServerResponse,
+    work: Work<Db, T>,
+    options: BranchOptions,
+): Promise<T> {
     // A rejection up to here must not abort, because this can be a duplicate of a call that succeeded.
     const local = await service.enter(scope, options.isolation);
     const report = new Report(service, scope, response);
@@ -48,7 +81,6 @@ export async function participate<Db, T>(
         scope.onLateWork = (message) => void report.fail(message);
         return result;
     } catch (error) {
-        if (!response.headersSent && response.statusCode < 400) response.statusCode = 500;
         await local?.rollBack();
         await report.fail(messageOf(error));
         throw error;

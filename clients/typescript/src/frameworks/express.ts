@@ -5,6 +5,7 @@ import { replace } from "../intercept.js";
 import type { BranchOptions } from "../options.js";
 import type { Transaction } from "../service.js";
 import { markHeaders, problem, PROBLEM_JSON } from "./failure.js";
+import { HeldResponse } from "./held-response.js";
 
 /**
  * Makes an Express route a branch of the caller's transaction.
@@ -19,9 +20,9 @@ export function branch<Db, Params = Record<string, string>>(
 ): RequestHandler<Params> {
     async function serve(request: Request<Params>, response: Response): Promise<void> {
         const resetHeaders = markHeaders(response);
-        let held: unknown[] | undefined;
+        const held = new HeldResponse<unknown[]>(response, (name, value) => response.setHeader(name, value));
         const end = replace(response, "end", () => (...args) => {
-            held ??= args;
+            held.hold(args);
             return response;
         });
         try {
@@ -32,13 +33,14 @@ export function branch<Db, Params = Record<string, string>>(
                     async (tx) => {
                         const result = await handler(request, tx.db, { ...tx, response });
                         if (result instanceof Error) throw result;
-                        if (!held && !response.headersSent && result !== undefined && result !== response)
+                        if (!held.body && !response.headersSent && result !== undefined && result !== response)
                             response.json(result);
+                        held.keepErrorStatus();
                     },
                     options,
                 )
                 .finally(() => Reflect.set(response, "end", end));
-            end.apply(response, held ?? []);
+            end.apply(response, held.body ?? []);
         } catch (error) {
             if (response.headersSent) throw error;
             resetHeaders();

@@ -7,7 +7,7 @@ export function problem({ status, code, message }: BranchRejectedError): string 
     return JSON.stringify({ type: `urn:assent:problem:${code}`, title: code, status, detail: message });
 }
 
-interface HeaderStore {
+export interface HeaderStore {
     getHeaders(): Record<string, OutgoingHttpHeader | undefined>;
     removeHeader(name: string): unknown;
 }

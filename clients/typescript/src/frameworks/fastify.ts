@@ -4,6 +4,7 @@ import { BranchRejectedError } from "../errors.js";
 import type { BranchOptions } from "../options.js";
 import type { Transaction } from "../service.js";
 import { markHeaders, problem, PROBLEM_JSON } from "./failure.js";
+import { HeldResponse } from "./held-response.js";
 
 /**
  * Makes a Fastify route a branch of the caller's transaction.
@@ -18,13 +19,18 @@ export function branch<Db, Route extends RouteGenericInterface = RouteGenericInt
 ): (request: FastifyRequest<Route>, reply: FastifyReply) => Promise<void> {
     return async (request, reply) => {
         const resetHeaders = markHeaders(reply);
-        let held: { payload: unknown } | undefined;
+        const held = new HeldResponse<{ payload: unknown }>(reply, (name, value) => reply.header(name, value));
+        let failure: Error | undefined;
+        const hold = (payload: unknown) => {
+            if (payload instanceof Error) failure ??= payload;
+            else held.hold({ payload });
+        };
         // A reply is a thenable that waits for the response, so `return reply.send()` would wait for itself.
         const holding: FastifyReply = new Proxy(reply, {
             get(target, name): unknown {
                 if (name !== "send") return name === "then" ? undefined : Reflect.get(target, name);
                 return (payload: unknown) => {
-                    held ??= { payload };
+                    hold(payload);
                     return holding;
                 };
             },
@@ -35,8 +41,8 @@ export function branch<Db, Route extends RouteGenericInterface = RouteGenericInt
                 reply.raw,
                 async (tx) => {
                     const result = await handler(request, tx.db, { ...tx, reply: holding });
-                    held ??= { payload: result === holding ? undefined : result };
-                    if (held.payload instanceof Error) throw held.payload;
+                    hold(result === holding ? undefined : result);
+                    if (failure) throw failure;
                 },
                 options,
             );
@@ -51,6 +57,6 @@ export function branch<Db, Route extends RouteGenericInterface = RouteGenericInt
             if (!(error instanceof BranchRejectedError)) throw error;
             return reply.code(error.status).type(PROBLEM_JSON).send(problem(error));
         }
-        return reply.send(held?.payload);
+        return reply.send(held.body?.payload);
     };
 }

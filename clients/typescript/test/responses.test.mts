@@ -1,0 +1,111 @@
+import assert from "node:assert/strict";
+import { after, describe, it } from "node:test";
+import { Assent } from "@assent/client";
+import { branch as expressBranch } from "@assent/client/express";
+import { branch as fastifyBranch } from "@assent/client/fastify";
+import { postgres } from "@assent/client/pg";
+import express, { type ErrorRequestHandler } from "express";
+import createFastify from "fastify";
+import pg from "pg";
+import { coordinator, ignore, insert, POST, serve, Site } from "./support.mjs";
+
+const site = await Site.open("BETA");
+const pool = new pg.Pool({ connectionString: site.url });
+const assent = site.assent(postgres(pool));
+const initiator = new Assent({ coordinators: coordinator });
+
+/** The body of the routes below, which each test sets. */
+let handler: (send: (status: number, body: object) => unknown) => unknown;
+
+const hideError: ErrorRequestHandler = (error, _, response, next) =>
+    response.headersSent ? next(error) : void response.status(200).json({ failed: true });
+const server = await serve(
+    express()
+        .all(
+            "/",
+            expressBranch(assent, async (_, db, { id, response }) => {
+                await db.query(insert(id));
+                return handler((status, body) => response.status(status).json(body));
+            }),
+        )
+        .use(hideError),
+);
+
+const fastify = createFastify({ forceCloseConnections: true });
+fastify.setErrorHandler((_error, _request, reply) => reply.code(200).send({ failed: true }));
+fastify.all(
+    "/",
+    fastifyBranch(assent, async (_, db, { id, reply }) => {
+        await db.query(insert(id));
+        return handler((status, body) => reply.code(status).send(body));
+    }),
+);
+const fastifyUrl = await fastify.listen({ port: 0, host: "127.0.0.1" });
+after(() => Promise.all([server.close(), fastify.close(), pool.end(), site.close()]));
+
+/** Makes an optional call, so that the called service alone decides whether its work commits. */
+function call(url: string) {
+    return initiator.transaction({ timeout: "10s" }, async (tx) => {
+        const response = await tx.fetch(url, { ...POST, optional: true });
+        return { id: tx.id, received: [response.status, await response.json()] };
+    });
+}
+
+for (const [name, url] of [
+    ["Express", server.url],
+    ["Fastify", fastifyUrl],
+] as const) {
+    describe(name, { timeout: 120_000 }, () => {
+        for (const [first, second, sent] of [
+            [400, 201, 400],
+            [201, 400, 400],
+            [409, 500, 409],
+            [201, 200, 201],
+        ] as const) {
+            it(`sends ${sent} and ${sent < 400 ? "commits" : "rolls back"} after responses ${first} and ${second}`, async () => {
+                handler = (send) => {
+                    send(first, { status: first });
+                    send(second, { status: second, padding: "of another length" });
+                };
+                const { id, received } = await call(url);
+                assert.deepEqual(received, [
+                    sent,
+                    sent === first ? { status: first } : { status: second, padding: "of another length" },
+                ]);
+                await (sent < 400 ? site.assertPresent(id) : site.assertAbsent(id));
+            });
+        }
+
+        it("rolls back if the handler returns an error after a successful response", async () => {
+            handler = (send) => {
+                send(200, {});
+                return new Error("Declined");
+            };
+            await site.assertAbsent((await call(url)).id);
+        });
+
+        it("aborts if an error handler gives a failed branch the status 200", async () => {
+            handler = () => Promise.reject(new Error("Declined"));
+            for (const method of ["GET", "POST"]) {
+                await assert.rejects(
+                    initiator.transaction((tx) => tx.fetch(url, { method })),
+                    /responded with 500/,
+                );
+            }
+        });
+    });
+}
+
+it("commits if a second attempt at a branch succeeds in the same request", async (t) => {
+    const retrying = await serve((request, response) => {
+        void (async () => {
+            await assent.branch(request, response, () => Promise.reject(new Error("Conflict"))).catch(ignore);
+            await assent.branch(request, response, (tx) => tx.db.query(insert(tx.id)));
+            response.end("{}");
+        })();
+    });
+    t.after(retrying.close);
+    const { id, received } = await call(retrying.url);
+    assert.deepEqual(received, [200, {}]);
+    await site.assertPresent(id);
+});
