@@ -1,4 +1,5 @@
 import { begin, rejectHeuristics } from "./begin.js";
+import { context } from "./context.js";
 import { refusal } from "./coordinators.js";
 import { Deadline } from "./deadline.js";
 import { BranchRejectedError, HeuristicOutcomeError, OutcomeUnknownError, TransactionAbortedError } from "./errors.js";
@@ -15,7 +16,11 @@ export async function initiate<Db, T>(
     options: TransactionOptions,
     work: Work<Db, T>,
 ): Promise<T> {
-    service.requireOutside("A nested transaction would commit separately. Pass the current tx instead.");
+    context
+        .getStore()
+        ?.reject(
+            "A nested transaction would commit separately. Pass the current tx instead, or reach another database with tx.fetch.",
+        );
     rejectUnknown(options, [
         "timeout",
         "commitTimeout",

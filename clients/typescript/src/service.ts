@@ -1,6 +1,6 @@
-import { AsyncLocalStorage } from "node:async_hooks";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { call, type CallInit } from "./calls.js";
+import { context, within } from "./context.js";
 import { Coordinators, refusal, type Reply } from "./coordinators.js";
 import { Deadline } from "./deadline.js";
 import { messageOf, TransactionAbortedError, UsageError, warn } from "./errors.js";
@@ -26,7 +26,6 @@ export class Service<Db> {
     readonly coordinators: Coordinators;
     readonly name: string | undefined;
     readonly participant: Participant<Db> | undefined;
-    private readonly current = new AsyncLocalStorage<Scope | undefined>();
 
     constructor(options: AssentOptions<Db>) {
         rejectUnknown(options, ["coordinators", "participant", "database", "name", "secret"]);
@@ -40,16 +39,10 @@ export class Service<Db> {
         );
     }
 
+    /** Throws inside a transaction of this service. */
     requireOutside(message: string): void {
-        const scope = this.current.getStore();
-        // A callback that is still running after an abort must not commit anything either.
-        if (scope && (scope.state === "running" || scope.busy))
-            throw scope.misuse(`${message} For independent work, use assent.outside().`);
-    }
-
-    within<T>(scope: Scope | undefined, work: () => T | PromiseLike<T>): Promise<T> {
-        // Query builders start when they are awaited, which must also happen in the context.
-        return this.current.run(scope, async () => await work());
+        const current = context.getStore();
+        if (current?.owner === this) current.reject(message);
     }
 
     async enter(scope: Scope, isolation: string | undefined): Promise<LocalBranch<Db> | undefined> {
@@ -62,8 +55,13 @@ export class Service<Db> {
     async run<T>(scope: Scope, local: LocalBranch<Db> | undefined, work: Work<Db, T>): Promise<T> {
         const db = (await scope.inTime(local?.open())) as Db;
         scope.state = "running";
+        const reject = (message: string) => {
+            // A callback that is still running after an abort must not commit anything either.
+            if (scope.state === "running" || scope.busy)
+                throw scope.misuse(`${message} For independent work, use assent.outside().`);
+        };
         const result = await scope.inTime(
-            this.within(scope, async () => {
+            within({ owner: this, reject }, async () => {
                 scope.busy = true;
                 try {
                     const value = await work({

@@ -1,0 +1,21 @@
+import { AsyncLocalStorage } from "node:async_hooks";
+
+/** The transaction whose callback is running. Other versions of this package also read it, so its shape is fixed. */
+export interface Context {
+    /** The service that runs the callback. */
+    readonly owner: object;
+    /** Forbids the commit and throws, unless the callback has ended. */
+    reject(message: string): void;
+}
+
+const KEY = Symbol.for("@assent/client.context");
+const shared = globalThis as { [KEY]?: AsyncLocalStorage<Context | undefined> };
+
+/** One storage serves the whole process, because a bundler or a package manager can load this package twice. */
+export const context = (shared[KEY] ??= new AsyncLocalStorage());
+
+/** Runs `work` in a context, or outside any. */
+export function within<T>(current: Context | undefined, work: () => T | PromiseLike<T>): Promise<T> {
+    // Query builders start when they are awaited, which must also happen in the context.
+    return context.run(current, async () => await work());
+}
