@@ -9,6 +9,9 @@ import { Scope } from "./scope.js";
 import type { Service, Work } from "./service.js";
 
 const FOREIGN_COMMIT = "Another client committed it, without all of this work.";
+const MISMATCH =
+    "A service joined the transaction, but no response reported its branch. Check whether a gateway drops the " +
+    "Assent-Branch header, repeats calls or times out, and make every call with tx.fetch.";
 
 /** Begins a transaction, runs the callback, and commits or aborts. */
 export async function initiate<Db, T>(
@@ -73,8 +76,11 @@ async function commit(service: Service<unknown>, scope: Scope, deadline: Deadlin
     });
     rejectHeuristics(id, reply);
     if (reply.status === 200 && reply.body.outcome === "COMMITTED") return;
-    if (reply.problem === "transaction-aborted")
-        throw new TransactionAbortedError(id, reply.body.reason ?? { code: "PRESUMED" });
+    if (reply.problem === "transaction-aborted") {
+        const reason = reply.body.reason ?? { code: "PRESUMED" };
+        if (reason.code === "BRANCH_MISMATCH") reason.message ||= MISMATCH;
+        throw new TransactionAbortedError(id, reason);
+    }
 
     // A refusal proves nothing about an earlier attempt, so only a confirmed abort counts.
     const cause = refusal("commit", reply);

@@ -109,3 +109,13 @@ it("commits if a second attempt at a branch succeeds in the same request", async
     assert.deepEqual(received, [200, {}]);
     await site.assertPresent(id);
 });
+
+it("names the cause if a gateway drops the Assent-Branch header of an optional call", async (t) => {
+    handler = () => ({});
+    const gateway = await serve((request, response) => {
+        const headers = { "assent-transaction": String(request.headers["assent-transaction"]) };
+        void fetch(server.url, { ...POST, headers }).then(async (reply) => response.end(await reply.text()));
+    });
+    t.after(gateway.close);
+    await assert.rejects(call(gateway.url), /BRANCH_MISMATCH.*gateway.*Assent-Branch/);
+});
