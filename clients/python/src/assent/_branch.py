@@ -13,6 +13,7 @@ from ._headers import Branch
 from ._scope import Context, Scope, context, using
 
 _FAILED_TRANSACTION = "25P02"
+_NOT_SUPPORTED = "0A000"
 _UNDEFINED_FUNCTION = "42883"
 _INSUFFICIENT_PRIVILEGE = "42501"
 _ROLE = "pg_catalog.quote_ident(pg_catalog.current_setting('role'))"
@@ -116,7 +117,16 @@ class LocalBranch[D]:
             await enlist()
         await self._restore_role()
         name = await self._local.query(f"SELECT {self._schema}.assent_leave({self._arguments})")
-        await self._local.prepare(f"PREPARE TRANSACTION '{name}'")
+        try:
+            await self._local.prepare(f"PREPARE TRANSACTION '{name}'")
+        except Exception as error:
+            if sqlstate(error) != _NOT_SUPPORTED:
+                raise
+            raise scope.misuse(
+                f"PostgreSQL rejected the branch: {str(error).partition('\n')[0]}. A branch and its triggers cannot "
+                "use NOTIFY, LISTEN, temporary tables or WITH HOLD cursors. Use an outbox table, a WITH query or an "
+                "ordinary cursor instead."
+            ) from error
 
     async def _restore_role(self) -> None:
         """Returns to the pool's role, because the resolver can complete only a branch of that role."""
