@@ -15,6 +15,7 @@ _TEXT = re.compile(r"""\b[eE]'(?:[^'\\]|\\.|'')*'|'[^']*'|"[^"]*"|--[^\n]*|/\*.*
 _ENDS = re.compile(r"(commit|end|abort|prepare\s+transaction|rollback(?!(\s+\w+)?\s+to\b))\b")
 _CONTROLS = re.compile(r"(begin|start|commit|rollback|savepoint|release|set|reset|show|pragma)\b")
 _READ_ONLY_VIOLATION = "25006"
+_ACTIVE_TRANSACTION = "25001"
 
 
 @dataclass(frozen=True)
@@ -59,6 +60,13 @@ def write_outside_branch(scope: Scope) -> UsageError:
     )
 
 
+def isolation_fixed(scope: Scope) -> UsageError:
+    return scope.misuse(
+        "The isolation level cannot change after a branch has opened. Set it on the pool, engine or database alias "
+        "that the client uses. For a second level, create a second client."
+    )
+
+
 @asynccontextmanager
 async def guard(sql: str, owner: Scope | None, session: Session | None) -> AsyncIterator[None]:
     """Encloses a statement. `owner` is the scope whose branch has the connection.
@@ -75,7 +83,12 @@ async def guard(sql: str, owner: Scope | None, session: Session | None) -> Async
             raise owner.misuse("Independent work used the branch's connection. Use another session or database alias.")
         with owner.operation():
             owner.require_time()
-            yield
+            try:
+                yield
+            except Exception as error:
+                if sqlstate(error) == _ACTIVE_TRANSACTION and any("isolation" in text for text in statements):
+                    raise isolation_fixed(owner) from error
+                raise
             for statement in statements:
                 owner.savepoints.record_statement(statement)
     elif not scope or all(map(_CONTROLS.match, statements)):

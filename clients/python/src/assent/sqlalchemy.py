@@ -23,6 +23,7 @@ from ._forks import is_inherited, record_process
 from ._orm_changes import branch_sessions, has_changes, watch_changes
 from ._runtime import run_blocking
 from ._scope import Scope, current_scope
+from ._session_options import connection_with_options
 from ._statements import blocking_guard, ended_by_application, first_value
 
 __all__ = ["AsyncSQLAlchemy", "SQLAlchemy"]
@@ -117,6 +118,7 @@ class _Transaction[S](LocalTransaction[S]):
         _end_local_role(self._connection)
         branch_sessions[session] = self._scope
         _owners[self._connection] = self._scope
+        vars(session)["connection"] = functools.partial(connection_with_options, session, self._connection, self._scope)
         event.listen(self._connection, "commit", self._on_commit)
         event.listen(self._connection, "rollback", self._on_rollback)
         self._scope.checks[self] = self._check_connection
@@ -180,6 +182,7 @@ class _Transaction[S](LocalTransaction[S]):
     def _close(self, session: Session) -> None:
         self._closing = True
         branch_sessions.pop(session, None)
+        vars(session).pop("connection", None)
         if not self._shared:
             session.close()
         elif not self._prepared:
