@@ -10,6 +10,7 @@ import httpx
 from ._branch import LocalBranch, Participant
 from ._coordinators import Coordinators, Secret, base_url
 from ._database import AsyncDatabase, BlockingDatabase, Database
+from ._deferred import block, track_methods, watch_coroutines
 from ._errors import UsageError
 from ._headers import PARTICIPANT_ID
 from ._http import AsyncPropagatingTransport, PropagatingTransport
@@ -126,7 +127,7 @@ class Assent[D](Client[D, httpx.Client]):
         self._runtime = BlockingRuntime(transport)
         super().__init__(coordinators, database, self._runtime, options)
 
-    @contextmanager
+    @block
     def transaction(self, **options: Unpack[TransactionOptions]) -> Iterator[Transaction[D, httpx.Client]]:
         """Runs the block in a new transaction. It ends without an exception only if the transaction has committed."""
         initiation = Initiation(self.coordinators, self._participant)
@@ -192,4 +193,8 @@ class AsyncAssent[D](Client[D, httpx.AsyncClient]):
         await self._runtime.close()
 
     def _http_client(self, scope: Scope) -> httpx.AsyncClient:
-        return httpx.AsyncClient(transport=AsyncPropagatingTransport(scope, self._runtime.transport()), timeout=None)
+        transport = AsyncPropagatingTransport(scope, self._runtime.transport())
+        return track_methods(httpx.AsyncClient(transport=transport, timeout=None))
+
+
+watch_coroutines()

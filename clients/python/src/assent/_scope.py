@@ -8,6 +8,9 @@ from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager
 from contextvars import ContextVar
 from dataclasses import dataclass
+from types import CoroutineType
+from typing import Any
+from weakref import WeakSet
 
 from ._errors import TransactionAbortedError, UsageError
 from ._headers import Branch
@@ -31,6 +34,7 @@ class Scope:
         self.lock = threading.RLock()
         # Each check runs when the handler returns and when the scope ends. The key is the object that it examines.
         self.checks: dict[object, Callable[[], None]] = {}
+        self.coroutines: WeakSet[CoroutineType[Any, Any, Any]] = WeakSet()
         self._deadline = time.monotonic() + timeout
         self._operations = 0
 
@@ -45,6 +49,9 @@ class Scope:
 
     def misuse(self, message: str) -> UsageError:
         return self.fail(UsageError(message))
+
+    def never_awaited(self, coroutine: "CoroutineType[Any, Any, Any]") -> None:
+        self.misuse(f"{coroutine.__qualname__}() was never awaited, so it did not run. Add `await`.")
 
     def abort(self, message: str, reason: str = "INITIATOR") -> TransactionAbortedError:
         return self.fail(TransactionAbortedError(self.id, message, reason))
@@ -122,13 +129,17 @@ def independent() -> AbstractContextManager[None]:
 
 
 def check_tasks(scope: Scope) -> None:
-    """Fails the scope if a task that the current block or handler created has not finished."""
+    """Fails the scope if the current block or handler has left a task running or a call unstarted."""
     own = context.get()
+    unstarted = {call for call in scope.coroutines if inspect.getcoroutinestate(call) == inspect.CORO_CREATED}
     for task in asyncio.all_tasks() - {asyncio.current_task()}:
         # The event loop closes abandoned generators in tasks that have no coroutine.
         coroutine = task.get_coro()
+        unstarted -= {coroutine}
         if task.get_context().get(context) is own and inspect.iscoroutine(coroutine) and not task.cancelling():
             scope.misuse(
                 f"The task {coroutine.__qualname__} was still running at the end of the transaction. "
                 "Await it, or create it in `with independent():` if it is unrelated."
             )
+    for call in unstarted:
+        scope.never_awaited(call)

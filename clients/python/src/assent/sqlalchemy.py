@@ -18,6 +18,7 @@ from sqlalchemy.orm.attributes import instance_state
 
 from . import _statements
 from ._database import AsyncDatabase, BlockingDatabase, LocalTransaction, discard, no_connection, require_postgresql
+from ._deferred import track_methods
 from ._errors import UsageError
 from ._forks import is_inherited, record_process
 from ._orm_changes import branch_sessions, has_changes, watch_changes
@@ -74,7 +75,7 @@ class AsyncSQLAlchemy[S: AsyncSession](AsyncDatabase[S]):
         self._sessions = sessions
 
     async def begin(self, scope: Scope, cleanup: AsyncExitStack) -> LocalTransaction[S]:
-        session = self._sessions(close_resets_only=False)
+        session = track_methods(self._sessions(close_resets_only=False))
         return await _Transaction(session, session.run_sync, scope, shared=False).begin(cleanup)
 
 
