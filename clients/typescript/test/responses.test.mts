@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { after, describe, it } from "node:test";
-import { Assent } from "@assent/client";
+import { gzipSync } from "node:zlib";
+import { Assent, type Transaction } from "@assent/client";
 import { branch as expressBranch } from "@assent/client/express";
 import { branch as fastifyBranch } from "@assent/client/fastify";
 import { postgres } from "@assent/client/pg";
@@ -15,7 +16,7 @@ const assent = site.assent(postgres(pool));
 const initiator = new Assent({ coordinators: coordinator });
 
 /** The body of the routes below, which each test sets. */
-let handler: (send: (status: number, body: object) => unknown) => unknown;
+let handler: (send: (status: number, body: object) => unknown, tx: Transaction<unknown>) => unknown;
 
 const hideError: ErrorRequestHandler = (error, _, response, next) =>
     response.headersSent ? next(error) : void response.status(200).json({ failed: true });
@@ -23,9 +24,9 @@ const server = await serve(
     express()
         .all(
             "/",
-            expressBranch(assent, async (_, db, { id, response }) => {
-                await db.query(insert(id));
-                return handler((status, body) => response.status(status).json(body));
+            expressBranch(assent, async (_, db, tx) => {
+                await db.query(insert(tx.id));
+                return handler((status, body) => tx.response.status(status).json(body), tx);
             }),
         )
         .use(hideError),
@@ -35,13 +36,25 @@ const fastify = createFastify({ forceCloseConnections: true });
 fastify.setErrorHandler((_error, _request, reply) => reply.code(200).send({ failed: true }));
 fastify.all(
     "/",
-    fastifyBranch(assent, async (_, db, { id, reply }) => {
-        await db.query(insert(id));
-        return handler((status, body) => reply.code(status).send(body));
+    fastifyBranch(assent, async (_, db, tx) => {
+        await db.query(insert(tx.id));
+        return handler((status, body) => tx.reply.code(status).send(body), tx);
     }),
 );
 const fastifyUrl = await fastify.listen({ port: 0, host: "127.0.0.1" });
 after(() => Promise.all([server.close(), fastify.close(), pool.end(), site.close()]));
+
+const other = await Site.open("ALPHA");
+const otherPool = new pg.Pool({ connectionString: other.url });
+const downstream = await serve(
+    express().use(
+        expressBranch(other.assent(postgres(otherPool)), async (_, db, { id, response }) => {
+            await db.query(insert(id));
+            response.type("json").set("content-encoding", "gzip").send(gzipSync('{"forwarded":true}'));
+        }),
+    ),
+);
+after(() => Promise.all([downstream.close(), otherPool.end(), other.close()]));
 
 /** Makes an optional call, so that the called service alone decides whether its work commits. */
 function call(url: string) {
@@ -82,6 +95,23 @@ for (const [name, url] of [
                 return new Error("Declined");
             };
             await site.assertAbsent((await call(url)).id);
+        });
+
+        for (const status of [201, 409]) {
+            it(`${status < 400 ? "commits" : "rolls back"} if the handler returns a Response with ${status}`, async () => {
+                handler = () => Response.json({ status }, { status });
+                const { id, received } = await call(url);
+                assert.deepEqual(received, [status, { status }]);
+                await (status < 400 ? site.assertPresent(id) : site.assertAbsent(id));
+            });
+        }
+
+        it("commits both branches if the handler returns the response of a called service", async () => {
+            handler = (_, tx) => tx.fetch(downstream.url, POST);
+            const { id, received } = await call(url);
+            assert.deepEqual(received, [200, { forwarded: true }]);
+            await site.assertPresent(id);
+            await other.assertPresent(id);
         });
 
         it("aborts if an error handler gives a failed branch the status 200", async () => {

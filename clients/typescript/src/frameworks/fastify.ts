@@ -5,6 +5,7 @@ import type { BranchOptions } from "../options.js";
 import type { Transaction } from "../service.js";
 import { markHeaders, problem, PROBLEM_JSON } from "./failure.js";
 import { HeldResponse } from "./held-response.js";
+import { unpack } from "./web-response.js";
 
 /**
  * Makes a Fastify route a branch of the caller's transaction.
@@ -41,7 +42,8 @@ export function branch<Db, Route extends RouteGenericInterface = RouteGenericInt
                 reply.raw,
                 async (tx) => {
                     const result = await handler(request, tx.db, { ...tx, reply: holding });
-                    hold(result === holding ? undefined : result);
+                    if (result instanceof Response) hold(await unpack(result, reply));
+                    else hold(result === holding ? undefined : result);
                     if (failure) throw failure;
                 },
                 options,
