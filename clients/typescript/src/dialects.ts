@@ -1,5 +1,6 @@
 import type { Isolation } from "./database.js";
-import { BranchRejectedError, messageOf, UsageError } from "./errors.js";
+import { describeIncompleteRollback, findIrreversibleWrite } from "./engines.js";
+import { BranchRejectedError, messageOf, UsageError, warn } from "./errors.js";
 
 /** The statements of one branch. Both IDs have been validated, so they are safe in SQL text. */
 export interface Dialect {
@@ -10,7 +11,7 @@ export interface Dialect {
     rollBack(): Promise<unknown>;
 }
 
-type Query = (sql: string) => Promise<unknown[]>;
+export type Query = (sql: string) => Promise<unknown[]>;
 
 export function postgresDialect(query: Query, transaction: string, participant: string): Dialect {
     const ids = `'${transaction}', '${participant}'`;
@@ -50,8 +51,18 @@ export function mysqlDialect(query: Query, transaction: string, participant: str
             if (isolation) await run(`SET TRANSACTION ISOLATION LEVEL ${isolation}`);
             await run(`XA START ${xid}`, `CALL assent_enter(${ids}, ${millis})`);
         },
-        prepare: () => run(`CALL assent_leave(${ids})`, `XA END ${xid}`, `XA PREPARE ${xid}`),
-        rollBack: () => run(`XA END ${xid}`, `XA ROLLBACK ${xid}`, "CALL assent_reset()"),
+        async prepare() {
+            await run(`CALL assent_leave(${ids})`);
+            const write = await findIrreversibleWrite(query);
+            if (write) throw new UsageError(write);
+            await run(`XA END ${xid}`, `XA PREPARE ${xid}`);
+        },
+        async rollBack() {
+            await run(`XA END ${xid}`, `XA ROLLBACK ${xid}`);
+            const write = await describeIncompleteRollback(query);
+            if (write) warn(`Transaction ${transaction}: ${write}`);
+            await run("CALL assent_reset()");
+        },
     };
 }
 

@@ -2,7 +2,7 @@ import { Connection } from "./connection.js";
 import { type Database, ISOLATION_LEVELS } from "./database.js";
 import { Deadline } from "./deadline.js";
 import { type Dialect, entryFailure, mysqlDialect, postgresDialect } from "./dialects.js";
-import { messageOf, TransactionAbortedError } from "./errors.js";
+import { messageOf, TransactionAbortedError, UsageError } from "./errors.js";
 import { Guard } from "./guard.js";
 import { MAX_TIMEOUT, oneOf } from "./options.js";
 import { explainPrepareRefusal } from "./refusals.js";
@@ -86,6 +86,7 @@ export class LocalBranch<Db> {
         } catch (error) {
             await this.connection.release(true);
             if (error instanceof TransactionAbortedError) throw error;
+            if (error instanceof UsageError) throw this.scope.fail(error);
             explainPrepareRefusal(error);
             const caught = (error as { code?: string }).code === "25P02";
             const cause = caught ? (this.guard.lastError ?? error) : error;
