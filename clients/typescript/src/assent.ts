@@ -1,5 +1,5 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { within } from "./context.js";
+import { outside } from "./context.js";
 import { UsageError } from "./errors.js";
 import { initiate } from "./initiator.js";
 import type { AssentOptions, BranchOptions, TransactionOptions } from "./options.js";
@@ -47,6 +47,6 @@ export class Assent<Db = undefined> {
 
     /** Runs `work` outside the current transaction. It can use the pool, and its writes commit regardless of the outcome. */
     outside<T>(work: () => T | PromiseLike<T>): Promise<T> {
-        return within(undefined, work);
+        return outside(work);
     }
 }

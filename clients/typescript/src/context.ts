@@ -1,11 +1,13 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 
-/** The transaction whose callback is running. Other versions of this package also read it, so its shape is fixed. */
+/** The transaction whose callback is running. Other versions of this package also read it, so no member may change. */
 export interface Context {
     /** The service that runs the callback. */
     readonly owner: object;
     /** Forbids the commit and throws, unless the callback has ended. */
     reject(message: string): void;
+    /** The calls of `outside` that have not ended. Other versions may omit it. */
+    readonly independent?: Set<object>;
 }
 
 const KEY = Symbol.for("@assent/client.context");
@@ -18,4 +20,12 @@ export const context = (shared[KEY] ??= new AsyncLocalStorage());
 export function within<T>(current: Context | undefined, work: () => T | PromiseLike<T>): Promise<T> {
     // Query builders start when they are awaited, which must also happen in the context.
     return context.run(current, async () => await work());
+}
+
+/** Runs `work` outside the current context, and records it there until it ends. */
+export function outside<T>(work: () => T | PromiseLike<T>): Promise<T> {
+    const independent = context.getStore()?.independent;
+    const result = within(undefined, work);
+    independent?.add(result);
+    return result.finally(() => independent?.delete(result));
 }

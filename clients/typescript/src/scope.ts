@@ -28,6 +28,8 @@ export class Scope {
     readonly calls: Call[] = [];
     /** The open cursors and streams of pg. */
     readonly cursors = new Set<object>();
+    /** The calls of `outside` that have not ended. */
+    readonly independent = new Set<object>();
     state: "opening" | "running" | "ended" = "opening";
     failure: Error | undefined;
     /** Whether the callback is executing, which it can continue to do after the deadline. */
@@ -91,13 +93,19 @@ export class Scope {
     }
 
     inTime<T>(work: T | PromiseLike<T>): Promise<T> {
-        return this.deadline.race(work, () => {
-            const hint = " A cursor or stream was open, which blocks other queries and the commit. Close it first.";
-            return this.abort(
-                "TIMEOUT",
-                `The work did not finish before the deadline.${this.cursors.size > 0 ? hint : ""}`,
-            );
-        });
+        return this.deadline.race(work, () =>
+            this.abort("TIMEOUT", `The work did not finish before the deadline.${this.likelyObstacle()}`),
+        );
+    }
+
+    private likelyObstacle(): string {
+        if (this.cursors.size > 0)
+            return " A cursor or stream was open, which blocks other queries and the commit. Close it first.";
+        if (this.independent.size === 0) return "";
+        return (
+            " Work in assent.outside() was still running. It may wait for a lock of this transaction, or for a " +
+            "connection of a full pool. Run it after the transaction, or give it a pool of its own."
+        );
     }
 }
 

@@ -20,6 +20,9 @@ export interface Transaction<Db> {
 export type Work<Db, T> = (tx: Transaction<Db>) => T | PromiseLike<T>;
 
 const ABORT_TIMEOUT = 5000;
+const INDEPENDENT_WORK =
+    "For independent work, use assent.outside(). " +
+    "If a shared queue started another request's job here, wrap each job in AsyncResource.bind() when you add it.";
 
 /** The configuration and the steps that an initiator and a participant share. */
 export class Service<Db> {
@@ -57,11 +60,10 @@ export class Service<Db> {
         scope.state = "running";
         const reject = (message: string) => {
             // A callback that is still running after an abort must not commit anything either.
-            if (scope.state === "running" || scope.busy)
-                throw scope.misuse(`${message} For independent work, use assent.outside().`);
+            if (scope.state === "running" || scope.busy) throw scope.misuse(`${message} ${INDEPENDENT_WORK}`);
         };
         const result = await scope.inTime(
-            within({ owner: this, reject }, async () => {
+            within({ owner: this, reject, independent: scope.independent }, async () => {
                 scope.busy = true;
                 try {
                     const value = await work({

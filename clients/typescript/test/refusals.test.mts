@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
+import { AsyncResource } from "node:async_hooks";
 import { randomUUID } from "node:crypto";
+import { EventEmitter } from "node:events";
 import { after, it } from "node:test";
 import { mysql } from "@assent/client/mysql2";
 import { postgres } from "@assent/client/pg";
@@ -66,3 +68,23 @@ it("names an open cursor if the transaction times out behind it", () =>
         }),
         { name: "TransactionAbortedError", message: /^Transaction \w+ aborted: TIMEOUT: .*cursor/ },
     ));
+
+it("names outside() if the transaction times out while it waits for the last connection", () =>
+    assert.rejects(
+        onPostgres.transaction({ timeout: "2s" }, () => onPostgres.outside(() => pgPool.query("SELECT 1"))),
+        { name: "TransactionAbortedError", message: /TIMEOUT: .*outside\(\).*pool/ },
+    ));
+
+it("names a remedy that works if a transaction starts another request's job", async () => {
+    const run = (job: () => Promise<unknown>) => {
+        let result: Promise<unknown> | undefined;
+        const queue = new EventEmitter().on("idle", () => void (result = job()));
+        return onMariaDb.transaction(async () => {
+            queue.emit("idle");
+            await result;
+        });
+    };
+    const job = () => mysqlPool.query("SELECT 1");
+    await assert.rejects(run(job), /AsyncResource\.bind/);
+    await run(AsyncResource.bind(job));
+});
