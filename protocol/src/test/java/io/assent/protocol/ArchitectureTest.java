@@ -126,6 +126,9 @@ class ArchitectureTest {
     @ArchTest
     static final ArchRule DEADLOCK_DETECTION_USES_NO_COMMIT_PROTOCOL = role("deadlock", ALONE);
 
+    @ArchTest
+    static final ArchRule SAGAS_USE_NO_COMMIT_PROTOCOL = role("saga", ALONE);
+
     private static ArchRule role(String simpleName, String because, String... others) {
         return HouseRules.arrow(
                 "io.assent.protocol." + simpleName + "..",

@@ -3,7 +3,9 @@ package io.assent.cli.backup;
 import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.HomeHorizons;
 import io.assent.protocol.state.Horizon;
+import io.assent.protocol.state.InMemoryRows;
 import io.assent.protocol.state.RetainedFacts;
+import io.assent.protocol.state.RowStore;
 import io.assent.protocol.state.SlotKey;
 import io.assent.protocol.state.SlotRange;
 import io.assent.protocol.state.TransactionStatus;
@@ -50,6 +52,11 @@ final class DiscardedFacts implements RetainedFacts {
 
     @Override
     public void forgetImported(HomeHorizons homes) {}
+
+    @Override
+    public RowStore rows() {
+        return new InMemoryRows();
+    }
 
     @Override
     public void clear() {}

@@ -186,6 +186,7 @@ final class AppendPipeline {
             case LogRecord.Holders r -> 64 + 80 * r.replicas().size();
             case LogRecord.Version r -> 64;
             case LogRecord.Settled r -> 64;
+            case LogRecord.RowsChanged r -> r.size();
             case LogRecord.OfCluster r -> MAX_BYTES;
         };
     }

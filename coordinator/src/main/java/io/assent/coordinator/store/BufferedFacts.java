@@ -5,6 +5,7 @@ import io.assent.protocol.state.HomeHorizons;
 import io.assent.protocol.state.Horizon;
 import io.assent.protocol.state.InMemoryFacts;
 import io.assent.protocol.state.RetainedFacts;
+import io.assent.protocol.state.RowStore;
 import io.assent.protocol.state.SlotKey;
 import io.assent.protocol.state.SlotRange;
 import io.assent.protocol.state.TransactionStatus;
@@ -35,6 +36,7 @@ public final class BufferedFacts implements RetainedFacts {
     private static final int KEY_BYTES = 300;
 
     private final RetainedFacts store;
+    private final BufferedRows rows;
 
     /** The current buffer, followed by the frozen one if there is one. Replaced as a whole. */
     private volatile List<Buffer> buffers = List.of(new Buffer());
@@ -65,6 +67,12 @@ public final class BufferedFacts implements RetainedFacts {
 
     public BufferedFacts(RetainedFacts store) {
         this.store = store;
+        this.rows = new BufferedRows(store.rows());
+    }
+
+    @Override
+    public RowStore rows() {
+        return rows;
     }
 
     @Override
@@ -173,14 +181,15 @@ public final class BufferedFacts implements RetainedFacts {
 
     /** Returns the estimated heap use of the current buffer. */
     public long currentBytes() {
-        return buffers.getFirst().bytes.get();
+        return buffers.getFirst().bytes.get() + rows.currentBytes();
     }
 
     /** Returns the estimated heap use of both buffers. */
     public long totalBytes() {
         List<Buffer> both = buffers;
         return both.getFirst().bytes.get()
-                + (both.size() > 1 ? both.getLast().bytes.get() : 0);
+                + (both.size() > 1 ? both.getLast().bytes.get() : 0)
+                + rows.totalBytes();
     }
 
     /** Starts a new buffer. No thread may write meanwhile, and the previous frozen buffer must have been flushed. */
@@ -192,6 +201,7 @@ public final class BufferedFacts implements RetainedFacts {
         Buffer next = new Buffer();
         next.facts.forgetImported(homes);
         buffers = List.of(next, frozen);
+        rows.freeze();
     }
 
     /** Copies the frozen buffer to the store, and only then drops it. Must be called by the thread that froze it. */
@@ -199,6 +209,7 @@ public final class BufferedFacts implements RetainedFacts {
         Assert.state(buffers.size() == 2, "No buffer is frozen");
         Buffer frozen = buffers.getLast();
         frozen.copyTo(store);
+        rows.flush();
         store.forgetImported(frozen.homesWhenFrozen);
         store.forget(frozen.frozenAt);
         buffers = List.of(buffers.getFirst());

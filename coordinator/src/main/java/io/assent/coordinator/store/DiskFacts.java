@@ -4,6 +4,7 @@ import io.assent.protocol.state.GroupState.KeyedBegin;
 import io.assent.protocol.state.HomeHorizons;
 import io.assent.protocol.state.Horizon;
 import io.assent.protocol.state.RetainedFacts;
+import io.assent.protocol.state.RowStore;
 import io.assent.protocol.state.SlotKey;
 import io.assent.protocol.state.SlotRange;
 import io.assent.protocol.state.TransactionStatus;
@@ -150,6 +151,11 @@ public final class DiskFacts implements RetainedFacts, AutoCloseable {
     @Override
     public void forgetImported(HomeHorizons next) {
         homes = next;
+    }
+
+    @Override
+    public RowStore rows() {
+        return new DiskRows(database);
     }
 
     @Override

@@ -23,6 +23,7 @@ import java.util.Arrays;
  *   <li>Row 0 holds the log index that the database reflects.
  *   <li>Rows that start with 1 hold outcomes, sorted by birth, so that expired ones form a range.
  *   <li>Rows that start with 2 hold idempotency keys, sorted by hash slot, so that a slot's keys form a range.
+ *   <li>Rows that start with 3 belong to {@link DiskRows}. That byte is the {@link #END} of the facts.
  * </ul>
  */
 final class FactRows {

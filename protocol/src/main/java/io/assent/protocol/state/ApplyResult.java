@@ -20,7 +20,10 @@ public sealed interface ApplyResult {
         ABORTED,
         /** The decision was delegated to the only member by this record or an earlier one. */
         ONE_PHASE,
-        /** The transaction is at or below the horizon, or belongs to another incarnation. Its outcome is unknown. */
+        /**
+         * The transaction is at or below the horizon, or belongs to another incarnation. Its outcome is unknown. For a
+         * change of rows: the guarded row has changed, possibly by an earlier copy of the same record.
+         */
         EXPIRED,
         /**
          * The transaction is not in the log, and no record for it can apply any more because its birth term has ended.

@@ -15,8 +15,11 @@ public final class ClusterVersion {
     /** Adds the catalog, with which nodes, replicas and slots can change while the cluster runs. */
     public static final int MEMBERSHIP = 2;
 
+    /** Adds the {@link RowStore}, which holds sagas. */
+    public static final int SAGAS = 3;
+
     /** The highest version that this build supports. */
-    public static final int LATEST = MEMBERSHIP;
+    public static final int LATEST = SAGAS;
 
     private ClusterVersion() {}
 

@@ -162,6 +162,11 @@ public class GroupState {
         return facts().key(key);
     }
 
+    /** Returns the group's rows, which callers may only read. */
+    public RowStore rows() {
+        return facts().rows();
+    }
+
     /** Returns the ids of all replicas that are known to have stored data for this group. */
     public SortedSet<String> holders() {
         return Collections.unmodifiableSortedSet(holders);
@@ -318,6 +323,7 @@ public class GroupState {
                 cluster = cluster.apply(r, group, slots(), facts());
                 yield Known.APPLIED;
             }
+            case LogRecord.RowsChanged r -> r.applyTo(rows()) ? Known.APPLIED : Known.EXPIRED;
             case LogRecord.OfTransaction r -> applyToTransaction(r, entryTerm);
         };
         advance(entryTerm);

@@ -34,7 +34,10 @@ public final class GroupStateCodec {
     private static final int FORMAT_WITHOUT_CLUSTER_STATE = 4;
 
     /** The format of cluster version 2, which adds the {@link ClusterState}. */
-    private static final int LATEST_FORMAT = 5;
+    private static final int FORMAT_WITHOUT_ROWS = 5;
+
+    /** The format of cluster version 3, which adds the rows. Like the facts, they are not in a checkpoint's state. */
+    private static final int LATEST_FORMAT = 6;
 
     private GroupStateCodec() {}
 
@@ -92,14 +95,20 @@ public final class GroupStateCodec {
             out.writeShort(state.version());
             RecordFields.writeHorizon(out, state.floor());
         }
-        if (format == LATEST_FORMAT) {
+        if (format >= FORMAT_WITHOUT_ROWS) {
             ClusterCodec.writeState(out, state.cluster());
+        }
+        if (format == LATEST_FORMAT) {
+            RowCodec.writeRows(out, facts.rows());
         }
     }
 
     private static int formatOf(GroupState state) {
+        if (state.version() >= ClusterVersion.SAGAS) {
+            return LATEST_FORMAT;
+        }
         if (state.version() > ClusterVersion.ORIGINAL) {
-            return state.version() == ClusterVersion.RETENTION ? FORMAT_WITHOUT_CLUSTER_STATE : LATEST_FORMAT;
+            return state.version() == ClusterVersion.RETENTION ? FORMAT_WITHOUT_CLUSTER_STATE : FORMAT_WITHOUT_ROWS;
         }
         return state.earlier().isEmpty() ? FORMAT_WITHOUT_EARLIER_INCARNATIONS : FORMAT_WITHOUT_VERSION;
     }
@@ -154,8 +163,11 @@ public final class GroupStateCodec {
         if (format >= FORMAT_WITHOUT_CLUSTER_STATE) {
             state.restoreFloor(RecordFields.readHorizon(in));
         }
-        if (format == LATEST_FORMAT) {
+        if (format >= FORMAT_WITHOUT_ROWS) {
             state.restoreCluster(ClusterCodec.readState(in));
+        }
+        if (format == LATEST_FORMAT) {
+            RowCodec.readRows(in, facts.rows());
         }
         state.restore(new Restored(founded, earlier, horizon, lastTerm, marks, open, acceptors, holders, version));
         return state;

@@ -20,6 +20,8 @@ public final class InMemoryFacts implements RetainedFacts {
     /** The keys in the order in which they expire, by the home group of their transactions. */
     private final Map<Integer, NavigableMap<TransactionId, String>> keysByHome = new TreeMap<>();
 
+    private final RowStore rows = new InMemoryRows();
+
     private Horizon horizon = Horizon.NONE;
     private HomeHorizons homes = HomeHorizons.NONE;
 
@@ -85,6 +87,11 @@ public final class InMemoryFacts implements RetainedFacts {
             }
         });
         return List.copyOf(first.values());
+    }
+
+    @Override
+    public RowStore rows() {
+        return rows;
     }
 
     @Override

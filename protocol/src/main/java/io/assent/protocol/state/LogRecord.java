@@ -7,7 +7,12 @@ import io.assent.protocol.Member;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.TransactionId;
+import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -213,4 +218,54 @@ public sealed interface LogRecord {
 
     /** Advances the horizons by which imported keys expire (E8). */
     record HomesAdvanced(HomeHorizons homes) implements OfCluster {}
+
+    /**
+     * Changes rows of the {@link RowStore} if one row still has the expected value. The record must change that value,
+     * so that a repeated or outdated record has no effect. Requires {@link ClusterVersion#SAGAS}.
+     *
+     * @param guard the key of the row that decides whether the record applies
+     * @param expected the bytes with which that row's value must start, or none if the row must not exist
+     * @param increments the amounts to add to rows that hold a count; a count of zero has no row
+     */
+    record RowsChanged(
+            Bytes guard,
+            Bytes expected,
+            SortedMap<Bytes, Bytes> puts,
+            List<Bytes> deletes,
+            SortedMap<Bytes, Long> increments)
+            implements LogRecord {
+
+        public RowsChanged {
+            puts = Collections.unmodifiableSortedMap(new TreeMap<>(puts));
+            deletes = List.copyOf(deletes);
+            increments = Collections.unmodifiableSortedMap(new TreeMap<>(increments));
+        }
+
+        /** Returns an upper bound on the encoded size in bytes. */
+        public int size() {
+            return Stream.of(List.of(guard, expected), puts.keySet(), puts.values(), deletes, increments.keySet())
+                    .flatMap(Collection::stream)
+                    .mapToInt(bytes -> bytes.length() + Integer.BYTES + Long.BYTES)
+                    .sum();
+        }
+
+        /** Makes the changes if the guard holds, and returns whether it did. */
+        boolean applyTo(RowStore rows) {
+            Bytes current = rows.get(guard);
+            boolean holds = expected.length() == 0 ? current == null : current != null && current.startsWith(expected);
+            if (holds) {
+                puts.forEach(rows::put);
+                deletes.forEach(rows::delete);
+                increments.forEach((key, amount) -> {
+                    long count = rows.count(key) + amount;
+                    if (count == 0) {
+                        rows.delete(key);
+                    } else {
+                        rows.put(key, Bytes.ofLong(count));
+                    }
+                });
+            }
+            return holds;
+        }
+    }
 }

@@ -70,6 +70,7 @@ public final class LogRecordCodec {
         switch (record) {
             case LogRecord.OfTransaction r -> writeOfTransaction(out, r);
             case LogRecord.OfCluster r -> ClusterCodec.write(out, r);
+            case LogRecord.RowsChanged r -> RowCodec.write(out, r);
             case LogRecord.Founded r -> writeFounded(out, r);
             case LogRecord.Forgotten r -> {
                 out.writeByte(11);
@@ -169,6 +170,7 @@ public final class LogRecordCodec {
             case 14 -> new LogRecord.Holders(RecordFields.readAll(in, DataInput::readUTF));
             case 15 -> new LogRecord.Version(ClusterVersion.requireSupported(in.readUnsignedShort()));
             case 16 -> new LogRecord.Settled(RecordFields.readHorizon(in));
+            case RowCodec.ROWS -> RowCodec.read(in);
             default -> ClusterCodec.read(kind, in);
         };
     }

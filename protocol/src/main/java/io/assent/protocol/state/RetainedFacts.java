@@ -39,6 +39,9 @@ public interface RetainedFacts {
      */
     List<SlotKey> keys(SlotRange slots, @Nullable String after, int limit);
 
+    /** Returns the rows that are stored with the facts. Neither the horizon nor {@link #clear} removes them. */
+    RowStore rows();
+
     /** Removes all facts and resets the horizons. */
     void clear();
 

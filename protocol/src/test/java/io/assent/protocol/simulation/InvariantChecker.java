@@ -145,6 +145,7 @@ final class InvariantChecker {
             case LogRecord.Holders r -> {}
             case LogRecord.Version r -> {}
             case LogRecord.OfCluster r -> {}
+            case LogRecord.RowsChanged r -> {}
             case LogRecord.Settled r -> settled(state);
             case LogRecord.Founded r -> {}
         }

@@ -48,6 +48,7 @@ final class TraceFormatter {
             case LogRecord.Holders r -> "HOLDERS";
             case LogRecord.Version r -> "VERSION";
             case LogRecord.OfCluster r -> r.toString();
+            case LogRecord.RowsChanged r -> "ROWS " + r.guard();
             case LogRecord.Settled r ->
                 "SETTLED up to " + r.floor().term() + "/"
                         + (r.floor().sequence() == Long.MAX_VALUE

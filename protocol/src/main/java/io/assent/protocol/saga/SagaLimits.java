@@ -1,0 +1,31 @@
+package io.assent.protocol.saga;
+
+/** The limits of one top-level saga together with its nested ones. They ensure that it fits into one log entry. */
+public final class SagaLimits {
+
+    /** The maximum number of participants. */
+    public static final int PARTICIPANTS = 128;
+
+    /** The maximum number of nested sagas. */
+    public static final int NESTED = 64;
+
+    /** The maximum number of levels below the top-level saga. */
+    public static final int DEPTH = 8;
+
+    /** The maximum length of all links and participant data together, which are ASCII. */
+    public static final int TOTAL_TEXT = 128 * 1024;
+
+    /** The maximum length of one link. */
+    public static final int LINK = 2_048;
+
+    /** The maximum length of the data of one participant. */
+    public static final int DATA = 4_096;
+
+    /** The maximum length of a saga's name. */
+    public static final int NAME = 256;
+
+    /** The maximum length of a stored error, and of an operator's name or reason. */
+    public static final int NOTE = 200;
+
+    private SagaLimits() {}
+}

@@ -1,0 +1,27 @@
+package io.assent.protocol.saga;
+
+/** The reason why an event had no effect. */
+public enum SagaRejection {
+    /** The state of the scope does not allow the request. */
+    WRONG_STATE,
+    /** The saga is {@linkplain Saga#isHeld held}. */
+    HELD,
+    /** Only a held saga allows the request. */
+    NOT_HELD,
+    /** The saga has no such participant. */
+    UNKNOWN_PARTICIPANT,
+    /** Another participant of the scope has the same identity. */
+    DUPLICATE_PARTICIPANT,
+    /** The participant has neither failed nor a callback that is due. */
+    NOTHING_TO_RESOLVE,
+    /** The failed participant is told to forget the saga, so it would report success to another request. */
+    FORGOTTEN,
+    /** See {@link SagaLimits#PARTICIPANTS}. */
+    TOO_MANY_PARTICIPANTS,
+    /** See {@link SagaLimits#NESTED}. */
+    TOO_MANY_NESTED,
+    /** See {@link SagaLimits#DEPTH}. */
+    TOO_DEEP,
+    /** See {@link SagaLimits#TOTAL_TEXT}. */
+    TOO_LARGE
+}

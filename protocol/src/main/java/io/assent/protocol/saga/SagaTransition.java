@@ -1,0 +1,354 @@
+package io.assent.protocol.saga;
+
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The state machine of a saga: a pure function from a state and an event to the next state. */
+public final class SagaTransition {
+
+    private final long incarnation;
+    private final long now;
+    private Saga saga;
+    private int number;
+
+    private SagaTransition(Saga saga, long incarnation, long now) {
+        this.saga = saga;
+        this.incarnation = incarnation;
+        this.now = now;
+    }
+
+    /**
+     * Applies an event. Scopes whose deadline has passed are cancelled first, so the result does not depend on how
+     * promptly a timer fires. Repeating an event has no further effect, except that each NEST starts a scope.
+     *
+     * @param incarnation the current incarnation of the group
+     * @param now the time in epoch milliseconds
+     */
+    public static SagaChange on(Saga saga, SagaEvent event, long incarnation, long now) {
+        SagaTransition transition = new SagaTransition(saga, incarnation, now);
+        transition.cancelOverdue();
+        Saga unaffected = transition.saga;
+        SagaRejection rejection = transition.handle(event);
+        if (rejection == null && textLength(transition.saga) > SagaLimits.TOTAL_TEXT) {
+            rejection = SagaRejection.TOO_LARGE;
+        }
+        Saga next = rejection == null ? transition.saga : unaffected;
+        return new SagaChange(saga, next.equals(saga) ? saga : stamped(next, now), rejection, transition.number);
+    }
+
+    private @Nullable SagaRejection handle(SagaEvent event) {
+        if (event instanceof SagaEvent.OfClient && saga.isHeld(incarnation)) {
+            return SagaRejection.HELD;
+        }
+        return switch (event) {
+            case SagaEvent.Nest nest -> nest(nest);
+            case SagaEvent.Join join -> join(join);
+            case SagaEvent.Leave leave -> leave(leave);
+            case SagaEvent.Renew renew -> renew(renew);
+            case SagaEvent.End end -> end(end);
+            case SagaEvent.Relink relink -> relink(relink);
+            case SagaEvent.Tick tick -> null;
+            case SagaEvent.Responded responded -> {
+                saga.participant(responded.callback().participant())
+                        .ifPresent(participant -> recordResponse(participant, responded));
+                yield null;
+            }
+            case SagaEvent.OperatorEnd end -> endByOperator(end);
+            case SagaEvent.Release release -> release(release);
+            case SagaEvent.Retry retry -> retry(retry);
+            case SagaEvent.Settle settle -> settle(settle);
+        };
+    }
+
+    private void cancelOverdue() {
+        if (saga.isHeld(incarnation)) {
+            return;
+        }
+        for (int scope = 0; scope < saga.scopes().size(); scope++) {
+            if (saga.scope(scope).isActive() && saga.scope(scope).deadline() <= now) {
+                decide(scope, true, Scope.Cause.TIMEOUT);
+            }
+        }
+    }
+
+    // Clients
+
+    private @Nullable SagaRejection nest(SagaEvent.Nest nest) {
+        if (!saga.scope(nest.parent()).isActive()) {
+            return SagaRejection.WRONG_STATE;
+        }
+        if (saga.scopes().size() > SagaLimits.NESTED) {
+            return SagaRejection.TOO_MANY_NESTED;
+        }
+        long depth = saga.scopes().stream()
+                .filter(ancestor -> saga.isWithin(nest.parent(), ancestor.number()))
+                .count();
+        if (depth > SagaLimits.DEPTH) {
+            return SagaRejection.TOO_DEEP;
+        }
+        number = saga.scopes().size();
+        saga = saga.withScopes(
+                plus(saga.scopes(), new Scope(number, nest.parent(), nest.name(), now, nest.deadline(), null)));
+        return null;
+    }
+
+    private @Nullable SagaRejection join(SagaEvent.Join join) {
+        Scope scope = saga.scope(join.scope());
+        Participant known = find(join.scope(), join.links().identity());
+        boolean listensToEnd = !join.links().has(Relation.COMPENSATE)
+                && !saga.status(join.scope()).isFinal();
+        if (!scope.isActive() && !listensToEnd && !(known != null && saga.isCancellable(join.scope()))) {
+            return SagaRejection.WRONG_STATE;
+        }
+        if (known != null) {
+            number = known.number();
+            saga = saga.with(known.with(known.links(), join.data().isEmpty() ? known.data() : join.data()));
+        } else if (saga.participants().size() >= SagaLimits.PARTICIPANTS) {
+            return SagaRejection.TOO_MANY_PARTICIPANTS;
+        } else {
+            Saga.Stamp stamp = saga.stamp();
+            number = stamp.lastParticipant() + 1;
+            Participant joined =
+                    new Participant(number, join.scope(), join.links(), join.data(), now, Progress.INITIAL);
+            saga = saga.withParticipants(plus(saga.participants(), joined))
+                    .with(new Saga.Stamp(stamp.revision(), number, stamp.phase(), stamp.since()));
+        }
+        if (scope.isActive() && join.deadline() < scope.deadline()) {
+            saga = saga.with(scope.withDeadline(join.deadline()));
+        }
+        return null;
+    }
+
+    private @Nullable SagaRejection leave(SagaEvent.Leave leave) {
+        if (!saga.scope(leave.scope()).isActive()) {
+            return SagaRejection.WRONG_STATE;
+        }
+        Participant leaving = find(leave.scope(), leave.identity());
+        saga = saga.withParticipants(saga.participants().stream()
+                .filter(participant -> !participant.equals(leaving))
+                .toList());
+        return null;
+    }
+
+    private @Nullable SagaRejection renew(SagaEvent.Renew renew) {
+        Scope scope = saga.scope(renew.scope());
+        if (!scope.isActive()) {
+            return SagaRejection.WRONG_STATE;
+        }
+        saga = saga.with(scope.withDeadline(renew.deadline()));
+        return null;
+    }
+
+    private @Nullable SagaRejection end(SagaEvent.End end) {
+        Scope scope = saga.scope(end.scope());
+        if (!scope.isActive() && !(end.cancel() && saga.isCancellable(end.scope()))) {
+            return scope.isCancelled() == end.cancel() ? null : SagaRejection.WRONG_STATE;
+        }
+        Participant sender = end.identity() == null ? null : find(end.scope(), end.identity());
+        if (sender != null && !end.data().isEmpty()) {
+            saga = saga.with(sender.with(sender.links(), end.data()));
+        }
+        decide(end.scope(), end.cancel(), Scope.Cause.CLIENT);
+        return null;
+    }
+
+    /** Ends a scope and its nested scopes. A cancellation also overrides those that have closed. */
+    private void decide(int target, boolean cancel, Scope.Cause cause) {
+        boolean provisional = !cancel && target != Scope.ROOT;
+        for (Scope scope : saga.scopes()) {
+            if (saga.isWithin(scope.number(), target) && (scope.isActive() || cancel && !scope.isCancelled())) {
+                Scope.Cause own = scope.number() == target ? cause : Scope.Cause.PARENT;
+                saga = saga.with(scope.withEnd(new Scope.End(cancel, own, now, provisional)));
+                discardSettlements(scope.number());
+            }
+        }
+    }
+
+    /** An operator who has settled a completion has not settled the compensation that now follows. */
+    private void discardSettlements(int scope) {
+        for (Participant participant : saga.participants()) {
+            if (participant.scope() == scope && participant.progress().settlement() != null) {
+                saga = saga.with(participant.with(participant.progress().withSettlement(null)));
+            }
+        }
+    }
+
+    private @Nullable SagaRejection relink(SagaEvent.Relink relink) {
+        Participant participant = saga.participant(relink.participant()).orElse(null);
+        if (participant == null) {
+            return SagaRejection.UNKNOWN_PARTICIPANT;
+        }
+        boolean dropsLink = Stream.of(Relation.COMPENSATE, Relation.COMPLETE)
+                .anyMatch(relation ->
+                        participant.links().has(relation) != relink.links().has(relation));
+        // Without its link, a participant would count as finished. With a new one, a final state would be revoked.
+        if (saga.phase() == SagaPhase.FINISHED
+                || dropsLink && !saga.scope(participant.scope()).isActive()) {
+            return SagaRejection.WRONG_STATE;
+        }
+        Participant other = find(participant.scope(), relink.links().identity());
+        if (other != null && other.number() != participant.number()) {
+            return SagaRejection.DUPLICATE_PARTICIPANT;
+        }
+        saga = saga.with(participant.with(relink.links(), participant.data()));
+        return null;
+    }
+
+    // Participants
+
+    private void recordResponse(Participant participant, SagaEvent.Responded responded) {
+        Callback callback = responded.callback();
+        // A compensation stays awaited when a cancelled parent puts later ones ahead of it.
+        if (callback.relation() != saga.awaitedFrom(participant)
+                && !Callbacks.due(saga).contains(callback)) {
+            return;
+        }
+        Progress progress = participant.progress();
+        Progress next = switch (responded.result()) {
+            case FINISHED -> finished(progress, callback);
+            case FAILED ->
+                progress.with(Progress.Forget.OWED)
+                        .with(
+                                callback.relation() == Relation.COMPENSATE
+                                        ? Progress.Result.FAILED_TO_COMPENSATE
+                                        : Progress.Result.FAILED_TO_COMPLETE);
+            case IN_PROGRESS -> progress.with(Progress.Forget.OWED);
+            case NOT_RECEIVED, UNKNOWN -> progress;
+        };
+        Links links = withStatusUrl(participant.links(), responded.statusUrl());
+        if (!next.equals(progress) || !links.equals(participant.links())) {
+            saga = saga.with(participant.with(links, participant.data()).with(next.plus(responded.attempts())));
+        }
+    }
+
+    private Links withStatusUrl(Links links, @Nullable String url) {
+        return url == null || links.has(Relation.STATUS) || textLength(saga) + url.length() > SagaLimits.TOTAL_TEXT
+                ? links
+                : links.with(Relation.STATUS, url);
+    }
+
+    private static Progress finished(Progress progress, Callback callback) {
+        return switch (callback.relation()) {
+            case COMPENSATE -> progress.with(Progress.Result.COMPENSATED);
+            case COMPLETE -> progress.with(Progress.Result.COMPLETED);
+            case FORGET -> progress.with(Progress.Forget.DONE);
+            case AFTER -> progress.withNotified(callback.status());
+            case STATUS -> progress;
+        };
+    }
+
+    // Operators
+
+    private @Nullable SagaRejection endByOperator(SagaEvent.OperatorEnd end) {
+        if (!saga.root().isActive()) {
+            return saga.root().isCancelled() == end.cancel() ? null : SagaRejection.WRONG_STATE;
+        }
+        if (!end.cancel() && !saga.isHeld(incarnation)) {
+            return SagaRejection.NOT_HELD;
+        }
+        saga = saga.withIntervention(end.action(), incarnation);
+        decide(Scope.ROOT, end.cancel(), Scope.Cause.OPERATOR);
+        return null;
+    }
+
+    private @Nullable SagaRejection release(SagaEvent.Release release) {
+        if (!saga.isHeld(incarnation)) {
+            return saga.root().isActive() && saga.intervention() != null ? null : SagaRejection.NOT_HELD;
+        }
+        saga = saga.withIntervention(release.action(), incarnation);
+        return null;
+    }
+
+    private @Nullable SagaRejection retry(SagaEvent.Retry retry) {
+        Participant participant = saga.participant(retry.participant()).orElse(null);
+        if (participant == null) {
+            return SagaRejection.UNKNOWN_PARTICIPANT;
+        }
+        if (!participant.progress().result().isFailure()) {
+            return isDue(participant) ? null : SagaRejection.NOTHING_TO_RESOLVE;
+        }
+        if (!isRetryable(participant)) {
+            return SagaRejection.FORGOTTEN;
+        }
+        saga = saga.with(participant.with(participant.progress().with(Progress.Result.NONE)));
+        return null;
+    }
+
+    /** Returns whether a failed participant still knows the saga, so that its response to a retry can be trusted. */
+    public static boolean isRetryable(Participant participant) {
+        return participant.links().isOfSdk() || !participant.links().has(Relation.FORGET);
+    }
+
+    private @Nullable SagaRejection settle(SagaEvent.Settle settle) {
+        Participant participant = saga.participant(settle.participant()).orElse(null);
+        if (participant == null) {
+            return SagaRejection.UNKNOWN_PARTICIPANT;
+        }
+        Progress progress = participant.progress();
+        boolean failed = progress.result().isFailure();
+        Progress.Settlement earlier = progress.settlement();
+        if (earlier != null && earlier.action().isRepeatedBy(settle.action())) {
+            return null;
+        }
+        if (!failed && !isDue(participant)) {
+            return SagaRejection.NOTHING_TO_RESOLVE;
+        }
+        // A completion that failed before its scope was cancelled is settled as compensated, like any other step.
+        Progress.Result result =
+                saga.scope(participant.scope()).isCancelled() ? Progress.Result.COMPENSATED : Progress.Result.COMPLETED;
+        saga = saga.with(participant.with(
+                progress.with(result).withSettlement(new Progress.Settlement(settle.action(), !failed))));
+        return null;
+    }
+
+    private boolean isDue(Participant participant) {
+        return Callbacks.due(saga).stream().anyMatch(callback -> callback.participant() == participant.number());
+    }
+
+    // Bookkeeping
+
+    /** Advances the revision and updates the phase. A finished saga keeps only what an operator sees. */
+    private static Saga stamped(Saga saga, long now) {
+        Saga.Stamp last = saga.stamp();
+        SagaPhase phase = phaseOf(saga);
+        long entered = phase == last.phase() ? last.since() : now;
+        long since = phase == SagaPhase.ACTIVE ? saga.root().startedAt() : entered;
+        Saga next = saga.with(new Saga.Stamp(last.revision() + 1, last.lastParticipant(), phase, since));
+        return phase != SagaPhase.FINISHED
+                ? next
+                : next.withParticipants(next.participants().stream()
+                        .map(participant -> participant.with(participant.links().shrink(), ""))
+                        .toList());
+    }
+
+    private static SagaPhase phaseOf(Saga saga) {
+        if (saga.participants().stream()
+                .anyMatch(participant -> participant.progress().result().isFailure())) {
+            return SagaPhase.FAILED;
+        }
+        if (!Callbacks.due(saga).isEmpty()) {
+            return SagaPhase.ENDING;
+        }
+        return saga.root().isActive() ? SagaPhase.ACTIVE : SagaPhase.FINISHED;
+    }
+
+    private @Nullable Participant find(int scope, String identity) {
+        return saga.participants().stream()
+                .filter(participant -> participant.scope() == scope
+                        && participant.links().identity().equals(identity))
+                .findFirst()
+                .orElse(null);
+    }
+
+    private static int textLength(Saga saga) {
+        return saga.participants().stream()
+                .mapToInt(participant ->
+                        participant.links().length() + participant.data().length())
+                .sum();
+    }
+
+    private static <T> List<T> plus(List<T> list, T element) {
+        return Stream.concat(list.stream(), Stream.of(element)).toList();
+    }
+}

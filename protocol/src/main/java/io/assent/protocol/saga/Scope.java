@@ -1,0 +1,61 @@
+package io.assent.protocol.saga;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A top-level or nested saga within a {@link Saga}. Times are epoch milliseconds.
+ *
+ * @param number 0 for the top-level saga; a nested saga has a higher number than its parent
+ * @param parent the number of the parent, or {@link #NONE}
+ * @param deadline the time at which the scope is cancelled if it is still active, or {@link #NO_DEADLINE}
+ * @param end the decision to close or cancel, or null while the scope is active
+ */
+public record Scope(
+        int number,
+        int parent,
+        String name,
+        long startedAt,
+        long deadline,
+        @Nullable End end) {
+
+    /** The number of the top-level saga. */
+    public static final int ROOT = 0;
+
+    /** The parent of the top-level saga. */
+    public static final int NONE = -1;
+
+    /** The deadline of a scope without a time limit. */
+    public static final long NO_DEADLINE = Long.MAX_VALUE;
+
+    /** What has ended a scope. The names are persistent. */
+    public enum Cause {
+        CLIENT,
+        TIMEOUT,
+        OPERATOR,
+        PARENT
+    }
+
+    /**
+     * The decision to end a scope.
+     *
+     * @param cancel whether the scope is cancelled rather than closed
+     * @param provisional whether the scope closed while the top-level saga was still active
+     */
+    public record End(boolean cancel, Cause cause, long at, boolean provisional) {}
+
+    public boolean isActive() {
+        return end == null;
+    }
+
+    public boolean isCancelled() {
+        return end != null && end.cancel();
+    }
+
+    Scope withDeadline(long next) {
+        return new Scope(number, parent, name, startedAt, next, end);
+    }
+
+    Scope withEnd(End next) {
+        return new Scope(number, parent, name, startedAt, deadline, next);
+    }
+}
