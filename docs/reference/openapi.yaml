@@ -49,13 +49,15 @@ paths:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "404":
-          description: "urn:assent:problem:not-found: Transaction not found"
+          description: "urn:assent:problem:not-found: Transaction not found; urn:assent:problem:saga-not-found:\
+            \ Saga not found"
           content:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "409":
-          description: "urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+          description: "urn:assent:problem:saga-conflict: Saga state does not allow\
+            \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
             \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
             \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
             \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
@@ -151,13 +153,15 @@ paths:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "404":
-          description: "urn:assent:problem:not-found: Transaction not found"
+          description: "urn:assent:problem:not-found: Transaction not found; urn:assent:problem:saga-not-found:\
+            \ Saga not found"
           content:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "409":
-          description: "urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+          description: "urn:assent:problem:saga-conflict: Saga state does not allow\
+            \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
             \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
             \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
             \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
@@ -311,13 +315,15 @@ paths:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "404":
-          description: "urn:assent:problem:not-found: Transaction not found"
+          description: "urn:assent:problem:not-found: Transaction not found; urn:assent:problem:saga-not-found:\
+            \ Saga not found"
           content:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "409":
-          description: "urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+          description: "urn:assent:problem:saga-conflict: Saga state does not allow\
+            \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
             \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
             \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
             \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
@@ -422,13 +428,15 @@ paths:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "404":
-          description: "urn:assent:problem:not-found: Transaction not found"
+          description: "urn:assent:problem:not-found: Transaction not found; urn:assent:problem:saga-not-found:\
+            \ Saga not found"
           content:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "409":
-          description: "urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+          description: "urn:assent:problem:saga-conflict: Saga state does not allow\
+            \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
             \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
             \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
             \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
@@ -536,13 +544,15 @@ paths:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "404":
-          description: "urn:assent:problem:not-found: Transaction not found"
+          description: "urn:assent:problem:not-found: Transaction not found; urn:assent:problem:saga-not-found:\
+            \ Saga not found"
           content:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "409":
-          description: "urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+          description: "urn:assent:problem:saga-conflict: Saga state does not allow\
+            \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
             \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
             \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
             \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
@@ -654,13 +664,15 @@ paths:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "404":
-          description: "urn:assent:problem:not-found: Transaction not found"
+          description: "urn:assent:problem:not-found: Transaction not found; urn:assent:problem:saga-not-found:\
+            \ Saga not found"
           content:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "409":
-          description: "urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+          description: "urn:assent:problem:saga-conflict: Saga state does not allow\
+            \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
             \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
             \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
             \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
@@ -766,13 +778,15 @@ paths:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "404":
-          description: "urn:assent:problem:not-found: Transaction not found"
+          description: "urn:assent:problem:not-found: Transaction not found; urn:assent:problem:saga-not-found:\
+            \ Saga not found"
           content:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "409":
-          description: "urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+          description: "urn:assent:problem:saga-conflict: Saga state does not allow\
+            \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
             \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
             \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
             \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
@@ -878,13 +892,550 @@ paths:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "404":
-          description: "urn:assent:problem:not-found: Transaction not found"
+          description: "urn:assent:problem:not-found: Transaction not found; urn:assent:problem:saga-not-found:\
+            \ Saga not found"
           content:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "409":
-          description: "urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+          description: "urn:assent:problem:saga-conflict: Saga state does not allow\
+            \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+            \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
+            \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
+            \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
+            \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
+            \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
+            \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "410":
+          description: "urn:assent:problem:expired: Transaction outcome expired"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "413":
+          description: "urn:assent:problem:too-large: Request too large"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "422":
+          description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
+            \ used"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "429":
+          description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "503":
+          description: "urn:assent:problem:no-quorum: No leader reachable; urn:assent:problem:not-ready:\
+            \ Node not ready"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+  /v1/sagas/{id}/settle:
+    post:
+      tags:
+      - sagas
+      summary: Settle a step manually
+      description: "States that the data of a failed or unresponsive step reflects\
+        \ the saga's outcome, which does not change."
+      operationId: settleSaga
+      parameters:
+      - name: id
+        in: path
+        description: "The saga ID, which is the first 44 characters of the last segment\
+          \ of the saga's URL"
+        required: true
+        schema:
+          type: string
+        example: 0000fd27801b4dbe217f01a2bf0a535a330e397d9b24
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/SagaActionRequest"
+            example:
+              step: 2
+              by: alice
+              reason: Refunded by hand
+        required: false
+      responses:
+        "200":
+          description: The saga after this or an earlier request
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/SagaView"
+        "202":
+          description: A second operator must settle the same step (assent.security.two-person)
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/ConfirmationView"
+        "400":
+          description: "urn:assent:problem:invalid-request: Invalid request; urn:assent:problem:malformed-id:\
+            \ Malformed transaction ID; urn:assent:problem:endpoint-not-allowed: Endpoint\
+            \ not allowed"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "401":
+          description: "urn:assent:problem:unauthenticated: Authentication required"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "403":
+          description: "urn:assent:problem:forbidden: Permission denied"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "404":
+          description: "urn:assent:problem:not-found: Transaction not found; urn:assent:problem:saga-not-found:\
+            \ Saga not found"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "409":
+          description: "urn:assent:problem:saga-conflict: Saga state does not allow\
+            \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+            \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
+            \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
+            \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
+            \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
+            \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
+            \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "410":
+          description: "urn:assent:problem:expired: Transaction outcome expired"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "413":
+          description: "urn:assent:problem:too-large: Request too large"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "422":
+          description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
+            \ used"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "429":
+          description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "503":
+          description: "urn:assent:problem:no-quorum: No leader reachable; urn:assent:problem:not-ready:\
+            \ Node not ready"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+  /v1/sagas/{id}/retry:
+    post:
+      tags:
+      - sagas
+      summary: Retry a saga's callbacks now
+      description: "Sends the callbacks that are due without their delay, and calls\
+        \ failed steps again where that is safe."
+      operationId: retrySaga
+      parameters:
+      - name: id
+        in: path
+        description: "The saga ID, which is the first 44 characters of the last segment\
+          \ of the saga's URL"
+        required: true
+        schema:
+          type: string
+        example: 0000fd27801b4dbe217f01a2bf0a535a330e397d9b24
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/SagaActionRequest"
+            example:
+              step: 2
+        required: false
+      responses:
+        "200":
+          description: The saga after this or an earlier request
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/SagaView"
+        "400":
+          description: "urn:assent:problem:invalid-request: Invalid request; urn:assent:problem:malformed-id:\
+            \ Malformed transaction ID; urn:assent:problem:endpoint-not-allowed: Endpoint\
+            \ not allowed"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "401":
+          description: "urn:assent:problem:unauthenticated: Authentication required"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "403":
+          description: "urn:assent:problem:forbidden: Permission denied"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "404":
+          description: "urn:assent:problem:not-found: Transaction not found; urn:assent:problem:saga-not-found:\
+            \ Saga not found"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "409":
+          description: "urn:assent:problem:saga-conflict: Saga state does not allow\
+            \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+            \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
+            \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
+            \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
+            \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
+            \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
+            \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "410":
+          description: "urn:assent:problem:expired: Transaction outcome expired"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "413":
+          description: "urn:assent:problem:too-large: Request too large"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "422":
+          description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
+            \ used"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "429":
+          description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "503":
+          description: "urn:assent:problem:no-quorum: No leader reachable; urn:assent:problem:not-ready:\
+            \ Node not ready"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+  /v1/sagas/{id}/release:
+    post:
+      tags:
+      - sagas
+      summary: Release a saga that is held after a restore
+      description: "Lets its application continue, and resumes its time limit."
+      operationId: releaseSaga
+      parameters:
+      - name: id
+        in: path
+        description: "The saga ID, which is the first 44 characters of the last segment\
+          \ of the saga's URL"
+        required: true
+        schema:
+          type: string
+        example: 0000fd27801b4dbe217f01a2bf0a535a330e397d9b24
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/SagaActionRequest"
+            example:
+              by: alice
+              reason: Checked against the order database
+        required: false
+      responses:
+        "200":
+          description: The saga after this or an earlier request
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/SagaView"
+        "400":
+          description: "urn:assent:problem:invalid-request: Invalid request; urn:assent:problem:malformed-id:\
+            \ Malformed transaction ID; urn:assent:problem:endpoint-not-allowed: Endpoint\
+            \ not allowed"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "401":
+          description: "urn:assent:problem:unauthenticated: Authentication required"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "403":
+          description: "urn:assent:problem:forbidden: Permission denied"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "404":
+          description: "urn:assent:problem:not-found: Transaction not found; urn:assent:problem:saga-not-found:\
+            \ Saga not found"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "409":
+          description: "urn:assent:problem:saga-conflict: Saga state does not allow\
+            \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+            \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
+            \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
+            \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
+            \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
+            \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
+            \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "410":
+          description: "urn:assent:problem:expired: Transaction outcome expired"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "413":
+          description: "urn:assent:problem:too-large: Request too large"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "422":
+          description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
+            \ used"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "429":
+          description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "503":
+          description: "urn:assent:problem:no-quorum: No leader reachable; urn:assent:problem:not-ready:\
+            \ Node not ready"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+  /v1/sagas/{id}/close:
+    post:
+      tags:
+      - sagas
+      summary: Close a saga that is held after a restore
+      description: Completes the steps that the backup contains. Only its application
+        can close any other saga.
+      operationId: closeSaga
+      parameters:
+      - name: id
+        in: path
+        description: "The saga ID, which is the first 44 characters of the last segment\
+          \ of the saga's URL"
+        required: true
+        schema:
+          type: string
+        example: 0000fd27801b4dbe217f01a2bf0a535a330e397d9b24
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/SagaActionRequest"
+            example:
+              by: alice
+              reason: Checked against the order database
+        required: false
+      responses:
+        "200":
+          description: The saga after this or an earlier request
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/SagaView"
+        "400":
+          description: "urn:assent:problem:invalid-request: Invalid request; urn:assent:problem:malformed-id:\
+            \ Malformed transaction ID; urn:assent:problem:endpoint-not-allowed: Endpoint\
+            \ not allowed"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "401":
+          description: "urn:assent:problem:unauthenticated: Authentication required"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "403":
+          description: "urn:assent:problem:forbidden: Permission denied"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "404":
+          description: "urn:assent:problem:not-found: Transaction not found; urn:assent:problem:saga-not-found:\
+            \ Saga not found"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "409":
+          description: "urn:assent:problem:saga-conflict: Saga state does not allow\
+            \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+            \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
+            \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
+            \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
+            \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
+            \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
+            \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "410":
+          description: "urn:assent:problem:expired: Transaction outcome expired"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "413":
+          description: "urn:assent:problem:too-large: Request too large"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "422":
+          description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
+            \ used"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "429":
+          description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "503":
+          description: "urn:assent:problem:no-quorum: No leader reachable; urn:assent:problem:not-ready:\
+            \ Node not ready"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+  /v1/sagas/{id}/cancel:
+    post:
+      tags:
+      - sagas
+      summary: Cancel an active saga
+      description: Compensates its steps. Returns 409 saga-conflict if the saga has
+        been closed.
+      operationId: cancelSaga
+      parameters:
+      - name: id
+        in: path
+        description: "The saga ID, which is the first 44 characters of the last segment\
+          \ of the saga's URL"
+        required: true
+        schema:
+          type: string
+        example: 0000fd27801b4dbe217f01a2bf0a535a330e397d9b24
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/SagaActionRequest"
+            example:
+              by: alice
+              reason: The customer has withdrawn the order
+        required: false
+      responses:
+        "200":
+          description: The saga after this or an earlier request
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/SagaView"
+        "400":
+          description: "urn:assent:problem:invalid-request: Invalid request; urn:assent:problem:malformed-id:\
+            \ Malformed transaction ID; urn:assent:problem:endpoint-not-allowed: Endpoint\
+            \ not allowed"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "401":
+          description: "urn:assent:problem:unauthenticated: Authentication required"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "403":
+          description: "urn:assent:problem:forbidden: Permission denied"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "404":
+          description: "urn:assent:problem:not-found: Transaction not found; urn:assent:problem:saga-not-found:\
+            \ Saga not found"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "409":
+          description: "urn:assent:problem:saga-conflict: Saga state does not allow\
+            \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
             \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
             \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
             \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
@@ -974,13 +1525,15 @@ paths:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "404":
-          description: "urn:assent:problem:not-found: Transaction not found"
+          description: "urn:assent:problem:not-found: Transaction not found; urn:assent:problem:saga-not-found:\
+            \ Saga not found"
           content:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "409":
-          description: "urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+          description: "urn:assent:problem:saga-conflict: Saga state does not allow\
+            \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
             \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
             \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
             \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
@@ -1072,13 +1625,15 @@ paths:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "404":
-          description: "urn:assent:problem:not-found: Transaction not found"
+          description: "urn:assent:problem:not-found: Transaction not found; urn:assent:problem:saga-not-found:\
+            \ Saga not found"
           content:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "409":
-          description: "urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+          description: "urn:assent:problem:saga-conflict: Saga state does not allow\
+            \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
             \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
             \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
             \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
@@ -1167,13 +1722,15 @@ paths:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "404":
-          description: "urn:assent:problem:not-found: Transaction not found"
+          description: "urn:assent:problem:not-found: Transaction not found; urn:assent:problem:saga-not-found:\
+            \ Saga not found"
           content:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "409":
-          description: "urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+          description: "urn:assent:problem:saga-conflict: Saga state does not allow\
+            \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
             \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
             \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
             \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
@@ -1261,13 +1818,15 @@ paths:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "404":
-          description: "urn:assent:problem:not-found: Transaction not found"
+          description: "urn:assent:problem:not-found: Transaction not found; urn:assent:problem:saga-not-found:\
+            \ Saga not found"
           content:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "409":
-          description: "urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+          description: "urn:assent:problem:saga-conflict: Saga state does not allow\
+            \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
             \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
             \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
             \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
@@ -1359,13 +1918,15 @@ paths:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "404":
-          description: "urn:assent:problem:not-found: Transaction not found"
+          description: "urn:assent:problem:not-found: Transaction not found; urn:assent:problem:saga-not-found:\
+            \ Saga not found"
           content:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "409":
-          description: "urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+          description: "urn:assent:problem:saga-conflict: Saga state does not allow\
+            \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
             \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
             \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
             \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
@@ -1453,13 +2014,15 @@ paths:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "404":
-          description: "urn:assent:problem:not-found: Transaction not found"
+          description: "urn:assent:problem:not-found: Transaction not found; urn:assent:problem:saga-not-found:\
+            \ Saga not found"
           content:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "409":
-          description: "urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+          description: "urn:assent:problem:saga-conflict: Saga state does not allow\
+            \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
             \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
             \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
             \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
@@ -1545,13 +2108,15 @@ paths:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "404":
-          description: "urn:assent:problem:not-found: Transaction not found"
+          description: "urn:assent:problem:not-found: Transaction not found; urn:assent:problem:saga-not-found:\
+            \ Saga not found"
           content:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "409":
-          description: "urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+          description: "urn:assent:problem:saga-conflict: Saga state does not allow\
+            \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
             \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
             \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
             \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
@@ -1645,13 +2210,15 @@ paths:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "404":
-          description: "urn:assent:problem:not-found: Transaction not found"
+          description: "urn:assent:problem:not-found: Transaction not found; urn:assent:problem:saga-not-found:\
+            \ Saga not found"
           content:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "409":
-          description: "urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+          description: "urn:assent:problem:saga-conflict: Saga state does not allow\
+            \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
             \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
             \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
             \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
@@ -1746,13 +2313,15 @@ paths:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "404":
-          description: "urn:assent:problem:not-found: Transaction not found"
+          description: "urn:assent:problem:not-found: Transaction not found; urn:assent:problem:saga-not-found:\
+            \ Saga not found"
           content:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "409":
-          description: "urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+          description: "urn:assent:problem:saga-conflict: Saga state does not allow\
+            \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
             \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
             \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
             \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
@@ -1851,13 +2420,15 @@ paths:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "404":
-          description: "urn:assent:problem:not-found: Transaction not found"
+          description: "urn:assent:problem:not-found: Transaction not found; urn:assent:problem:saga-not-found:\
+            \ Saga not found"
           content:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "409":
-          description: "urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+          description: "urn:assent:problem:saga-conflict: Saga state does not allow\
+            \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
             \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
             \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
             \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
@@ -1937,13 +2508,15 @@ paths:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "404":
-          description: "urn:assent:problem:not-found: Transaction not found"
+          description: "urn:assent:problem:not-found: Transaction not found; urn:assent:problem:saga-not-found:\
+            \ Saga not found"
           content:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "409":
-          description: "urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+          description: "urn:assent:problem:saga-conflict: Saga state does not allow\
+            \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
             \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
             \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
             \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
@@ -2042,13 +2615,15 @@ paths:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "404":
-          description: "urn:assent:problem:not-found: Transaction not found"
+          description: "urn:assent:problem:not-found: Transaction not found; urn:assent:problem:saga-not-found:\
+            \ Saga not found"
           content:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "409":
-          description: "urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+          description: "urn:assent:problem:saga-conflict: Saga state does not allow\
+            \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
             \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
             \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
             \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
@@ -2147,13 +2722,15 @@ paths:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "404":
-          description: "urn:assent:problem:not-found: Transaction not found"
+          description: "urn:assent:problem:not-found: Transaction not found; urn:assent:problem:saga-not-found:\
+            \ Saga not found"
           content:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "409":
-          description: "urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+          description: "urn:assent:problem:saga-conflict: Saga state does not allow\
+            \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
             \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
             \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
             \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
@@ -2234,13 +2811,15 @@ paths:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "404":
-          description: "urn:assent:problem:not-found: Transaction not found"
+          description: "urn:assent:problem:not-found: Transaction not found; urn:assent:problem:saga-not-found:\
+            \ Saga not found"
           content:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "409":
-          description: "urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+          description: "urn:assent:problem:saga-conflict: Saga state does not allow\
+            \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
             \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
             \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
             \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
@@ -2331,13 +2910,15 @@ paths:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "404":
-          description: "urn:assent:problem:not-found: Transaction not found"
+          description: "urn:assent:problem:not-found: Transaction not found; urn:assent:problem:saga-not-found:\
+            \ Saga not found"
           content:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "409":
-          description: "urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+          description: "urn:assent:problem:saga-conflict: Saga state does not allow\
+            \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
             \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
             \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
             \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
@@ -2443,13 +3024,15 @@ paths:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "404":
-          description: "urn:assent:problem:not-found: Transaction not found"
+          description: "urn:assent:problem:not-found: Transaction not found; urn:assent:problem:saga-not-found:\
+            \ Saga not found"
           content:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "409":
-          description: "urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+          description: "urn:assent:problem:saga-conflict: Saga state does not allow\
+            \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
             \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
             \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
             \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
@@ -2538,13 +3121,244 @@ paths:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "404":
-          description: "urn:assent:problem:not-found: Transaction not found"
+          description: "urn:assent:problem:not-found: Transaction not found; urn:assent:problem:saga-not-found:\
+            \ Saga not found"
           content:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "409":
-          description: "urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+          description: "urn:assent:problem:saga-conflict: Saga state does not allow\
+            \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+            \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
+            \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
+            \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
+            \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
+            \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
+            \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "410":
+          description: "urn:assent:problem:expired: Transaction outcome expired"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "413":
+          description: "urn:assent:problem:too-large: Request too large"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "422":
+          description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
+            \ used"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "429":
+          description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "503":
+          description: "urn:assent:problem:no-quorum: No leader reachable; urn:assent:problem:not-ready:\
+            \ Node not ready"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+  /v1/sagas:
+    get:
+      tags:
+      - sagas
+      summary: Find sagas
+      description: "Searches every group for top-level sagas, by the time at which\
+        \ they entered their phase, newest first. A page can be short or empty although\
+        \ \"next\" is set. Groups whose leader did not respond are listed in \"missingGroups\"\
+        ."
+      operationId: findSagas
+      parameters:
+      - name: phase
+        in: query
+        description: The phase
+        schema:
+          type: string
+          enum:
+          - ACTIVE
+          - ENDING
+          - FAILED
+          - FINISHED
+      - name: attention
+        in: query
+        description: The reason why a saga needs an operator
+        schema:
+          type: string
+          enum:
+          - ANY
+          - FAILED
+          - HELD
+          - STUCK
+      - name: name
+        in: query
+        description: The exact name of the saga
+        schema:
+          type: string
+      - name: olderThan
+        in: query
+        description: "The minimum time in the current phase, such as 30s or PT30S"
+        schema:
+          type: string
+      - name: limit
+        in: query
+        description: "The maximum number of results, from 1 to 500. Defaults to 50."
+        schema:
+          type: integer
+          format: int32
+      - name: cursor
+        in: query
+        description: The value of "next" in the previous response
+        schema:
+          type: string
+      responses:
+        "200":
+          description: OK
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/SagasView"
+        "400":
+          description: "urn:assent:problem:invalid-request: Invalid request; urn:assent:problem:malformed-id:\
+            \ Malformed transaction ID; urn:assent:problem:endpoint-not-allowed: Endpoint\
+            \ not allowed"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "401":
+          description: "urn:assent:problem:unauthenticated: Authentication required"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "403":
+          description: "urn:assent:problem:forbidden: Permission denied"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "404":
+          description: "urn:assent:problem:not-found: Transaction not found; urn:assent:problem:saga-not-found:\
+            \ Saga not found"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "409":
+          description: "urn:assent:problem:saga-conflict: Saga state does not allow\
+            \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+            \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
+            \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
+            \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
+            \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
+            \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
+            \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "410":
+          description: "urn:assent:problem:expired: Transaction outcome expired"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "413":
+          description: "urn:assent:problem:too-large: Request too large"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "422":
+          description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
+            \ used"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "429":
+          description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "503":
+          description: "urn:assent:problem:no-quorum: No leader reachable; urn:assent:problem:not-ready:\
+            \ Node not ready"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+  /v1/sagas/{id}:
+    get:
+      tags:
+      - sagas
+      summary: Read a saga
+      description: "Returns the saga with its nested sagas, and each step with its\
+        \ attempts and last error."
+      operationId: getSaga
+      parameters:
+      - name: id
+        in: path
+        description: "The saga ID, which is the first 44 characters of the last segment\
+          \ of the saga's URL"
+        required: true
+        schema:
+          type: string
+        example: 0000fd27801b4dbe217f01a2bf0a535a330e397d9b24
+      responses:
+        "200":
+          description: The saga
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/SagaView"
+        "400":
+          description: "urn:assent:problem:invalid-request: Invalid request; urn:assent:problem:malformed-id:\
+            \ Malformed transaction ID; urn:assent:problem:endpoint-not-allowed: Endpoint\
+            \ not allowed"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "401":
+          description: "urn:assent:problem:unauthenticated: Authentication required"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "403":
+          description: "urn:assent:problem:forbidden: Permission denied"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "404":
+          description: "urn:assent:problem:not-found: Transaction not found; urn:assent:problem:saga-not-found:\
+            \ Saga not found"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "409":
+          description: "urn:assent:problem:saga-conflict: Saga state does not allow\
+            \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
             \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
             \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
             \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
@@ -2625,13 +3439,15 @@ paths:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "404":
-          description: "urn:assent:problem:not-found: Transaction not found"
+          description: "urn:assent:problem:not-found: Transaction not found; urn:assent:problem:saga-not-found:\
+            \ Saga not found"
           content:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "409":
-          description: "urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+          description: "urn:assent:problem:saga-conflict: Saga state does not allow\
+            \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
             \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
             \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
             \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
@@ -2711,13 +3527,15 @@ paths:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "404":
-          description: "urn:assent:problem:not-found: Transaction not found"
+          description: "urn:assent:problem:not-found: Transaction not found; urn:assent:problem:saga-not-found:\
+            \ Saga not found"
           content:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "409":
-          description: "urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+          description: "urn:assent:problem:saga-conflict: Saga state does not allow\
+            \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
             \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
             \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
             \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
@@ -2799,13 +3617,15 @@ paths:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "404":
-          description: "urn:assent:problem:not-found: Transaction not found"
+          description: "urn:assent:problem:not-found: Transaction not found; urn:assent:problem:saga-not-found:\
+            \ Saga not found"
           content:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "409":
-          description: "urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+          description: "urn:assent:problem:saga-conflict: Saga state does not allow\
+            \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
             \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
             \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
             \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
@@ -2883,13 +3703,15 @@ paths:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "404":
-          description: "urn:assent:problem:not-found: Transaction not found"
+          description: "urn:assent:problem:not-found: Transaction not found; urn:assent:problem:saga-not-found:\
+            \ Saga not found"
           content:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "409":
-          description: "urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+          description: "urn:assent:problem:saga-conflict: Saga state does not allow\
+            \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
             \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
             \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
             \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
@@ -2969,13 +3791,15 @@ paths:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "404":
-          description: "urn:assent:problem:not-found: Transaction not found"
+          description: "urn:assent:problem:not-found: Transaction not found; urn:assent:problem:saga-not-found:\
+            \ Saga not found"
           content:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "409":
-          description: "urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+          description: "urn:assent:problem:saga-conflict: Saga state does not allow\
+            \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
             \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
             \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
             \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
@@ -3056,13 +3880,15 @@ paths:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "404":
-          description: "urn:assent:problem:not-found: Transaction not found"
+          description: "urn:assent:problem:not-found: Transaction not found; urn:assent:problem:saga-not-found:\
+            \ Saga not found"
           content:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "409":
-          description: "urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+          description: "urn:assent:problem:saga-conflict: Saga state does not allow\
+            \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
             \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
             \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
             \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
@@ -3142,13 +3968,15 @@ paths:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "404":
-          description: "urn:assent:problem:not-found: Transaction not found"
+          description: "urn:assent:problem:not-found: Transaction not found; urn:assent:problem:saga-not-found:\
+            \ Saga not found"
           content:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "409":
-          description: "urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+          description: "urn:assent:problem:saga-conflict: Saga state does not allow\
+            \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
             \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
             \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
             \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
@@ -3244,13 +4072,15 @@ paths:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "404":
-          description: "urn:assent:problem:not-found: Transaction not found"
+          description: "urn:assent:problem:not-found: Transaction not found; urn:assent:problem:saga-not-found:\
+            \ Saga not found"
           content:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
         "409":
-          description: "urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+          description: "urn:assent:problem:saga-conflict: Saga state does not allow\
+            \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
             \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
             \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
             \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
@@ -3544,6 +4374,21 @@ components:
           type: boolean
           description: "whether the transaction is the victim of a deadlock, which\
             \ then becomes the abort reason"
+    SagaActionRequest:
+      type: object
+      properties:
+        step:
+          type: integer
+          format: int32
+          description: "the number of a step; required to settle, optional to retry,\
+            \ and otherwise not allowed"
+        by:
+          type: string
+          description: "the operator's name; optional for a retry, and for callers\
+            \ who authenticate with their own secret"
+        reason:
+          type: string
+          description: the operator's explanation; optional for a retry
     LookupRequest:
       type: object
       properties:
@@ -3835,6 +4680,78 @@ components:
         replicas:
           type: integer
           format: int32
+    SagaSummary:
+      type: object
+      properties:
+        id:
+          type: string
+        name:
+          type: string
+          description: "the ClientID of the start request, possibly empty"
+        state:
+          type: string
+          description: "ACTIVE, CLOSING, CLOSED, FAILED_TO_CLOSE, CANCELLING, CANCELLED\
+            \ or FAILED_TO_CANCEL"
+        phase:
+          type: string
+          description: "ACTIVE, ENDING (a callback is due), FAILED (an operator must\
+            \ act) or FINISHED"
+        attention:
+          type: string
+          description: "FAILED, HELD (after a restore) or STUCK (callbacks have been\
+            \ due for too long), or null"
+        createdAt:
+          type: string
+          format: date-time
+        since:
+          type: string
+          format: date-time
+          description: the time at which the saga entered its phase
+        deadline:
+          type: string
+          format: date-time
+          description: "the time at which the saga is cancelled, or null if it has\
+            \ ended"
+        decidedAt:
+          type: string
+          format: date-time
+        endedBy:
+          type: string
+          description: "CLIENT, TIMEOUT or OPERATOR, or null while the saga is active"
+        stepCount:
+          type: integer
+          format: int32
+          description: "the number of participants, including those of nested sagas"
+      required:
+      - createdAt
+      - id
+      - name
+      - phase
+      - since
+      - state
+      - stepCount
+    SagasView:
+      type: object
+      properties:
+        sagas:
+          type: array
+          description: "the matching sagas, by since, newest first"
+          items:
+            $ref: "#/components/schemas/SagaSummary"
+        next:
+          type: string
+          description: "the cursor value for the next page, or null if this is the\
+            \ last page; a page that is not the last can be short or empty"
+        missingGroups:
+          type: array
+          description: the groups whose leader did not respond; empty if the response
+            is complete
+          items:
+            type: integer
+            format: int32
+      required:
+      - missingGroups
+      - sagas
     BreakerState:
       type: string
       enum:
@@ -4526,6 +5443,8 @@ components:
       - urn:assent:problem:unauthenticated
       - urn:assent:problem:forbidden
       - urn:assent:problem:not-found
+      - urn:assent:problem:saga-not-found
+      - urn:assent:problem:saga-conflict
       - urn:assent:problem:no-branches
       - urn:assent:problem:not-active
       - urn:assent:problem:branch-conflict
@@ -4555,6 +5474,8 @@ components:
       - UNAUTHENTICATED
       - FORBIDDEN
       - NOT_FOUND
+      - SAGA_NOT_FOUND
+      - SAGA_CONFLICT
       - NO_BRANCHES
       - NOT_ACTIVE
       - BRANCH_CONFLICT
@@ -5006,6 +5927,132 @@ components:
           $ref: "#/components/schemas/LayoutView"
           description: the layout after the last step; null for a change of the version
       required:
+      - steps
+    SagaIntervention:
+      type: object
+      properties:
+        by:
+          type: string
+        reason:
+          type: string
+        at:
+          type: string
+          format: date-time
+      required:
+      - at
+      - by
+      - reason
+    SagaNested:
+      type: object
+      properties:
+        number:
+          type: integer
+          format: int32
+        parent:
+          type: integer
+          format: int32
+          description: "the number of the enclosing saga, which is 0 for the top-level\
+            \ one"
+        name:
+          type: string
+        state:
+          type: string
+        createdAt:
+          type: string
+          format: date-time
+        deadline:
+          type: string
+          format: date-time
+        endedBy:
+          type: string
+          description: "CLIENT, TIMEOUT or PARENT, or null while the saga is active"
+      required:
+      - createdAt
+      - name
+      - number
+      - parent
+      - state
+    SagaStep:
+      type: object
+      properties:
+        number:
+          type: integer
+          format: int32
+          description: identifies the step in a request to retry or settle it
+        nested:
+          type: integer
+          format: int32
+          description: "the number of the nested saga that the participant has joined,\
+            \ or 0 for the top-level one"
+        url:
+          type: string
+          description: "the participant's compensate link, or else its after link,\
+            \ without the query"
+        state:
+          type: string
+          description: "ACTIVE, COMPLETING, COMPLETED, FAILED_TO_COMPLETE, COMPENSATING,\
+            \ COMPENSATED or FAILED_TO_COMPENSATE"
+        joinedAt:
+          type: string
+          format: date-time
+        callback:
+          type: string
+          description: "the request that is due (COMPLETE, COMPENSATE, FORGET or AFTER),\
+            \ or null; a step that is COMPENSATING has none while it waits for a later\
+            \ step"
+        attempts:
+          type: integer
+          format: int32
+          description: the number of callbacks; unsuccessful ones of an earlier leader
+            may be missing
+        lastError:
+          type: string
+          description: "the result of the last unsuccessful callback, or null"
+        nextAttemptAt:
+          type: string
+          format: date-time
+          description: "the earliest time of the next attempt, or null if none is\
+            \ scheduled"
+        actions:
+          type: array
+          description: "what an operator can do now: RETRY, SETTLE, both or neither"
+          items:
+            type: string
+        settlement:
+          $ref: "#/components/schemas/SagaIntervention"
+          description: "the operator's settlement, or null"
+      required:
+      - actions
+      - attempts
+      - joinedAt
+      - nested
+      - number
+      - state
+      - url
+    SagaView:
+      type: object
+      properties:
+        saga:
+          $ref: "#/components/schemas/SagaSummary"
+          description: the fields that a search also returns
+        nested:
+          type: array
+          description: "the nested sagas, in the order of their start"
+          items:
+            $ref: "#/components/schemas/SagaNested"
+        steps:
+          type: array
+          description: "the participants of the saga and of its nested sagas, in the\
+            \ order of joining"
+          items:
+            $ref: "#/components/schemas/SagaStep"
+        intervention:
+          $ref: "#/components/schemas/SagaIntervention"
+          description: "the last time that an operator ended or released the saga,\
+            \ or null"
+      required:
+      - nested
+      - saga
       - steps
     AttentionCode:
       type: string

@@ -201,6 +201,126 @@ POST /v1/transactions/{id}/resolution:
       description: A second operator must submit the same resolution (assent.security.two-person)
       content: {application/json: {schema: {$ref: "#/components/schemas/ConfirmationView"}}}
 
+GET /v1/sagas:
+  operationId: findSagas
+  tags: [sagas]
+  summary: Find sagas
+  description: >-
+    Searches every group for top-level sagas, by the time at which they entered their phase, newest first. A page can be
+    short or empty although "next" is set. Groups whose leader did not respond are listed in "missingGroups".
+  parameters:
+    - {name: phase, in: query, description: The phase, schema: {type: string, enum: [ACTIVE, ENDING, FAILED, FINISHED]}}
+    - name: attention
+      in: query
+      description: The reason why a saga needs an operator
+      schema: {type: string, enum: [ANY, FAILED, HELD, STUCK]}
+    - {name: name, in: query, description: The exact name of the saga}
+    - {name: olderThan, in: query, description: "The minimum time in the current phase, such as 30s or PT30S"}
+    - name: limit
+      in: query
+      description: "The maximum number of results, from 1 to 500. Defaults to 50."
+      schema: {type: integer, format: int32}
+    - {name: cursor, in: query, description: The value of "next" in the previous response}
+
+GET /v1/sagas/{id}:
+  operationId: getSaga
+  tags: [sagas]
+  summary: Read a saga
+  description: Returns the saga with its nested sagas, and each step with its attempts and last error.
+  parameters:
+    - name: id
+      in: path
+      required: true
+      description: The saga ID, which is the first 44 characters of the last segment of the saga's URL
+      example: 0000fd27801b4dbe217f01a2bf0a535a330e397d9b24
+  responses:
+    "200":
+      description: The saga
+      content: {application/json: {schema: {$ref: "#/components/schemas/SagaView"}}}
+
+POST /v1/sagas/{id}/cancel:
+  operationId: cancelSaga
+  tags: [sagas]
+  summary: Cancel an active saga
+  description: Compensates its steps. Returns 409 saga-conflict if the saga has been closed.
+  parameters:
+    - name: id
+      in: path
+      required: true
+      description: The saga ID, which is the first 44 characters of the last segment of the saga's URL
+      example: 0000fd27801b4dbe217f01a2bf0a535a330e397d9b24
+  responses:
+    "200":
+      description: The saga after this or an earlier request
+      content: {application/json: {schema: {$ref: "#/components/schemas/SagaView"}}}
+
+POST /v1/sagas/{id}/close:
+  operationId: closeSaga
+  tags: [sagas]
+  summary: Close a saga that is held after a restore
+  description: Completes the steps that the backup contains. Only its application can close any other saga.
+  parameters:
+    - name: id
+      in: path
+      required: true
+      description: The saga ID, which is the first 44 characters of the last segment of the saga's URL
+      example: 0000fd27801b4dbe217f01a2bf0a535a330e397d9b24
+  responses:
+    "200":
+      description: The saga after this or an earlier request
+      content: {application/json: {schema: {$ref: "#/components/schemas/SagaView"}}}
+
+POST /v1/sagas/{id}/release:
+  operationId: releaseSaga
+  tags: [sagas]
+  summary: Release a saga that is held after a restore
+  description: Lets its application continue, and resumes its time limit.
+  parameters:
+    - name: id
+      in: path
+      required: true
+      description: The saga ID, which is the first 44 characters of the last segment of the saga's URL
+      example: 0000fd27801b4dbe217f01a2bf0a535a330e397d9b24
+  responses:
+    "200":
+      description: The saga after this or an earlier request
+      content: {application/json: {schema: {$ref: "#/components/schemas/SagaView"}}}
+
+POST /v1/sagas/{id}/retry:
+  operationId: retrySaga
+  tags: [sagas]
+  summary: Retry a saga's callbacks now
+  description: Sends the callbacks that are due without their delay, and calls failed steps again where that is safe.
+  parameters:
+    - name: id
+      in: path
+      required: true
+      description: The saga ID, which is the first 44 characters of the last segment of the saga's URL
+      example: 0000fd27801b4dbe217f01a2bf0a535a330e397d9b24
+  responses:
+    "200":
+      description: The saga after this or an earlier request
+      content: {application/json: {schema: {$ref: "#/components/schemas/SagaView"}}}
+
+POST /v1/sagas/{id}/settle:
+  operationId: settleSaga
+  tags: [sagas]
+  summary: Settle a step manually
+  description: States that the data of a failed or unresponsive step reflects the saga's outcome, which does not change.
+  parameters:
+    - name: id
+      in: path
+      required: true
+      description: The saga ID, which is the first 44 characters of the last segment of the saga's URL
+      example: 0000fd27801b4dbe217f01a2bf0a535a330e397d9b24
+  responses:
+    "200":
+      description: The saga after this or an earlier request
+      content: {application/json: {schema: {$ref: "#/components/schemas/SagaView"}}}
+    "202":
+      description: A second operator must settle the same step (assent.security.two-person)
+      content: {application/json: {schema: {$ref: "#/components/schemas/ConfirmationView"}}}
+
 POST /v1/outcomes/lookup:
   operationId: lookUpOutcomes
   tags: [outcomes]

@@ -46,6 +46,9 @@ public final class EmbeddedNode implements Supplier<URI>, AutoCloseable {
             "jdk.httpclient.keepalive.timeout",
             "org.apache.ratis.thirdparty.io.netty.allocator.useCacheForAllThreads");
 
+    /** Port 0 stands for the port on which the node listens. */
+    private static final String LRA_URL = "http://127.0.0.1:0/lra-coordinator";
+
     private final CompletableFuture<IllegalStateException> failure = new CompletableFuture<>();
     private final ConfigurableApplicationContext context;
     private final URI url;
@@ -106,6 +109,7 @@ public final class EmbeddedNode implements Supplier<URI>, AutoCloseable {
         environment.getPropertySources().remove(StandardEnvironment.SYSTEM_PROPERTIES_PROPERTY_SOURCE_NAME);
         environment.getPropertySources().remove(StandardEnvironment.SYSTEM_ENVIRONMENT_PROPERTY_SOURCE_NAME);
         environment.getPropertySources().addFirst(new MapPropertySource("embedded", properties));
+        environment.getPropertySources().addFirst(new MapPropertySource("sagas", Map.of("assent.lra.url", LRA_URL)));
         return environment;
     }
 

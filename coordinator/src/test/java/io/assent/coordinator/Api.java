@@ -104,6 +104,11 @@ final class Api {
         return send(builder, path, headers);
     }
 
+    /** A PUT of plain text. */
+    Reply put(String path, String text, String... headers) {
+        return send(HttpRequest.newBuilder().PUT(BodyPublishers.ofString(text)), path, headers);
+    }
+
     Reply delete(String path, String... headers) {
         return send(HttpRequest.newBuilder().DELETE(), path, headers);
     }

@@ -92,6 +92,13 @@ class ApiDescriptionTest {
                         "watchEvents",
                         "findTransactions",
                         "resolveBranch",
+                        "findSagas",
+                        "getSaga",
+                        "cancelSaga",
+                        "closeSaga",
+                        "releaseSaga",
+                        "retrySaga",
+                        "settleSaga",
                         "leaseTransactions",
                         "releaseTransactions",
                         "sendBatch",
@@ -189,9 +196,13 @@ class ApiDescriptionTest {
                 assertThat(example.isObject()).as(path).isTrue();
                 String id = methods.at("/post/parameters/0/example").asString("");
                 Api.Reply reply = api.post(path.replace("{id}", id).replace("{group}", "0"), example.toString());
-                assertThat(reply.status())
-                        .as(path + ": " + reply.response().body())
-                        .isNotIn(400, 404, 405, 413, 500);
+                if (path.startsWith("/v1/sagas")) {
+                    reply.expect(ProblemType.SAGA_NOT_FOUND);
+                } else {
+                    assertThat(reply.status())
+                            .as(path + ": " + reply.response().body())
+                            .isNotIn(400, 404, 405, 413, 500);
+                }
             }
         });
     }

@@ -219,6 +219,19 @@ class ArchitectureTest {
             "io.assent.coordinator.rest");
 
     @ArchTest
+    static final ArchRule SAGA_USES_ONLY_ALLOWED_PACKAGES = HouseRules.arrow(
+            "io.assent.coordinator.saga..",
+            "sagas share the log, the routing and the settings of delivery with transactions, but no protocol",
+            "io.assent.protocol.saga",
+            API,
+            STATE,
+            LEADER,
+            ROUTING,
+            SECURITY,
+            "io.assent.coordinator.delivery",
+            "io.assent.coordinator.rest");
+
+    @ArchTest
     static final ArchRule CONSOLE_USES_NO_OTHER_PACKAGE =
             HouseRules.arrow("io.assent.coordinator.console..", "the console gets its data from the REST API");
 

@@ -7,10 +7,12 @@ import io.assent.coordinator.cluster.scaling.ReplicaHost;
 import io.assent.coordinator.cluster.scaling.ReplicaSizes;
 import io.assent.coordinator.cluster.version.InMemoryVersion;
 import io.assent.coordinator.config.NetworkConfiguration;
+import io.assent.coordinator.delivery.DeliveryProperties;
 import io.assent.coordinator.leader.Backups;
 import io.assent.coordinator.leader.Logs;
 import io.assent.coordinator.leader.ReplicaSets;
 import io.assent.coordinator.leader.SteadyClock;
+import io.assent.coordinator.leader.TransactionLogProperties;
 import io.assent.coordinator.routing.ClusterLayout;
 import io.assent.coordinator.routing.HostedGroups;
 import java.io.ByteArrayInputStream;
@@ -19,6 +21,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.context.properties.ConfigurationPropertiesScan;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.test.web.server.LocalServerPort;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.ComponentScan;
@@ -40,6 +43,7 @@ import org.springframework.context.annotation.Lazy;
     "io.assent.coordinator.paxos.network",
     "io.assent.coordinator.backup",
     "io.assent.coordinator.cluster",
+    "io.assent.coordinator.saga",
     "io.assent.coordinator.search",
     "io.assent.coordinator.security",
     "io.assent.coordinator.rest",
@@ -51,6 +55,7 @@ import org.springframework.context.annotation.Lazy;
     "io.assent.coordinator.security",
     "io.assent.coordinator.rest"
 })
+@EnableConfigurationProperties({DeliveryProperties.class, TransactionLogProperties.class})
 @Import({NetworkConfiguration.class, FixedTimeoutExtender.class})
 class FakeCoordinator {
 

@@ -7,6 +7,7 @@ import io.assent.coordinator.leader.Log;
 import io.assent.coordinator.leader.Situation;
 import io.assent.coordinator.leader.Timeline;
 import io.assent.coordinator.leader.Transaction;
+import io.assent.coordinator.security.Role;
 import io.assent.protocol.AbortReason;
 import io.assent.protocol.CommitMember;
 import io.assent.protocol.IncarnationKey;
@@ -30,6 +31,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.jspecify.annotations.Nullable;
 
 /** A group that records requests and returns stubbed responses. Its {@link GroupState} is real. */
@@ -315,6 +317,12 @@ final class FakeGroup implements Group {
     @Override
     public CompletableFuture<LeaderAnswer> resolve(TransactionId id, Resolution resolution) {
         return recordRequest("resolve", id, resolution, null);
+    }
+
+    @Override
+    public CompletableFuture<LeaderAnswer> write(LogRecord.RowsChanged record, long term, boolean newWork) {
+        state().apply(record, term);
+        return CompletableFuture.completedFuture(new LeaderAnswer.Barrier(appliedIndex(), term));
     }
 
     @Override

@@ -72,6 +72,23 @@ class RouteAccessTest {
             Map.entry("POST /v1/transactions/{id}/commit", "INITIATOR"),
             Map.entry("POST /v1/transactions/{id}/abort", "INITIATOR"),
             Map.entry("POST /v1/transactions/{id}/resolution", "OPERATOR"),
+            Map.entry("GET /v1/sagas", "OPERATOR VIEWER"),
+            Map.entry("GET /v1/sagas/{id}", "OPERATOR VIEWER"),
+            Map.entry("POST /v1/sagas/{id}/cancel", "OPERATOR"),
+            Map.entry("POST /v1/sagas/{id}/close", "OPERATOR"),
+            Map.entry("POST /v1/sagas/{id}/release", "OPERATOR"),
+            Map.entry("POST /v1/sagas/{id}/retry", "OPERATOR"),
+            Map.entry("POST /v1/sagas/{id}/settle", "OPERATOR"),
+            Map.entry("POST /lra-coordinator/start", "INITIATOR PARTICIPANT"), // A participant only for a nested saga.
+            Map.entry("PUT /lra-coordinator/{id}", "INITIATOR PARTICIPANT"),
+            Map.entry("PUT /lra-coordinator/{id}/remove", "INITIATOR PARTICIPANT"),
+            Map.entry("PUT /lra-coordinator/{id}/renew", "INITIATOR PARTICIPANT"),
+            Map.entry("PUT /lra-coordinator/{id}/close", "INITIATOR PARTICIPANT"),
+            Map.entry("PUT /lra-coordinator/{id}/cancel", "INITIATOR PARTICIPANT"),
+            Map.entry("GET /lra-coordinator/{id}/status", "INITIATOR PARTICIPANT"),
+            Map.entry("GET /lra-coordinator/recovery", "OPERATOR"),
+            Map.entry("GET /lra-coordinator/recovery/{id}/{participant}", "INITIATOR PARTICIPANT"),
+            Map.entry("PUT /lra-coordinator/recovery/{id}/{participant}", "INITIATOR PARTICIPANT"),
             Map.entry("POST /v1/leases", "INITIATOR"),
             Map.entry("POST /v1/leases/release", "INITIATOR"),
             Map.entry("POST /v1/batch", EVERY_CLIENT), // Each item is authorized separately.
@@ -214,6 +231,9 @@ class RouteAccessTest {
         String path = route.substring(route.indexOf(' ') + 1).replaceAll("\\{\\w+}|\\*\\*", "x");
         if (route.startsWith("PATCH")) {
             return List.of(api.patch(path, "{}", headers));
+        }
+        if (route.startsWith("PUT")) {
+            return List.of(api.put(path, "", headers));
         }
         if (route.startsWith("DELETE")) {
             return List.of(api.delete(path, headers));

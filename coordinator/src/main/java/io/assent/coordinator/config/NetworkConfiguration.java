@@ -45,6 +45,9 @@ public class NetworkConfiguration {
                 .map(URI::getHost);
         // ServerProperties has only the resolved address, not the name that was configured.
         Stream<String> address = Stream.ofNullable(environment.getProperty("server.address"));
-        return new LocalHosts(Stream.concat(nodes, address).toList());
+        Stream<String> sagas = Stream.ofNullable(environment.getProperty("assent.lra.url", URI.class))
+                .flatMap(url -> Stream.ofNullable(url.getHost()));
+        return new LocalHosts(
+                Stream.of(nodes, address, sagas).flatMap(hosts -> hosts).toList());
     }
 }

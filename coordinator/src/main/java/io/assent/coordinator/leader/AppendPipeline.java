@@ -6,6 +6,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -43,6 +44,10 @@ final class AppendPipeline {
     private final Deque<LogRecord> pending = new ArrayDeque<>();
     private final Map<Log.BatchId, Batch> inFlight = new HashMap<>();
     private List<CompletableFuture<LeaderAnswer>> barriers = new ArrayList<>();
+
+    /** The responses to changes of rows. The writer submits each record instance only once. */
+    private final IdentityHashMap<LogRecord, CompletableFuture<LeaderAnswer>> writes = new IdentityHashMap<>();
+
     private long pausedUntil;
     private long lastFlush;
 
@@ -66,6 +71,20 @@ final class AppendPipeline {
         }
         pending.add(record);
         awaited |= !(record instanceof LogRecord.OfTransaction transactionRecord && transactionRecord.mayWait());
+    }
+
+    /** Adds a record, and the response that {@link #completeWrite} completes once it has been applied. */
+    void add(LogRecord.RowsChanged record, CompletableFuture<LeaderAnswer> response) {
+        writes.put(record, response);
+        add(record);
+    }
+
+    void completeWrite(LogRecord record, Notification.Applied applied) {
+        CompletableFuture<LeaderAnswer> response =
+                record instanceof LogRecord.RowsChanged ? writes.remove(record) : null;
+        if (response != null) {
+            response.complete(new LeaderAnswer.Barrier(applied.index(), applied.term()));
+        }
     }
 
     /** Marks the pending records as awaited, so that they are appended without lingering. */
@@ -158,8 +177,9 @@ final class AppendPipeline {
         pausedUntil = now + (unknown ? UNKNOWN_BACKOFF_MILLIS : REJECTED_BACKOFF_MILLIS);
     }
 
-    /** Completes all pending and in-flight read barriers with {@code LEADER_CHANGED}. */
+    /** Completes all pending and in-flight read barriers and writes with {@code LEADER_CHANGED}. */
     void abandon() {
+        barriers.addAll(writes.values());
         inFlight.values().forEach(batch -> barriers.addAll(batch.barriers()));
         barriers.forEach(barrier -> barrier.complete(LeaderAnswer.Plain.LEADER_CHANGED));
     }

@@ -7,6 +7,7 @@ import io.assent.protocol.Outcome;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.state.GroupState;
+import io.assent.protocol.state.LogRecord;
 import io.assent.protocol.state.OutcomeReader;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -104,6 +105,14 @@ public interface Group {
      * acknowledged before this call has been applied locally.
      */
     CompletableFuture<LeaderAnswer> barrier();
+
+    /**
+     * Appends a change of rows if this node leads the group in the given term. Responds with
+     * {@link LeaderAnswer.Barrier} once the record has been applied, whether or not its guard held.
+     *
+     * @param newWork whether the change is rejected, like a begin request, while the group is overloaded
+     */
+    CompletableFuture<LeaderAnswer> write(LogRecord.RowsChanged record, long term, boolean newWork);
 
     /**
      * Starts transferring leadership to another replica. The leader first holds new transactions, and finishes its open

@@ -6,6 +6,7 @@ import io.assent.protocol.Member;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.state.ApplyResult;
 import io.assent.protocol.state.GroupState;
+import io.assent.protocol.state.LogRecord;
 import io.assent.protocol.state.OutcomeReader;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -252,6 +253,11 @@ public final class GroupRuntime implements Group, Log.Listener, AutoCloseable {
     @Override
     public CompletableFuture<LeaderAnswer> barrier() {
         return offer(new Request.Barrier(new CompletableFuture<>()));
+    }
+
+    @Override
+    public CompletableFuture<LeaderAnswer> write(LogRecord.RowsChanged record, long term, boolean newWork) {
+        return offer(new Request.Write(record, term, newWork, new CompletableFuture<>()));
     }
 
     @Override

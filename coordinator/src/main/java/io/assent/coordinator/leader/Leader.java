@@ -195,6 +195,7 @@ final class Leader {
             case Notification.Applied applied -> {
                 for (int i = 0; i < batch.records().size(); i++) {
                     handleApplied(batch.records().get(i), applied.results().get(i));
+                    pipeline.completeWrite(batch.records().get(i), applied);
                 }
                 batch.barriers()
                         .forEach(
@@ -308,11 +309,20 @@ final class Leader {
         switch (request) {
             case Request.Begin begin -> begin(begin);
             case Request.Barrier barrier -> pipeline.addBarrier(barrier.response());
+            case Request.Write write -> write(write);
             case Request.Settle settle -> {
                 driver.recover(settle.id());
                 settle.response().complete(LeaderAnswer.Plain.LEADER_CHANGED);
             }
             case Request.OfTransaction ofTransaction -> handle(ofTransaction);
+        }
+    }
+
+    private void write(Request.Write request) {
+        if (request.term() != table.term()) {
+            request.response().complete(LeaderAnswer.Plain.LEADER_CHANGED);
+        } else if (!request.newWork() || !rejectIfOverloaded(request)) {
+            pipeline.add(request.record(), request.response());
         }
     }
 
@@ -380,7 +390,7 @@ final class Leader {
     }
 
     /** Rejects a request for a new transaction if a limit is reached or a resource is short, and then returns true. */
-    private boolean rejectIfOverloaded(Request.Begin request) {
+    private boolean rejectIfOverloaded(Request request) {
         RuntimeLimits limits = context.settings().limits();
         LeaderAnswer rejection =
                 table.size() >= limits.openTransactions() || pipeline.pendingCount() >= limits.pendingRecords()

@@ -5,6 +5,7 @@ import io.assent.protocol.CommitMember;
 import io.assent.protocol.Member;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.coordinator.CoordinatorEvent;
+import io.assent.protocol.state.LogRecord;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -42,6 +43,9 @@ sealed interface Request {
     record Settle(TransactionId id, CompletableFuture<LeaderAnswer> response) implements Request {}
 
     record Barrier(CompletableFuture<LeaderAnswer> response) implements Request {}
+
+    record Write(LogRecord.RowsChanged record, long term, boolean newWork, CompletableFuture<LeaderAnswer> response)
+            implements Request {}
 
     record Enlist(TransactionId id, Member member, int maxBranches, CompletableFuture<LeaderAnswer> response)
             implements OfTransaction {

@@ -37,7 +37,7 @@ import org.springframework.stereotype.Component;
  * similar short request.
  */
 @Component
-final class Admission implements WebServerFactoryCustomizer<ConfigurableTomcatWebServerFactory> {
+public final class Admission implements WebServerFactoryCustomizer<ConfigurableTomcatWebServerFactory> {
 
     /** The memory that the server holds for each request in progress. */
     private static final long REQUEST_BYTES = 128 * 1024;
@@ -190,7 +190,7 @@ final class Admission implements WebServerFactoryCustomizer<ConfigurableTomcatWe
      *
      * @throws RefusedRequestException if the node is overloaded
      */
-    void admit() {
+    public void admit() {
         Problem rejection = tryAdmit();
         if (rejection != null) {
             throw new RefusedRequestException(rejection);

@@ -10,6 +10,7 @@ import io.assent.protocol.api.LayoutView;
 import io.assent.protocol.api.LiveEventView;
 import io.assent.protocol.api.PlanView;
 import io.assent.protocol.api.ProblemType;
+import io.assent.protocol.api.SagaView;
 import io.assent.protocol.api.TransactionsView;
 import io.assent.protocol.api.VictimsView;
 import io.assent.protocol.api.WaitsView;
@@ -68,6 +69,7 @@ class ApiDescription {
             LayoutView.class,
             LiveEventView.class,
             PlanView.class,
+            SagaView.class,
             TransactionsView.class,
             VictimsView.class,
             WaitsView.class);
@@ -144,6 +146,9 @@ class ApiDescription {
         }
         if (parameter.getSchema() == null) {
             parameter.schema(new StringSchema()); // OpenAPI requires a schema for every parameter.
+        }
+        if (parameter.getSchema().getEnum() != null) {
+            return; // It has values of its own, although another operation has a parameter of the same name.
         }
         ApiEnum.ofParameter(parameter.getName()).ifPresent(values -> {
             components.addSchemas(values.schema(), values.definition());

@@ -9,6 +9,7 @@ import io.assent.protocol.api.LeaseRequest;
 import io.assent.protocol.api.LeasedIds;
 import io.assent.protocol.api.LookupRequest;
 import io.assent.protocol.api.ResolutionRequest;
+import io.assent.protocol.api.SagaActionRequest;
 import io.assent.protocol.api.WaitReport;
 import io.assent.protocol.message.VotesForm;
 import io.swagger.v3.core.converter.AnnotatedType;
@@ -38,7 +39,7 @@ final class ApiSchemas implements ModelConverter {
 
     private static final String PACKAGE = "io.assent.protocol.";
     private static final Set<String> INSTANTS =
-            Set.of("deadline", "createdAt", "decidedAt", "completedAt", "since", "at");
+            Set.of("deadline", "createdAt", "decidedAt", "completedAt", "since", "at", "joinedAt", "nextAttemptAt");
 
     /**
      * The required fields of each request. Request records accept {@code null} for every field, so that one response
@@ -54,6 +55,7 @@ final class ApiSchemas implements ModelConverter {
             Map.entry(ActionReport.class, List.of("participant")),
             Map.entry(ActionReport.Entry.class, List.of("transaction", "id", "handler", "step")),
             Map.entry(ResolutionRequest.class, List.of("branch", "outcome", "reason")),
+            Map.entry(SagaActionRequest.class, List.of()),
             Map.entry(BatchRequest.class, List.of("requests")),
             Map.entry(LeaseRequest.class, List.of("count")),
             Map.entry(LeasedIds.class, List.of("transactions")),

@@ -2,7 +2,6 @@ package io.assent.coordinator.rest;
 
 import io.assent.coordinator.leader.Group;
 import io.assent.coordinator.security.SecurityProperties;
-import io.assent.protocol.Outcome;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.ConfirmationView;
 import java.time.Duration;
@@ -23,7 +22,7 @@ import org.springframework.stereotype.Component;
  * <p>They are kept in the memory of the group's leader, so both operators must resubmit after a leader change.
  */
 @Component
-final class Confirmations {
+public final class Confirmations {
 
     private static final Duration CONFIRMATION_WINDOW = Duration.ofMinutes(10);
 
@@ -34,9 +33,7 @@ final class Confirmations {
 
     private final boolean required;
     private final InstantSource clock;
-    private final Map<Subject, ConfirmationView> pending = new LinkedHashMap<>();
-
-    private record Subject(TransactionId transaction, String branch, Outcome outcome) {}
+    private final Map<String, ConfirmationView> pending = new LinkedHashMap<>();
 
     @Autowired
     Confirmations(SecurityProperties properties) {
@@ -48,48 +45,55 @@ final class Confirmations {
         this.clock = clock;
     }
 
-    private static Subject subject(TransactionId transaction, Group.Resolution resolution) {
-        return new Subject(transaction, resolution.participant(), resolution.outcome());
+    private static String subject(TransactionId transaction, Group.Resolution resolution) {
+        return "transaction=" + transaction + " branch=" + resolution.participant() + " outcome="
+                + resolution.outcome();
     }
 
     /**
      * Removes the confirmation once the branch is resolved. It is kept until then so that the second operator can
      * retry.
      */
-    synchronized void remove(TransactionId transaction, Group.Resolution resolution) {
-        pending.remove(subject(transaction, resolution));
+    void remove(TransactionId transaction, Group.Resolution resolution) {
+        remove(subject(transaction, resolution));
+    }
+
+    /** Removes the confirmation of an action that has been executed. */
+    public synchronized void remove(String subject) {
+        pending.remove(subject);
     }
 
     /**
      * Returns the pending confirmation, recording it on the first submission, or empty if the branch may be resolved
      * now.
      */
-    synchronized Optional<ConfirmationView> findOrRecordPending(
-            TransactionId transaction, Group.Resolution resolution) {
+    Optional<ConfirmationView> findOrRecordPending(TransactionId transaction, Group.Resolution resolution) {
+        return findOrRecordPending("Branch resolution", subject(transaction, resolution), resolution.operator());
+    }
+
+    /**
+     * Does the same for any action.
+     *
+     * @param action the kind of action, for the audit log
+     * @param subject identifies the action, as key-value pairs for the audit log
+     */
+    public synchronized Optional<ConfirmationView> findOrRecordPending(String action, String subject, String operator) {
         if (!required) {
             return Optional.empty();
         }
         Instant now = clock.instant().truncatedTo(ChronoUnit.SECONDS);
         pending.values().removeIf(first -> !Instant.parse(first.confirmBefore()).isAfter(now));
-        Subject subject = subject(transaction, resolution);
         ConfirmationView first = pending.get(subject);
-        if (first != null && !first.by().equals(resolution.operator())) {
+        if (first != null && !first.by().equals(operator)) {
             return Optional.empty();
         }
         if (first == null) {
-            first = new ConfirmationView(
-                    resolution.operator(), now.plus(CONFIRMATION_WINDOW).toString());
+            first = new ConfirmationView(operator, now.plus(CONFIRMATION_WINDOW).toString());
             pending.put(subject, first);
             if (pending.size() > MAX_PENDING) {
                 pending.remove(pending.keySet().iterator().next());
             }
-            AUDIT.info(
-                    "Branch resolution awaits confirmation by a second operator: transaction={} branch={}"
-                            + " outcome={} by=\"{}\"",
-                    transaction,
-                    resolution.participant(),
-                    resolution.outcome(),
-                    resolution.operator());
+            AUDIT.info("{} awaits confirmation by a second operator: {} by=\"{}\"", action, subject, operator);
         }
         return Optional.of(first);
     }

@@ -38,7 +38,7 @@ public final class FieldErrors {
     }
 
     /** Records an error if the text has more than {@code max} code points. */
-    void requireLength(@Nullable String text, int max, String field) {
+    public void requireLength(@Nullable String text, int max, String field) {
         int length = text == null ? 0 : text.codePointCount(0, text.length());
         if (length > max) {
             add(field, "has " + length + " characters, but the maximum is " + max);

@@ -12,6 +12,7 @@ import org.springframework.core.Ordered;
 import org.springframework.core.annotation.Order;
 import org.springframework.http.HttpHeaders;
 import org.springframework.stereotype.Component;
+import org.springframework.util.PatternMatchUtils;
 
 /**
  * Rejects a request to the REST API that got no permit from {@link Admission}, because it could occupy its reserved
@@ -26,6 +27,8 @@ final class PermitFilter extends HttpFilter {
             "This node is overloaded: it has no heap memory for further requests. The request had no effect. Retry the"
                     + " same request after the Retry-After delay.");
 
+    private static final String[] API_PATHS = {"/v1/*", "/lra-coordinator/*"};
+
     private final transient Admission admission;
 
     PermitFilter(Admission admission) {
@@ -35,7 +38,7 @@ final class PermitFilter extends HttpFilter {
     @Override
     protected void doFilter(HttpServletRequest request, HttpServletResponse response, FilterChain chain)
             throws IOException, ServletException {
-        if (admission.lacksPermit() && request.getServletPath().startsWith("/v1/")) {
+        if (admission.lacksPermit() && PatternMatchUtils.simpleMatch(API_PATHS, request.getServletPath())) {
             FastPathFilter.write(
                     ProblemResponses.create(NO_PERMIT, new HttpHeaders(), request.getRequestURI()), response);
         } else {

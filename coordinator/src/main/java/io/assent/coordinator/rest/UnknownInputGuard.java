@@ -34,7 +34,7 @@ final class UnknownInputGuard implements HandlerInterceptor, WebMvcConfigurer {
     @Override
     public void addInterceptors(InterceptorRegistry registry) {
         registry.addInterceptor(this)
-                .addPathPatterns("/v1/cluster/**", "/v1/transactions/*/resolution")
+                .addPathPatterns("/v1/cluster/**", "/v1/transactions/*/resolution", "/v1/sagas/**")
                 .excludePathPatterns("/v1/cluster/groups/*/snapshot");
     }
 

@@ -1,6 +1,7 @@
 package io.assent.coordinator.routing;
 
 import io.assent.protocol.api.Headers;
+import io.assent.protocol.api.LraHeaders;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.api.ProblemView;
 import io.assent.transport.BoundedBody;
@@ -52,7 +53,10 @@ public final class Forwarder implements DisposableBean {
             Headers.CONSISTENCY,
             Headers.TERM,
             Headers.INDEX,
-            Headers.STALENESS);
+            Headers.STALENESS,
+            LraHeaders.CONTEXT,
+            LraHeaders.RECOVERY,
+            LraHeaders.PARTICIPANT_DATA);
 
     /** The size limit of a response. The largest are pages of search results. Backups are never forwarded. */
     static final long MAX_RESPONSE_BYTES = 16L * 1024 * 1024;

@@ -2,6 +2,7 @@ package io.assent.coordinator.routing;
 
 import io.assent.protocol.api.Headers;
 import jakarta.servlet.http.HttpServletRequest;
+import java.util.Collections;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -56,8 +57,20 @@ public record IncomingRequest(
         return new IncomingRequest(method, target, own, content, forwarded);
     }
 
+    /** Returns a copy that also forwards the named headers of the request, with repeated ones joined by commas. */
+    public IncomingRequest withHeaders(HttpServletRequest request, List<String> names) {
+        SortedMap<String, String> own = new TreeMap<>(headers);
+        for (String name : names) {
+            List<String> values = Collections.list(request.getHeaders(name));
+            if (!values.isEmpty()) {
+                own.put(name, String.join(",", values));
+            }
+        }
+        return new IncomingRequest(method, target, own, content, forwarded);
+    }
+
     /** Returns a copy that names the group which must handle it. */
-    IncomingRequest toGroup(int group) {
+    public IncomingRequest toGroup(int group) {
         SortedMap<String, String> own = new TreeMap<>(headers);
         own.put(Headers.GROUP, Integer.toString(group));
         return new IncomingRequest(method, target, own, content, forwarded);

@@ -36,15 +36,18 @@ final class AccessFilter extends OncePerRequestFilter {
     private final CallerAuthenticator callers;
     private final @Nullable LocalHosts localHosts;
     private final HandlerExceptionResolver exceptionResolver;
+    private final boolean anonymousLra;
 
     AccessFilter(
             CallerAuthenticator callers,
             SecurityProperties properties,
+            LraProperties lra,
             LocalHosts localHosts,
             @Qualifier("handlerExceptionResolver") HandlerExceptionResolver exceptionResolver) {
         this.callers = callers;
         this.localHosts = callers.requiresAuthentication() || properties.open() ? null : localHosts;
         this.exceptionResolver = exceptionResolver;
+        this.anonymousLra = lra.anonymous();
     }
 
     @Override
@@ -117,6 +120,9 @@ final class AccessFilter extends OncePerRequestFilter {
             return caller; // The common case, which needs no path parsing.
         }
         PathContainer path = ServletRequestPathUtils.parse(request).pathWithinApplication();
+        if (caller == null && anonymousLra && AccessRules.isOfLraClients(request.getMethod(), path)) {
+            return Caller.ANONYMOUS;
+        }
         if (caller == null && !AccessRules.isPublic(request.getMethod(), path)) {
             throw AccessRefusedException.unauthenticated(
                     "This coordinator requires authentication. Send \"Authorization: Bearer <secret>\" with the"

@@ -28,7 +28,9 @@ public final class AccessRules {
 
     private static final String GET = "GET";
     private static final String POST = "POST";
+    private static final String PUT = "PUT";
     private static final String ACCEPTOR = "/v1/acceptor";
+    private static final String LRA = LraProperties.PATH;
 
     /** Restricts a route to holders of the shared secret. Used for routes that expose or modify the process itself. */
     private static final Role[] SHARED_SECRET_ONLY = {};
@@ -51,6 +53,16 @@ public final class AccessRules {
             rule(GET, "/v1/transactions", OPERATOR, VIEWER),
             rule(GET, "/v1/events", OPERATOR, VIEWER),
             rule(POST, "/v1/transactions/{id}/resolution", OPERATOR),
+            rule(GET, "/v1/sagas", OPERATOR, VIEWER),
+            rule(GET, "/v1/sagas/{id}", OPERATOR, VIEWER),
+            rule(POST, "/v1/sagas/{id}/*", OPERATOR),
+            rule(POST, LRA + "/start", INITIATOR, PARTICIPANT), // A participant may only start a nested saga.
+            rule(GET, LRA + "/recovery", OPERATOR), // It reveals the URLs of sagas.
+            rule(GET, LRA + "/recovery/{id}/{participant}", INITIATOR, PARTICIPANT),
+            rule(PUT, LRA + "/recovery/{id}/{participant}", INITIATOR, PARTICIPANT),
+            rule(GET, LRA + "/{id}/status", INITIATOR, PARTICIPANT),
+            rule(PUT, LRA + "/{id}", INITIATOR, PARTICIPANT),
+            rule(PUT, LRA + "/{id}/*", INITIATOR, PARTICIPANT),
             rule(GET, "/v1/participants", OPERATOR, VIEWER),
             rule(GET, "/v1/waits", OPERATOR, VIEWER),
             rule(GET, "/v1/actions", OPERATOR, VIEWER),
@@ -130,6 +142,15 @@ public final class AccessRules {
     static boolean isPublic(String method, PathContainer path) {
         Rule match = find(method, path);
         return match != null && match.roles() == null;
+    }
+
+    /** Returns whether the route is one that LRA applications use, which {@code assent.lra.anonymous} opens. */
+    static boolean isOfLraClients(String method, PathContainer path) {
+        Rule match = find(method, path);
+        return match != null
+                && match.path().getPatternString().startsWith(LRA)
+                && match.roles() != null
+                && match.roles().contains(PARTICIPANT);
     }
 
     /**

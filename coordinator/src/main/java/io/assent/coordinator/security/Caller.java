@@ -58,6 +58,18 @@ public record Caller(
     }
 
     /**
+     * Checks that this caller of the LRA routes may start a top-level saga. A caller without credentials reaches those
+     * routes only under {@code assent.lra.anonymous}.
+     *
+     * @throws AccessRefusedException if it may not
+     */
+    public void requireToStartSagas() {
+        if (!is(Role.INITIATOR) && !equals(ANONYMOUS)) {
+            throw AccessRefusedException.ofRoles(this, "start a top-level saga", Set.of(Role.INITIATOR));
+        }
+    }
+
+    /**
      * Scopes an idempotency key to this caller. A client that guesses another client's key must not obtain the
      * transaction ID, because the ID is sufficient to commit or abort.
      */

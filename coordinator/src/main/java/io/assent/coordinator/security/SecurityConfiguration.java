@@ -55,6 +55,12 @@ class SecurityConfiguration {
         return AllowedEndpoints.of("assent.delivery.allowed-hosts", properties.allowedHosts());
     }
 
+    @Bean
+    AllowedLinks allowedLinks(
+            LraProperties properties, ServerProperties server, AllowedEndpoints endpoints, Credentials credentials) {
+        return new AllowedLinks(properties, isLoopback(server), endpoints, credentials);
+    }
+
     private static boolean isLoopback(ServerProperties server) {
         return server.getAddress() != null && server.getAddress().isLoopbackAddress();
     }

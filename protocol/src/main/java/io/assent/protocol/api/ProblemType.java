@@ -20,6 +20,10 @@ public enum ProblemType {
     FORBIDDEN("forbidden", 403, "Permission denied"),
     /** The id is well formed, but the leader of its birth term is still active and never issued it. */
     NOT_FOUND("not-found", 404, "Transaction not found"),
+    /** The saga was never started, or its retention period has ended. */
+    SAGA_NOT_FOUND("saga-not-found", 404, "Saga not found"),
+    /** The state of the saga or of its step does not allow the request. The detail says why. */
+    SAGA_CONFLICT("saga-conflict", 409, "Saga state does not allow the request"),
     /** The commit request omits {@code branches}, and no branch is enlisted. */
     NO_BRANCHES("no-branches", 409, "No branches enlisted"),
     /** A branch cannot be enlisted because commit or abort has already been requested. */

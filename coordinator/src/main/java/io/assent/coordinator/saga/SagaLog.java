@@ -1,0 +1,173 @@
+package io.assent.coordinator.saga;
+
+import io.assent.coordinator.leader.Group;
+import io.assent.coordinator.leader.LeaderAnswer;
+import io.assent.coordinator.leader.Log;
+import io.assent.coordinator.leader.SteadyClock;
+import io.assent.coordinator.routing.RefusedRequestException;
+import io.assent.protocol.api.ProblemType;
+import io.assent.protocol.saga.Saga;
+import io.assent.protocol.saga.SagaChange;
+import io.assent.protocol.saga.SagaEvent;
+import io.assent.protocol.saga.SagaId;
+import io.assent.protocol.saga.SagaRows;
+import io.assent.protocol.saga.SagaTransition;
+import io.assent.protocol.state.LogRecord;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Changes the sagas of one group during one term. Each method blocks until its result is safe to report, and throws
+ * {@link NotLeaderException} once the term has ended. Thread-safe.
+ *
+ * <p>A saga has one record in flight at a time, so every change is computed from applied state.
+ */
+final class SagaLog {
+
+    /** How often a thread that waits for the log checks that its term still lasts. */
+    private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
+
+    private final Group group;
+    private final long term;
+    private final long incarnation;
+    private final SteadyClock clock;
+    private final BiConsumer<@Nullable Saga, Saga> onChanged;
+    private final Map<SagaId, Turn> turns = new ConcurrentHashMap<>();
+    private volatile boolean closed;
+
+    /** The lock of one saga, which exists while a thread holds or awaits it. */
+    private record Turn(ReentrantLock lock, int users) {}
+
+    /**
+     * Creates the log.
+     *
+     * @param onChanged receives the previous and the applied state of each change, in order; must not block
+     */
+    SagaLog(Group group, long term, SteadyClock clock, BiConsumer<@Nullable Saga, Saga> onChanged) {
+        this.group = group;
+        this.term = term;
+        this.incarnation = Objects.requireNonNull(group.state().founded()).incarnation();
+        this.clock = clock;
+        this.onChanged = onChanged;
+    }
+
+    long incarnation() {
+        return incarnation;
+    }
+
+    /** Returns the applied rows. Without {@link #confirm}, they may be outdated. */
+    SagaRows rows() {
+        return new SagaRows(group.state().rows());
+    }
+
+    /** Returns whether this node still leads the group in this term, as far as it knows. */
+    boolean isCurrent() {
+        Log.Leadership leadership = group.leadership();
+        return !closed && leadership.ready() && leadership.term() == term;
+    }
+
+    /** Returns whether a change of the saga is in progress. Its listener may not have been called yet. */
+    boolean isChanging(SagaId id) {
+        return turns.containsKey(id);
+    }
+
+    void close() {
+        closed = true;
+    }
+
+    /** Confirms that no other leader had changed a saga when this method was called. */
+    void confirm() {
+        await(group.barrier());
+    }
+
+    void create(Saga saga) {
+        boolean unused = inTurn(saga.id(), () -> {
+            write(SagaRows.change(null, saga), true);
+            onChanged.accept(null, saga);
+            return true;
+        });
+    }
+
+    /**
+     * Applies an event to a saga. An empty or unchanged result must be {@linkplain #confirm confirmed} before it is
+     * reported.
+     *
+     * @param event returns the event for the current state, or empty to treat the saga as unknown
+     */
+    Optional<SagaChange> update(SagaId id, Function<Saga, Optional<? extends SagaEvent>> event) {
+        return inTurn(
+                id,
+                () -> Optional.ofNullable(rows().find(id))
+                        .flatMap(saga -> event.apply(saga).map(known -> apply(saga, known))));
+    }
+
+    private SagaChange apply(Saga saga, SagaEvent event) {
+        SagaChange change = SagaTransition.on(saga, event, incarnation, clock.millis());
+        if (change.isChanged()) {
+            write(SagaRows.change(saga, change.after()), false);
+            onChanged.accept(saga, change.after());
+        }
+        return change;
+    }
+
+    /** Deletes finished sagas. They never change again, so their records need no turn. */
+    void delete(List<SagaId> finished) {
+        finished.stream()
+                .flatMap(id -> Stream.ofNullable(rows().find(id)))
+                .map(saga -> group.write(SagaRows.change(saga, null), term, false))
+                .toList()
+                .forEach(this::await);
+    }
+
+    private void write(LogRecord.RowsChanged record, boolean newWork) {
+        await(group.write(record, term, newWork));
+        if (!rows().reflects(record)) {
+            throw new NotLeaderException();
+        }
+    }
+
+    /** Waits for as long as the term lasts, because a record that is given up could still apply unnoticed. */
+    private void await(CompletableFuture<LeaderAnswer> response) {
+        while (!response.isDone() && isCurrent()) {
+            var unused = LeaderAnswer.await(response.copy(), CHECK_INTERVAL);
+        }
+        switch (response.getNow(LeaderAnswer.Plain.LEADER_CHANGED)) {
+            case LeaderAnswer.Barrier applied when applied.term() == term -> {}
+            case LeaderAnswer.Shortage shortage ->
+                throw overloaded("is short of " + shortage.resource() + ": " + shortage.cause());
+            case LeaderAnswer.Plain plain
+            when plain == LeaderAnswer.Plain.OVERLOADED -> throw overloaded("has too many requests");
+            default -> throw new NotLeaderException();
+        }
+    }
+
+    private RefusedRequestException overloaded(String cause) {
+        return RefusedRequestException.of(
+                ProblemType.OVERLOADED,
+                "Group " + group.number() + " " + cause + ". Retry the same request after the Retry-After delay.");
+    }
+
+    private <T> T inTurn(SagaId id, Supplier<T> action) {
+        Turn turn = Objects.requireNonNull(turns.merge(
+                id, new Turn(new ReentrantLock(), 1), (held, own) -> new Turn(held.lock(), held.users() + 1)));
+        turn.lock().lock();
+        try {
+            return action.get();
+        } finally {
+            turn.lock().unlock();
+            turns.computeIfPresent(
+                    id, (key, held) -> held.users() == 1 ? null : new Turn(held.lock(), held.users() - 1));
+        }
+    }
+}

@@ -1,0 +1,131 @@
+package io.assent.coordinator.saga.api;
+
+import io.assent.coordinator.rest.FieldErrors;
+import io.assent.coordinator.rest.InputFormats;
+import io.assent.coordinator.routing.RefusedRequestException;
+import io.assent.coordinator.security.AllowedLinks;
+import io.assent.coordinator.security.Caller;
+import io.assent.protocol.api.LraHeaders;
+import io.assent.protocol.api.ProblemType;
+import io.assent.protocol.api.ProblemView;
+import io.assent.protocol.saga.Links;
+import io.assent.protocol.saga.Relation;
+import io.assent.protocol.saga.SagaLimits;
+import jakarta.servlet.http.HttpServletRequest;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.util.Collections;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.springframework.http.HttpHeaders;
+import org.springframework.stereotype.Component;
+
+/** Parses and checks the links and the data of a saga's participant. */
+@Component
+final class LinkReader {
+
+    /** A URL in angle brackets, and its parameters up to the next comma outside quotes. */
+    private static final Pattern LINK = Pattern.compile("<([^<>]*+)>((?:\"[^\"]*+\"|[^,<\"]++)*+)");
+
+    private static final Pattern RELATION = Pattern.compile("(?i);\\s*+rel\\s*+=\\s*+\"?([\\w-]++)");
+    private static final Pattern PRINTABLE = Pattern.compile("[ -~]*");
+    private static final int MAX_HEADER_LENGTH = 16 * 1024;
+    private static final String FIELD = HttpHeaders.LINK;
+
+    private final AllowedLinks allowed;
+
+    LinkReader(AllowedLinks allowed) {
+        this.allowed = allowed;
+    }
+
+    /**
+     * Parses links in the syntax of the {@code Link} header, and checks that the caller may register them.
+     *
+     * @throws RefusedRequestException if they are invalid or not allowed
+     */
+    Links read(String text, Caller caller) {
+        Links links = parse(text)
+                .orElseThrow(
+                        () -> RefusedRequestException.ofField(
+                                FIELD,
+                                "must have a compensate link or an after link, such as <https://host/undo>; rel=\"compensate\""));
+        links.urls().forEach((relation, url) -> check(relation, url, caller));
+        return links;
+    }
+
+    private void check(Relation relation, String url, Caller caller) {
+        String field = FIELD + "." + relation.wireName();
+        if (url.length() > SagaLimits.LINK) {
+            throw RefusedRequestException.ofField(
+                    field, "has " + url.length() + " characters, but the maximum is " + SagaLimits.LINK);
+        }
+        URI uri;
+        try {
+            uri = new URI(url);
+        } catch (URISyntaxException e) {
+            throw RefusedRequestException.ofField(
+                    field, "is not a URL: " + e.getReason() + " at index " + e.getIndex());
+        }
+        if (!PRINTABLE.matcher(url).matches()) {
+            throw RefusedRequestException.ofField(field, "must percent-encode characters other than ASCII");
+        }
+        allowed.refuses(uri).ifPresent(reason -> {
+            throw RefusedRequestException.ofFields(
+                    ProblemType.ENDPOINT_NOT_ALLOWED, List.of(new ProblemView.FieldError(field, reason)));
+        });
+        allowed.requireToRegister(caller, uri);
+    }
+
+    /** Parses links without checking them. Returns empty if they do not identify a participant. */
+    static Optional<Links> parse(String text) {
+        if (text.length() > MAX_HEADER_LENGTH) {
+            throw RefusedRequestException.ofField(
+                    FIELD, "has " + text.length() + " characters, but the maximum is " + MAX_HEADER_LENGTH);
+        }
+        Map<Relation, String> urls = new EnumMap<>(Relation.class);
+        Matcher link = LINK.matcher(text);
+        while (link.find()) {
+            Matcher relation = RELATION.matcher(link.group(2));
+            if (relation.find()) {
+                // Camel does not encode the values of its options.
+                add(urls, relation.group(1), link.group(1).strip().replace(" ", "%20"));
+            }
+        }
+        return urls.containsKey(Relation.COMPENSATE) || urls.containsKey(Relation.AFTER)
+                ? Optional.of(Links.of(urls))
+                : Optional.empty();
+    }
+
+    private static void add(Map<Relation, String> urls, String relation, String url) {
+        if (relation.equalsIgnoreCase("participant")) {
+            urls.put(Relation.COMPENSATE, url + "/compensate");
+            urls.put(Relation.COMPLETE, url + "/complete");
+            urls.put(Relation.STATUS, url);
+            urls.put(Relation.FORGET, url);
+        } else {
+            InputFormats.parseConstant(relation, Relation.values()).ifPresent(known -> urls.put(known, url));
+        }
+    }
+
+    /** Returns links in the syntax of the {@code Link} header. */
+    static String format(Links links) {
+        return links.urls().entrySet().stream()
+                .map(link -> "<" + link.getValue() + ">; rel=\"" + link.getKey().wireName() + "\"")
+                .collect(Collectors.joining(","));
+    }
+
+    /** Returns the participant data of a request, which is empty if it has none. */
+    static String dataOf(HttpServletRequest request) {
+        String data = String.join(",", Collections.list(request.getHeaders(LraHeaders.PARTICIPANT_DATA)));
+        FieldErrors errors = new FieldErrors();
+        errors.requireLength(data, SagaLimits.DATA, LraHeaders.PARTICIPANT_DATA);
+        errors.require(PRINTABLE.matcher(data).matches(), LraHeaders.PARTICIPANT_DATA, "must be printable ASCII");
+        errors.throwIfAny();
+        return data;
+    }
+}

@@ -1,0 +1,113 @@
+package io.assent.coordinator.saga.api;
+
+import io.assent.coordinator.routing.IncomingRequest;
+import io.assent.coordinator.saga.SagaLeader;
+import io.assent.coordinator.security.LraProperties;
+import io.assent.protocol.api.ProblemView;
+import io.assent.protocol.saga.Saga;
+import io.assent.protocol.saga.SagaChange;
+import io.assent.protocol.saga.SagaEvent;
+import io.assent.protocol.saga.SagaHandle;
+import io.assent.protocol.saga.SagaRejection;
+import jakarta.servlet.http.HttpServletRequest;
+import jakarta.servlet.http.HttpServletResponse;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.Optional;
+import org.springframework.http.HttpStatus;
+import org.springframework.http.MediaType;
+import org.springframework.http.ResponseEntity;
+import org.springframework.stereotype.Component;
+import org.springframework.web.servlet.HandlerInterceptor;
+import org.springframework.web.servlet.config.annotation.InterceptorRegistry;
+import org.springframework.web.servlet.config.annotation.WebMvcConfigurer;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.ObjectNode;
+
+/** Executes the LRA requests about an existing saga at its leader, and rejects all while the routes are off. */
+@Component
+final class LraRequests implements HandlerInterceptor, WebMvcConfigurer {
+
+    private final SagaRouting routing;
+    private final LraProperties properties;
+
+    /** Responds to a request whose event was accepted. */
+    interface Responder {
+        ResponseEntity<?> respond(SagaLeader leader, SagaChange change, int scope);
+    }
+
+    /** Creates the event of a request. */
+    interface EventFactory {
+        SagaEvent create(Saga saga, int scope, long now);
+    }
+
+    LraRequests(SagaRouting routing, LraProperties properties) {
+        this.routing = routing;
+        this.properties = properties;
+    }
+
+    @Override
+    public void addInterceptors(InterceptorRegistry registry) {
+        if (properties.url() == null) {
+            registry.addInterceptor(this).addPathPatterns(LraProperties.PATH + "/**");
+        }
+    }
+
+    /** Responds with 501, because a client would conclude from 404 that its saga has finished. */
+    @Override
+    public boolean preHandle(HttpServletRequest request, HttpServletResponse response, Object handler)
+            throws IOException {
+        HttpStatus status = HttpStatus.NOT_IMPLEMENTED;
+        ObjectNode problem = JsonMapper.shared()
+                .valueToTree(ProblemView.blank(
+                        status.value(),
+                        status.getReasonPhrase(),
+                        "Sagas are turned off on this coordinator. Set assent.lra.url on every node.",
+                        request.getRequestURI()));
+        response.setStatus(status.value());
+        response.setContentType(MediaType.APPLICATION_PROBLEM_JSON_VALUE);
+        response.getOutputStream().write(JsonMapper.shared().writeValueAsBytes(problem.removeNulls()));
+        return false;
+    }
+
+    /** Applies an event to the saga that a path segment or a URL names. */
+    ResponseEntity<?> execute(
+            Optional<SagaHandle> named, HttpServletRequest request, EventFactory event, Responder responder) {
+        if (named.isEmpty()) {
+            return LraResponses.unknown();
+        }
+        SagaHandle handle = named.get();
+        if (!routing.hasGroupOf(handle.id())) {
+            return LraResponses.ofOtherIncarnation();
+        }
+        return routing.forClient(handle.id().group(), request, leader -> {
+            SagaChange change = leader.apply(
+                            handle.id(),
+                            saga -> Optional.of(saga)
+                                    .filter(handle::opens)
+                                    .map(opened -> event.create(opened, handle.scope(), leader.now())))
+                    .orElse(null);
+            if (change == null) {
+                return handle.id().incarnation() == leader.incarnation()
+                        ? LraResponses.unknown()
+                        : LraResponses.ofOtherIncarnation();
+            }
+            return responder.respond(leader, change, handle.scope());
+        });
+    }
+
+    /** Returns a responder that reports a rejection, and otherwise delegates to the given one. */
+    static Responder ifAccepted(Responder responder) {
+        return (leader, change, scope) -> {
+            SagaRejection rejection = change.rejection();
+            return rejection == null
+                    ? responder.respond(leader, change, scope)
+                    : LraResponses.rejected(rejection, change.after(), scope);
+        };
+    }
+
+    /** Returns the body of a request as text. */
+    static String bodyOf(HttpServletRequest request) {
+        return new String(IncomingRequest.of(request).content().get(), StandardCharsets.UTF_8).strip();
+    }
+}
