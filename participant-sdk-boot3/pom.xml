@@ -432,6 +432,7 @@
                         <configuration>
                             <includes>
                                 <include>H2ParityTest</include>
+                                <include>H2StepTest</include>
                                 <include>RejectedCallTest</include>
                                 <include>SpringBoot*Test</include>
                                 <include>Jackson2ValuesTest</include>

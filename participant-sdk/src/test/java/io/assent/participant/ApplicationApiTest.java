@@ -69,7 +69,7 @@ class ApplicationApiTest {
     @Test
     void javadocShowsOnlyExceptionsAndTypesForApplications() throws IOException {
         List<String> shown = new ArrayList<>();
-        for (String directory : List.of("", "action", "facts", "file", "initiator")) {
+        for (String directory : List.of("", "action", "facts", "file", "initiator", "saga")) {
             try (DirectoryStream<Path> files = Files.newDirectoryStream(SOURCES.resolve(directory), "*.java")) {
                 for (Path file : files) {
                     String source = Files.readString(file);
@@ -91,6 +91,7 @@ class ApplicationApiTest {
                         "Actions",
                         "Branch",
                         "BranchOutside",
+                        "Compensate",
                         "CoordinatorClient",
                         "DatabaseGuard",
                         "Deadline",
@@ -99,6 +100,11 @@ class ApplicationApiTest {
                         "DistributedTransactional",
                         "LastCall",
                         "Propagation",
+                        "Saga",
+                        "SagaContext",
+                        "SagaStatus",
+                        "SagaStep",
+                        "Sagas",
                         "TransactionContext",
                         "TransactionalFiles");
     }

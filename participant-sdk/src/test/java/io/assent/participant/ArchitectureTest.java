@@ -131,6 +131,14 @@ class ArchitectureTest {
             ROOT + ".internal.cache", "caches need no access to a branch", ROOT, ADVICE, ACTION_API, ACTION);
 
     @ArchTest
+    static final ArchRule TRANSACTIONS_DO_NOT_DEPEND_ON_SAGAS = noClasses()
+            .that(are(HouseRules.MAIN_CODE))
+            .and(not(resideInAnyPackage("..saga..", "..autoconfigure")))
+            .should()
+            .dependOnClassesThat(resideInAPackage(ROOT + "..saga.."))
+            .because("a service that uses only transactions needs no saga code");
+
+    @ArchTest
     static final ArchRule ONLY_AUTOCONFIGURE_SEES_AUTOCONFIGURATION = noClasses()
             .that(are(HouseRules.MAIN_CODE))
             .and(not(resideInAPackage("io.assent.participant.autoconfigure..")))

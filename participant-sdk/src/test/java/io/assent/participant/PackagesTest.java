@@ -38,6 +38,7 @@ class PackagesTest {
             Path.of("..", "docs", "reference", "spring-boot.md"),
             Path.of("..", "docs", "developing", "errors.md"),
             Path.of("..", "docs", "developing", "databases.md"),
+            Path.of("..", "docs", "developing", "sagas.md"),
             Path.of("..", "docs", "developing", "testing.md"));
 
     private static final Pattern TYPE = Pattern.compile("(?<![\\w-])[A-Z]\\w+");

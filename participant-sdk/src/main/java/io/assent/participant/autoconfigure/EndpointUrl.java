@@ -73,7 +73,7 @@ final class EndpointUrl implements ApplicationListener<WebServerInitializedEvent
                 Optional.ofNullable(server.getServlet().getContextPath()).orElse(""));
     }
 
-    private static String trimTrailingSlashes(String text) {
+    static String trimTrailingSlashes(String text) {
         return text.replaceAll("/+$", "");
     }
 
@@ -100,6 +100,12 @@ final class EndpointUrl implements ApplicationListener<WebServerInitializedEvent
             resolved = (tls ? "https" : "http") + "://" + host + ":"
                     + event.getWebServer().getPort() + contextPath() + BranchEndpoint.PATH;
         }
+    }
+
+    /** Returns the base URL of the application, to which the endpoint's path is appended. */
+    String base() {
+        String url = get();
+        return url.substring(0, url.length() - BranchEndpoint.PATH.length());
     }
 
     /**

@@ -45,7 +45,7 @@ public final class InactiveAutoConfiguration {
         throw notConfigured("DistributedTransactionTemplate is injected");
     }
 
-    private static StartupRefusedException notConfigured(String use) {
+    static StartupRefusedException notConfigured(String use) {
         return new StartupRefusedException(
                 "assent.coordinators is not set, but " + use + ".",
                 "Set assent.coordinators to the base URLs of the coordinators, for example http://127.0.0.1:8080. In"

@@ -97,7 +97,7 @@ public record InitiatorProperties(
     /**
      * Properties for transactions and for requests to the coordinators.
      *
-     * @param timeout Default transaction timeout, between 100ms and 24h.
+     * @param timeout Default transaction timeout, between 100ms and 24h. Also limits the retries of a saga request.
      * @param connectTimeout Timeout for connecting to a coordinator.
      * @param requestTimeout Time to wait for a coordinator's response before trying the next coordinator. At least 8s.
      * @param leaseIds Whether a busy service begins transactions ahead of time, which saves one request for each.

@@ -21,7 +21,7 @@ import org.springframework.util.StringUtils;
  * @param url Base URL at which coordinators reach this instance. Required unless server.address is a loopback address,
  *     in which case it defaults to http://[server.address]:[port].
  * @param fallbackUrl Base URL, usually of a load balancer, at which coordinators reach another instance if this one is
- *     unavailable.
+ *     unavailable. The callbacks of saga steps always use it.
  * @param aliases Additional base URLs at which coordinators reach this instance, such as a previous value of url.
  *     Signatures for these URLs are accepted too.
  * @param dataSource Bean name of the participant's data source. Defaults to the primary data source.

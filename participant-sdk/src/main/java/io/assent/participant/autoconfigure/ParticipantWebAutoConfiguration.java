@@ -1,16 +1,15 @@
 package io.assent.participant.autoconfigure;
 
 import io.assent.participant.CoordinatorClient;
-import io.assent.participant.internal.branch.ParticipantIdentity;
 import io.assent.participant.internal.branch.ParticipantMessages;
 import io.assent.participant.internal.http.endpoint.BranchEndpoint;
 import io.assent.participant.internal.http.endpoint.CoordinatorKeys;
+import io.assent.participant.internal.http.endpoint.EndpointAccess;
 import io.assent.participant.internal.http.propagation.BranchRejectionAdvice;
 import io.assent.participant.internal.spring.BranchWork;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Set;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -65,20 +64,23 @@ public final class ParticipantWebAutoConfiguration {
     }
 
     private static BranchEndpoint endpoint(ParticipantBeans own) {
+        return new BranchEndpoint(own.get(ParticipantMessages.class), access(own, own.endpointSuffix()));
+    }
+
+    /** Returns the authentication of requests that are signed for the participant, at the endpoint with this suffix. */
+    static EndpointAccess access(ParticipantBeans own, String suffix) {
         ParticipantProperties properties = own.properties();
-        String suffix = own.endpointSuffix();
         List<String> aliases = Stream.concat(Stream.ofNullable(properties.fallbackUrl()), properties.aliases().stream())
                 .map(base -> EndpointUrl.forBaseUrl(base) + suffix)
                 .toList();
-        Supplier<String> url = own.get(ParticipantIdentity.class).endpoint();
+        EndpointUrl url = own.shared(EndpointUrl.class);
         CoordinatorKeys keys = new CoordinatorKeys(
                 own.id(),
-                () -> Stream.concat(Stream.of(url.get()), aliases.stream()).toList(),
+                () -> Stream.concat(Stream.of(url.get() + suffix), aliases.stream())
+                        .toList(),
                 own.shared(CoordinatorClient.class),
                 InstantSource.system());
-        return new BranchEndpoint(
-                own.get(ParticipantMessages.class),
-                own.shared(ServiceSecurity.class).endpointAccess(keys, properties.peers()));
+        return own.shared(ServiceSecurity.class).endpointAccess(keys, properties.peers());
     }
 
     /** Renders rejected calls as problem details if Spring MVC is present. */

@@ -33,6 +33,7 @@ final class DocumentedApi {
             "io.assent.participant.facts",
             "io.assent.participant.file",
             "io.assent.participant.initiator",
+            "io.assent.participant.saga",
             "io.assent.protocol",
             "io.assent.protocol.api",
             "io.assent.test");

@@ -18,7 +18,7 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Stores the values of the {@link ActionContext} beans with an action, and restores them.
+ * Stores the values of the {@link ActionContext} beans with an action or a saga step, and restores them.
  *
  * <p>If there are any, they precede the argument as a line that consists of "@" and a JSON object. An earlier SDK
  * cannot parse that, and so leaves the action to an instance that can.
@@ -39,7 +39,7 @@ public final class CallerContext {
     }
 
     /** Returns the argument, preceded by this thread's values. */
-    String prependTo(String argument) {
+    public String prependTo(String argument) {
         return prependTo(argument, ActionContext::capture);
     }
 
@@ -60,12 +60,12 @@ public final class CallerContext {
     }
 
     /** Returns the argument of a stored text. */
-    static String argumentOf(String stored) {
+    public static String argumentOf(String stored) {
         return stored.startsWith(MARK) ? stored.substring(stored.indexOf('\n') + 1) : stored;
     }
 
     /** Runs the call with the values of a stored text. */
-    void runWith(String stored, Runnable call) {
+    public void runWith(String stored, Runnable call) {
         if (!stored.startsWith(MARK)) {
             call.run();
             return;

@@ -16,11 +16,11 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.module.SimpleModule;
 
 /**
- * Converts the argument or the result of one handler to and from JSON. Values are read only as the declared type.
+ * Converts the argument or the result of one action or saga step to and from JSON. Values are read only as the declared type.
  *
  * @param description names the value in error messages
  */
-record JsonCodec(JsonMapper json, JavaType type, String description) {
+public record JsonCodec(JsonMapper json, JavaType type, String description) {
 
     static final int MAX_LENGTH = 65_536;
 
@@ -29,7 +29,7 @@ record JsonCodec(JsonMapper json, JavaType type, String description) {
     /**
      * Creates a mapper that is independent of the application's, whose settings may change while actions are pending.
      */
-    static JsonMapper newMapper() {
+    public static JsonMapper newMapper() {
         return JsonMapper.builder()
                 .annotationIntrospector(new LostProperties.Introspector())
                 .addModule(new SimpleModule().addAbstractTypeMapping(Set.class, LinkedHashSet.class))
@@ -52,7 +52,7 @@ record JsonCodec(JsonMapper json, JavaType type, String description) {
      *
      * @throws IllegalArgumentException if the value cannot be stored
      */
-    String write(@Nullable Object value) {
+    public String write(@Nullable Object value) {
         try {
             String text = json.writerFor(type).writeValueAsString(value);
             if (text.length() > MAX_LENGTH) {
@@ -86,8 +86,7 @@ record JsonCodec(JsonMapper json, JavaType type, String description) {
      *
      * @throws IllegalStateException if the value would lack stored data
      */
-    @Nullable
-    Object read(String text) {
+    public @Nullable Object read(String text) {
         try {
             LostProperties properties = new LostProperties();
             Object value = json.readerFor(type).withHandler(properties).readValue(text);
@@ -99,6 +98,14 @@ record JsonCodec(JsonMapper json, JavaType type, String description) {
         } catch (JacksonException e) {
             throw unreadable(e.getOriginalMessage(), e);
         }
+    }
+
+    /** Returns whether two stored texts, possibly of different releases, stand for the same value. */
+    public boolean isSame(String one, String other) {
+        return one.equals(other)
+                || new DeepComparison((left, right) -> false)
+                        .findDifference(read(one), read(other), type.getRawClass())
+                        .isEmpty();
     }
 
     private List<String> findLost(LostProperties properties, String text, @Nullable Object value) {
@@ -115,7 +122,7 @@ record JsonCodec(JsonMapper json, JavaType type, String description) {
     }
 
     /** Removes the details from an error of {@link #read}, because they can quote a value. Keeps any other error. */
-    static String redact(String error) {
+    public static String redact(String error) {
         int index = error.indexOf(BEFORE_PROBLEM);
         return index < 0 ? error : error.substring(0, index);
     }

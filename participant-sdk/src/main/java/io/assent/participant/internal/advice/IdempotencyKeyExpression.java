@@ -15,15 +15,16 @@ import org.springframework.expression.Expression;
 import org.springframework.expression.spel.standard.SpelExpressionParser;
 import org.springframework.util.ClassUtils;
 
-/** The SpEL expression in {@link DistributedTransactional#idempotencyKey}. */
-final class IdempotencyKeyExpression {
+/** The SpEL expression in {@link DistributedTransactional#idempotencyKey}, or in the key of a saga step. */
+public final class IdempotencyKeyExpression {
 
     private static final ParameterNameDiscoverer PARAMETER_NAMES = new DefaultParameterNameDiscoverer();
 
     private final Expression expression;
     private final Method method;
 
-    IdempotencyKeyExpression(String text, Method method) {
+    /** Parses an expression over the parameters of the method. */
+    public IdempotencyKeyExpression(String text, Method method) {
         this.expression = new SpelExpressionParser().parseExpression(text);
         this.method = method;
     }
@@ -31,6 +32,12 @@ final class IdempotencyKeyExpression {
     /** Returns the key for this invocation, or null if the expression yields none. */
     @Nullable
     IdempotencyKey evaluate(MethodInvocation invocation) {
+        String text = text(invocation);
+        return text == null ? null : IdempotencyKey.of(text);
+    }
+
+    /** Returns the value for this invocation as text, or null if it is null or blank. */
+    public @Nullable String text(MethodInvocation invocation) {
         EvaluationContext variables =
                 new MethodBasedEvaluationContext(
                         invocation.getThis(), method, invocation.getArguments(), PARAMETER_NAMES) {
@@ -47,7 +54,7 @@ final class IdempotencyKeyExpression {
             throw invalid(
                     "yields a " + key.getClass().getName() + ", whose text differs between retries. Select an ID");
         }
-        return key == null || key.toString().isBlank() ? null : IdempotencyKey.of(key.toString());
+        return key == null || key.toString().isBlank() ? null : key.toString();
     }
 
     private void requireParameter(String name) {

@@ -26,10 +26,15 @@ public final class TransactionalPositionAdvisor extends DefaultPointcutAdvisor {
 
     /** The bean names of the SDK's advisors, outermost first. */
     private static final List<String> NAMES = List.of(
+            "assentSagaAdvisor",
+            "assentSagaStepAdvisor",
             "assentDistributedTransactionAdvisor",
             "assentInitiatorSessionAdvisor",
             "assentBranchAdvisor",
             "assentLocalTransactionAdvisor");
+
+    /** The bean names of the SDK's advisors that run inside the transaction, after all others. */
+    private static final List<String> INNERMOST = List.of("assentSagaRecordAdvisor", "assentSagaClaimAdvisor");
 
     private final transient ConfigurableBeanFactory beans;
 
@@ -61,7 +66,7 @@ public final class TransactionalPositionAdvisor extends DefaultPointcutAdvisor {
         Stream<String> fromSpringOn = Arrays.stream(beans.getBeanNamesForType(Advisor.class, true, false))
                 .dropWhile(name -> !name.equals(TRANSACTION_ADVISOR))
                 .filter(name -> !NAMES.contains(name));
-        for (String name : Stream.concat(NAMES.stream(), fromSpringOn)
+        for (String name : Stream.concat(Stream.concat(NAMES.stream(), fromSpringOn), INNERMOST.stream())
                 .filter(registry::containsBeanDefinition)
                 .toList()) {
             BeanDefinition definition = registry.getBeanDefinition(name);

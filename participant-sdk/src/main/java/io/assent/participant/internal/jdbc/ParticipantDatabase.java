@@ -18,6 +18,7 @@ import io.assent.participant.internal.jdbc.pool.XaDataSourceFactory;
 import io.assent.participant.internal.jdbc.pool.XaPool;
 import io.assent.participant.internal.jdbc.store.BranchRecordStore;
 import io.assent.participant.internal.jdbc.store.DatabaseLedger;
+import io.assent.participant.internal.jdbc.store.LocalTransactions;
 import io.assent.participant.internal.jdbc.xa.DatabaseWaits;
 import io.assent.participant.internal.jdbc.xa.XaDatabase;
 import io.assent.participant.internal.spring.BranchAccess;
@@ -33,6 +34,7 @@ import javax.sql.XADataSource;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 
 /** The participant's database: the application's pool, the dialect, and the SDK's own pool for branches. */
@@ -60,13 +62,15 @@ public final class ParticipantDatabase implements AutoCloseable {
      * @param access creates the access of a unit of work to its branch
      * @param journal its actions, usable only if their tables exist
      * @param waits the waits of its branches
+     * @param sql the access of features that have tables of their own
      */
     public record Opened(
             BranchResource resource,
             Ledger ledger,
             Function<Supplier<ResourceBranch>, BranchAccess> access,
             ActionJournal journal,
-            WaitSource waits) {}
+            WaitSource waits,
+            SqlAccess sql) {}
 
     private final String participant;
     private final WatchedDataSource dataSource;
@@ -172,7 +176,42 @@ public final class ParticipantDatabase implements AutoCloseable {
                 ledger,
                 branch -> BranchSession.forUnit(branch, traits),
                 new DatabaseJournal(pool.spares(), dialect, traits, resource.records(), ledger),
-                new DatabaseWaits(resource, traits));
+                new DatabaseWaits(resource, traits),
+                new SqlAccess(dialect, traits.tablePrefix(), onApplicationPool(), dataSource::transactionConnection));
+    }
+
+    /** Work that waits for the application's locks must not occupy the spare connections, which recovery needs. */
+    private LocalTransactions onApplicationPool() {
+        DataSource guarded = new DelegatingDataSource(dataSource.target()) {
+            @Override
+            public Connection getConnection() throws SQLException {
+                return dialect.guard().connection(super.getConnection());
+            }
+        };
+        return new LocalTransactions(guarded, dialect);
+    }
+
+    /**
+     * Creates or validates the tables of a feature.
+     *
+     * @throws StartupRefusedException if they cannot be created or are missing
+     */
+    public void prepareTables(Schema schema, Schema.Tables tables) throws SQLException {
+        schema.apply(pool.spares(), dialect, tables);
+    }
+
+    /** Returns whether the database runs in this process, so that other instances cannot read it. */
+    public boolean isEmbedded() {
+        return EMBEDDED_H2.matcher(url()).lookingAt();
+    }
+
+    /** Returns whether a restart loses the database. */
+    public boolean isInMemory() {
+        return url().startsWith("jdbc:h2:mem:");
+    }
+
+    private String url() {
+        return Objects.toString(PoolSettings.of(dataSource.target()).url(), "");
     }
 
     /**
@@ -182,14 +221,13 @@ public final class ParticipantDatabase implements AutoCloseable {
      * @throws StartupRefusedException if the tables are missing, or other instances could not see them
      */
     public void prepareJournal(Schema schema, boolean hasFallback) throws SQLException {
-        String url = Objects.toString(PoolSettings.of(dataSource.target()).url(), "");
-        if (hasFallback && EMBEDDED_H2.matcher(url).lookingAt()) {
+        if (hasFallback && isEmbedded()) {
             throw new StartupRefusedException(
                     "Actions are stored in an embedded H2 database, which the instances behind"
                             + " assent.participant.fallback-url cannot read.",
                     "Remove the property and give each instance its own participant ID, or use a shared database.");
         }
-        if (url.startsWith("jdbc:h2:mem:")) {
+        if (isInMemory()) {
             LOG.warn("Actions are stored in an in-memory database, so a restart loses their confirm and cancel calls."
                     + " Outside tests, set spring.datasource.url to a durable database.");
         }

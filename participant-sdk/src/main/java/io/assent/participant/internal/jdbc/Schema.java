@@ -26,8 +26,8 @@ public enum Schema {
     private static final Tables ACTION_TABLES =
             new Tables("-actions.sql", List.of("assent_action", "assent_action_result"));
 
-    /** The tables that one script creates. */
-    private record Tables(String suffix, List<String> names) {
+    /** The tables that one script creates, whose name is that of the dialect followed by the suffix. */
+    public record Tables(String suffix, List<String> names) {
 
         String script(Dialect dialect) {
             return FOLDER + dialect.name() + suffix;
@@ -48,7 +48,7 @@ public enum Schema {
         apply(dataSource, dialect, ACTION_TABLES);
     }
 
-    private void apply(DataSource dataSource, Dialect dialect, Tables tables) throws SQLException {
+    void apply(DataSource dataSource, Dialect dialect, Tables tables) throws SQLException {
         try (Connection connection = dataSource.getConnection()) {
             switch (this) {
                 case CREATE -> create(connection, dialect, tables);

@@ -20,6 +20,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -42,6 +43,8 @@ final class CoordinatorHttp {
 
     /** The additional time allowed for the body of a response, beyond the request timeout. */
     private static final Duration BODY_GRACE_PERIOD = Duration.ofMillis(500);
+
+    private static final int MAX_QUOTED_LENGTH = 500;
 
     private final HttpClient plain;
     private final HttpClient secure;
@@ -154,6 +157,30 @@ final class CoordinatorHttp {
         Response<TransactionView> begun = read(received, TransactionView.class);
         return begun.as(new CoordinatorClient.KeyedBegin(
                 begun.body(), received.head().statusCode() == HttpStatus.CREATED.value()));
+    }
+
+    /**
+     * Sends a request without a body once, and returns any response that a retry would not change.
+     *
+     * @throws NoResponseException if there is no such response
+     */
+    Response<TextRequests.Reply> sendForText(HttpMethod method, URI url, Map<String, String> headers) {
+        HttpRequest.Builder request = HttpRequest.newBuilder(request(method, url, null), (name, value) -> true);
+        headers.forEach(request::header);
+        Received received = exchange(request.build());
+        HttpResponse<?> head = received.head();
+        int status = head.statusCode();
+        boolean isProblem = StringUtils.startsWithIgnoreCase(
+                header(head, HttpHeaders.CONTENT_TYPE), MediaType.APPLICATION_PROBLEM_JSON_VALUE);
+        String text = isProblem ? String.valueOf(problem(received).detail()) : received.body();
+        if ((HttpStatusCode.valueOf(status).is5xxServerError() && status != HttpStatus.NOT_IMPLEMENTED.value())
+                || status == HttpStatus.TOO_MANY_REQUESTS.value()) {
+            throw new NoResponseException(
+                    url.getAuthority() + ": status " + status + ", " + StringUtils.truncate(text, MAX_QUOTED_LENGTH),
+                    duration(header(head, HttpHeaders.RETRY_AFTER)),
+                    null);
+        }
+        return new Response<>(new TextRequests.Reply(status, text), url(header(head, Headers.LEADER)));
     }
 
     private record Received(HttpResponse<?> head, String body) {}

@@ -37,7 +37,8 @@ public record EndpointAccess(
         return peer ? Sender.PEER : Sender.UNKNOWN;
     }
 
-    private boolean isCoordinator(HttpServletRequest request) {
+    /** Returns whether a coordinator has sent the request. */
+    public boolean isCoordinator(HttpServletRequest request) {
         String bound = request.getHeader(Headers.ENDPOINT_SIGNATURE);
         if (signatureRequired) {
             boolean fromPeer = bound == null && request.getHeader(Headers.PEER_SIGNATURE) != null;
@@ -53,7 +54,7 @@ public record EndpointAccess(
     }
 
     /** Describes the credentials that a rejected request lacked. */
-    String requirement() {
+    public String requirement() {
         if (signatureRequired) {
             return "Only coordinators may send requests here, with a valid " + Headers.ENDPOINT_SIGNATURE
                     + " header. The log of this service names the cause.";

@@ -77,11 +77,12 @@ final class OutsideConnection {
         if (!method.getName().startsWith("execute") && !"addBatch".equals(method.getName())) {
             return JdbcProxies.forward(statement, method, args);
         }
+        String sql = args != null && args[0] instanceof String given ? given : prepared;
         if (TransactionContext.current() == null) {
+            WriteConfinement.check(target, dataSource, sql);
             session.set(false);
             return JdbcProxies.forward(statement, method, args);
         }
-        String sql = args != null && args[0] instanceof String given ? given : prepared;
         SqlText text = SqlText.of(sql);
         SqlEffect effect = text.effect();
         if (effect == SqlEffect.CHANGES || isUpdatable(statement)) {

@@ -15,10 +15,13 @@ import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Arrays;
+import java.util.Optional;
 import javax.sql.DataSource;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.jdbc.CannotGetJdbcConnectionException;
+import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.jdbc.support.JdbcUtils;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ClassUtils;
@@ -103,6 +106,35 @@ public final class WatchedDataSource {
 
     public boolean hasParticipant() {
         return owner != null;
+    }
+
+    /** Returns the connection from this data source on which the thread's Spring transaction runs, if there is one. */
+    public Optional<Connection> transactionConnection() {
+        for (Object resource :
+                TransactionSynchronizationManager.getResourceMap().values()) {
+            if (resource instanceof ConnectionHolder holder
+                    && holder.getConnectionHandle() != null
+                    && isOwnTransaction(holder.getConnection())) {
+                return Optional.of(holder.getConnection());
+            }
+        }
+        return Optional.empty();
+    }
+
+    private boolean isOwnTransaction(Connection connection) {
+        Owner own = owner;
+        try {
+            if (wraps(connection, BranchSession.class)) {
+                return own != null
+                        && connection.unwrap(BranchSession.class)
+                                == units.activeAccess(own.participant()).orElse(null);
+            }
+            return wraps(connection, WatchedDataSource.class)
+                    && connection.unwrap(WatchedDataSource.class) == this
+                    && !connection.getAutoCommit();
+        } catch (SQLException e) {
+            throw new CannotGetJdbcConnectionException("Failed to inspect the connection of the transaction", e);
+        }
     }
 
     /** Returns whether a change made now, outside a unit of work, is meant to be independent of the transaction. */

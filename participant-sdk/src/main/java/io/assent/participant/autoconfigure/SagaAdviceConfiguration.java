@@ -1,0 +1,67 @@
+package io.assent.participant.autoconfigure;
+
+import io.assent.participant.StartupRefusedException;
+import io.assent.participant.internal.advice.TransactionalPositionAdvisor;
+import io.assent.participant.internal.saga.SagaInterceptor;
+import io.assent.participant.internal.saga.SagaMethods;
+import io.assent.participant.internal.saga.StepCallbacks;
+import io.assent.participant.internal.saga.StepRunner;
+import io.assent.participant.saga.Sagas;
+import java.util.function.Supplier;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.springframework.aop.Advisor;
+import org.springframework.aop.support.DefaultPointcutAdvisor;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.BeanDefinition;
+import org.springframework.beans.factory.config.ConfigurableBeanFactory;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Role;
+import org.springframework.util.function.SingletonSupplier;
+
+/** Registers the advisors of the saga annotations. They resolve other beans only when a method is first called. */
+@Configuration(proxyBeanMethods = false)
+@Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+@ConditionalOnSdkMode(SdkMode.ACTIVE)
+final class SagaAdviceConfiguration {
+
+    @Bean
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    static Advisor assentSagaAdvisor(ObjectProvider<Sagas> sagas, ConfigurableBeanFactory beans) {
+        return new TransactionalPositionAdvisor(
+                SagaMethods.SAGAS, new SagaInterceptor(sagas::getObject, beans::resolveEmbeddedValue), beans);
+    }
+
+    @Bean
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    static Advisor assentSagaStepAdvisor(ObjectProvider<StepRunner> provider, ConfigurableBeanFactory beans) {
+        Supplier<StepRunner> runner = SingletonSupplier.of(() -> requireRunner(provider));
+        return new TransactionalPositionAdvisor(
+                SagaMethods.STEPS, (MethodInterceptor) call -> runner.get().enter(call), beans);
+    }
+
+    @Bean
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    static Advisor assentSagaRecordAdvisor(ObjectProvider<StepRunner> provider) {
+        Supplier<StepRunner> runner = SingletonSupplier.of(() -> requireRunner(provider));
+        return new DefaultPointcutAdvisor(
+                SagaMethods.STEPS, (MethodInterceptor) call -> runner.get().record(call));
+    }
+
+    @Bean
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    static Advisor assentSagaClaimAdvisor(ObjectProvider<StepCallbacks> provider) {
+        Supplier<StepCallbacks> callbacks = SingletonSupplier.of(provider::getObject);
+        return new DefaultPointcutAdvisor(SagaMethods.COMPENSATIONS, (MethodInterceptor)
+                call -> callbacks.get().claim(call));
+    }
+
+    /** Returns the runner, whose creation prepares the tables. */
+    static StepRunner requireRunner(ObjectProvider<StepRunner> runner) {
+        return runner.getIfAvailable(() -> {
+            throw new StartupRefusedException(
+                    "The application has a saga step, but is not a participant.",
+                    "Set assent.participant.id in a servlet web application with a database, which may be an H2 file.");
+        });
+    }
+}

@@ -1,0 +1,100 @@
+package io.assent.participant.autoconfigure;
+
+import io.assent.participant.internal.http.coordinator.TextRequests;
+import io.assent.participant.internal.saga.DisabledSagas;
+import io.assent.participant.internal.saga.LraClient;
+import io.assent.participant.internal.saga.SagaObserver;
+import io.assent.participant.internal.saga.StepCatalog;
+import io.assent.participant.internal.saga.StepRunner;
+import io.assent.participant.saga.Sagas;
+import org.springframework.aop.Advisor;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.BeanDefinition;
+import org.springframework.beans.factory.config.ConfigurableBeanFactory;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
+import org.springframework.context.annotation.Lazy;
+import org.springframework.context.annotation.Role;
+
+/** Configures {@link Sagas} and the saga annotations, and checks the application's use of them. */
+@AutoConfiguration(after = {InitiatorAutoConfiguration.class, ParticipantAutoConfiguration.class})
+@Import(SagaAdviceConfiguration.class)
+public final class SagaAutoConfiguration {
+
+    /** Lazy, so that it inspects the beans once they exist, or when a step runs before that. */
+    @Bean
+    @Lazy
+    StepCatalog assentStepCatalog(ConfigurableListableBeanFactory beans) {
+        return new StepCatalog(beans);
+    }
+
+    @Bean
+    SmartInitializingSingleton assentSagaCheck(ApplicationContext context) {
+        return () -> {
+            StepCatalog catalog = context.getBean(StepCatalog.class);
+            SdkMode mode = SdkMode.of(context.getEnvironment());
+            if (mode == SdkMode.INACTIVE && catalog.anyUser().isPresent()) {
+                throw InactiveAutoConfiguration.notConfigured(catalog.anyUser().get() + " uses sagas");
+            }
+            if (mode == SdkMode.ACTIVE && catalog.hasSteps()) {
+                SagaAdviceConfiguration.requireRunner(context.getBeanProvider(StepRunner.class));
+            }
+        };
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnSdkMode(SdkMode.INACTIVE)
+    static final class Inactive {
+
+        /** Explains the failure to an application that injects it. */
+        @Bean
+        @Lazy
+        @SuppressWarnings("DoNotCallSuggester") // Only Spring calls it.
+        @ConditionalOnMissingBean
+        Sagas assentSagas() {
+            throw InactiveAutoConfiguration.notConfigured("Sagas is injected");
+        }
+    }
+
+    /** Steps run as ordinary methods, so that a test can call them. A saga fails. */
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnSdkMode(SdkMode.DISABLED)
+    static final class Disabled {
+
+        @Bean
+        @ConditionalOnMissingBean
+        Sagas assentSagas() {
+            return new DisabledSagas();
+        }
+
+        @Bean
+        @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+        static Advisor assentSagaAdvisor(ObjectProvider<Sagas> sagas, ConfigurableBeanFactory beans) {
+            return SagaAdviceConfiguration.assentSagaAdvisor(sagas, beans);
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnSdkMode(SdkMode.ACTIVE)
+    static final class Active {
+
+        @Bean
+        LraClient assentSagas(
+                InitiatorProperties properties, ServiceSecurity security, ObjectProvider<SagaObserver> observer) {
+            InitiatorProperties.Initiator limits = properties.initiator();
+            TextRequests requests = new TextRequests(
+                    security.forCoordinators(),
+                    properties.coordinators(),
+                    limits.connectTimeout(),
+                    limits.requestTimeout(),
+                    limits.timeout());
+            return new LraClient(requests, observer.getIfAvailable(() -> SagaObserver.NONE));
+        }
+    }
+}

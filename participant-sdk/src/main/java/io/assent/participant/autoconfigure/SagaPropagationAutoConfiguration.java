@@ -1,0 +1,87 @@
+package io.assent.participant.autoconfigure;
+
+import feign.RequestInterceptor;
+import io.assent.participant.internal.saga.http.SagaExchangeFilter;
+import io.assent.participant.internal.saga.http.SagaFilter;
+import io.assent.participant.internal.saga.http.SagaHeaderInterceptor;
+import io.assent.participant.saga.SagaContext;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
+import org.springframework.boot.restclient.RestClientCustomizer;
+import org.springframework.boot.restclient.RestTemplateCustomizer;
+import org.springframework.boot.web.servlet.FilterRegistrationBean;
+import org.springframework.boot.webclient.WebClientCustomizer;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Lazy;
+import org.springframework.core.annotation.Order;
+import org.springframework.web.reactive.function.client.WebClient;
+
+/** Propagates sagas from incoming requests to the HTTP clients that Spring Boot and Spring Cloud configure. */
+@AutoConfiguration
+@ConditionalOnSdkMode(SdkMode.ACTIVE)
+public final class SagaPropagationAutoConfiguration {
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
+    static final class Requests {
+
+        @Bean
+        FilterRegistrationBean<SagaFilter> assentSagaFilter() {
+            FilterRegistrationBean<SagaFilter> registration = new FilterRegistrationBean<>(new SagaFilter());
+            registration.setName("assentSagaFilter");
+            registration.setOrder(InitiatorAutoConfiguration.FILTER_ORDER - 1);
+            return registration;
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(RestClientCustomizer.class)
+    static final class RestClients {
+
+        @Bean
+        @Order(SagaHeaderInterceptor.ORDER)
+        RestClientCustomizer assentSagaRestClients() {
+            return builder -> builder.requestInterceptor(new SagaHeaderInterceptor());
+        }
+
+        @Bean
+        @Order(SagaHeaderInterceptor.ORDER)
+        RestTemplateCustomizer assentSagaRestTemplates() {
+            return template -> template.getInterceptors().add(new SagaHeaderInterceptor());
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass({WebClient.class, WebClientCustomizer.class})
+    static final class WebClients {
+
+        @Bean
+        @Lazy(false)
+        SagaExchangeFilter assentSagaWebClientFilter() {
+            return new SagaExchangeFilter();
+        }
+
+        @Bean
+        @Order(SagaHeaderInterceptor.ORDER)
+        WebClientCustomizer assentSagaWebClients(SagaExchangeFilter filter) {
+            return builder -> builder.filter(filter);
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(RequestInterceptor.class)
+    static final class FeignClients {
+
+        @Bean
+        RequestInterceptor assentSagaFeignInterceptor() {
+            return request -> {
+                SagaContext saga = SagaContext.current();
+                if (saga != null) {
+                    request.removeHeader(SagaContext.HEADER).header(SagaContext.HEADER, saga.url());
+                }
+            };
+        }
+    }
+}

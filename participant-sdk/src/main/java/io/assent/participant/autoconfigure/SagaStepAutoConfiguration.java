@@ -1,0 +1,136 @@
+package io.assent.participant.autoconfigure;
+
+import io.assent.participant.StartupRefusedException;
+import io.assent.participant.internal.action.CallerContext;
+import io.assent.participant.internal.advice.SpringTransactions;
+import io.assent.participant.internal.jdbc.ParticipantDatabase;
+import io.assent.participant.internal.jdbc.Schema;
+import io.assent.participant.internal.saga.LraClient;
+import io.assent.participant.internal.saga.SagaObserver;
+import io.assent.participant.internal.saga.StepCallbacks;
+import io.assent.participant.internal.saga.StepCatalog;
+import io.assent.participant.internal.saga.StepRunner;
+import io.assent.participant.internal.saga.StepTable;
+import io.assent.participant.internal.saga.http.SagaEndpoint;
+import io.assent.participant.internal.spring.BranchWork;
+import java.net.URI;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
+import org.springframework.boot.web.servlet.ServletRegistrationBean;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Lazy;
+import org.springframework.core.Ordered;
+import org.springframework.core.annotation.Order;
+import org.springframework.security.config.annotation.web.configuration.EnableWebSecurity;
+import org.springframework.security.web.DefaultSecurityFilterChain;
+import org.springframework.security.web.SecurityFilterChain;
+
+/** Configures the steps of a participant and the endpoint for their callbacks. Only a service with steps gets a table. */
+@AutoConfiguration(after = {SagaAutoConfiguration.class, ParticipantWebAutoConfiguration.class})
+@ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
+@ConditionalOnBean(BranchWork.class)
+public final class SagaStepAutoConfiguration {
+
+    private static final Logger LOG = LoggerFactory.getLogger(SagaStepAutoConfiguration.class);
+
+    @Bean
+    @Lazy
+    StepRunner assentStepRunner(
+            ConfigurableListableBeanFactory beans,
+            ApplicationContext context,
+            LraClient coordinators,
+            ObjectProvider<SagaObserver> observer)
+            throws SQLException {
+        List<StepTable> tables = new ArrayList<>();
+        for (ParticipantBeans own : ParticipantBeans.all(beans)) {
+            tables.add(table(own));
+            prepareTable(own);
+        }
+        return new StepRunner(
+                () -> beans.getBean(StepCatalog.class),
+                tables,
+                coordinators,
+                new CallerContext(beans),
+                new SpringTransactions(context),
+                observer.getIfAvailable(() -> SagaObserver.NONE));
+    }
+
+    private static void prepareTable(ParticipantBeans own) throws SQLException {
+        ParticipantDatabase database = own.get(ParticipantDatabase.class);
+        if (database.isEmbedded() && own.properties().fallbackUrl() != null) {
+            throw new StartupRefusedException(
+                    "Saga steps are recorded in an embedded H2 database, which the instances behind"
+                            + " assent.participant.fallback-url cannot read.",
+                    "Remove the property and give each instance its own participant ID, or use a shared database.");
+        }
+        if (database.isInMemory()) {
+            LOG.warn("Saga steps are recorded in an in-memory database, so a restart loses their compensations."
+                    + " Outside tests, set spring.datasource.url to a durable database.");
+        }
+        if (own.properties().schema() != Schema.CREATE) {
+            DatabaseInitializers.runAll(own.beanFactory()); // A migration may create the table.
+        }
+        database.prepareTables(own.properties().schema(), StepTable.SCHEMA);
+    }
+
+    /** A saga can outlive this instance, so its callbacks go to the address of all instances if there is one. */
+    private static StepTable table(ParticipantBeans own) {
+        URI fallback = own.properties().fallbackUrl();
+        EndpointUrl url = own.shared(EndpointUrl.class);
+        return new StepTable(
+                own.id(),
+                () -> endpoint(fallback == null ? url.base() : fallback.toString(), own),
+                own.get(ParticipantDatabase.Opened.class).sql());
+    }
+
+    private static String endpoint(String base, ParticipantBeans own) {
+        return EndpointUrl.trimTrailingSlashes(base) + SagaEndpoint.PATH + "/" + own.id();
+    }
+
+    @Bean
+    StepCallbacks assentStepCallbacks(ApplicationContext context, ObjectProvider<SagaObserver> observer) {
+        return new StepCallbacks(
+                () -> context.getBean(StepCatalog.class),
+                context,
+                new CallerContext(context),
+                new SpringTransactions(context),
+                observer.getIfAvailable(() -> SagaObserver.NONE));
+    }
+
+    /** Exists even without steps, so that the callbacks for those of an earlier release fail with an explanation. */
+    @Bean
+    ServletRegistrationBean<SagaEndpoint> assentSagaEndpoint(
+            ConfigurableListableBeanFactory beans, StepCallbacks callbacks) {
+        List<SagaEndpoint.Participant> participants = ParticipantBeans.all(beans).stream()
+                .map(own -> new SagaEndpoint.Participant(table(own), ParticipantWebAutoConfiguration.access(own, "")))
+                .toList();
+        ServletRegistrationBean<SagaEndpoint> registration =
+                new ServletRegistrationBean<>(new SagaEndpoint(callbacks, participants), SagaEndpoint.PATH + "/*");
+        registration.setName("assentSagaEndpoint");
+        return registration;
+    }
+
+    /** Exempts the endpoint from Spring Security. It authenticates coordinators itself. */
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass({EnableWebSecurity.class, SecurityFilterChain.class})
+    @ConditionalOnBean(SecurityFilterChain.class)
+    static final class Security {
+
+        @Bean
+        @Order(Ordered.HIGHEST_PRECEDENCE)
+        SecurityFilterChain assentSagaEndpointSecurity() {
+            return new DefaultSecurityFilterChain(request -> SagaEndpoint.PATH.equals(request.getServletPath()));
+        }
+    }
+}

@@ -1,0 +1,192 @@
+package io.assent.participant.internal.saga;
+
+import io.assent.participant.CoordinatorUnavailableException;
+import io.assent.participant.internal.http.coordinator.TextRequests;
+import io.assent.participant.internal.http.coordinator.TextRequests.Reply;
+import io.assent.participant.internal.http.coordinator.TextRequests.Request;
+import io.assent.participant.saga.SagaCancelledException;
+import io.assent.participant.saga.SagaContext;
+import io.assent.participant.saga.SagaEndedException;
+import io.assent.participant.saga.SagaException;
+import io.assent.participant.saga.SagaOutcomeUnknownException;
+import io.assent.participant.saga.SagaStatus;
+import io.assent.participant.saga.Sagas;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.http.HttpHeaders;
+import org.springframework.http.HttpMethod;
+import org.springframework.http.HttpStatus;
+import org.springframework.http.HttpStatusCode;
+
+/** Starts, joins and ends sagas through the LRA routes of the configured coordinators. */
+public final class LraClient implements Sagas {
+
+    private static final String BASE = "/lra-coordinator/";
+    private static final int MAX_NAME_LENGTH = 128;
+    private static final Duration MIN_TIMEOUT = Duration.ofMillis(100);
+    private static final Duration MAX_TIMEOUT = Duration.ofDays(365);
+    private static final Logger LOG = LoggerFactory.getLogger(LraClient.class);
+
+    private final TextRequests requests;
+    private final SagaObserver observer;
+
+    /** Creates the client. */
+    public LraClient(TextRequests requests, SagaObserver observer) {
+        this.requests = requests;
+        this.observer = observer;
+    }
+
+    /**
+     * Checks the settings of a new saga.
+     *
+     * @throws IllegalArgumentException if one is out of range
+     */
+    static void checkSettings(String name, Duration timeout) {
+        if (name.isBlank() || name.length() > MAX_NAME_LENGTH) {
+            throw new IllegalArgumentException("The name of a saga must have 1 to " + MAX_NAME_LENGTH + " characters.");
+        }
+        if (timeout.compareTo(MIN_TIMEOUT) < 0 || timeout.compareTo(MAX_TIMEOUT) > 0) {
+            throw new IllegalArgumentException(
+                    "The timeout of a saga must be between 100ms and 365d, but is " + timeout + ".");
+        }
+    }
+
+    @Override
+    public String start(String name, Duration timeout) {
+        checkSettings(name, timeout);
+        SagaContext parent = SagaContext.current();
+        String target = BASE + "start?ClientID=" + encode(name) + "&TimeLimit=" + timeout.toMillis()
+                + (parent == null ? "" : "&ParentLRA=" + encode(parent.url()));
+        Reply reply = requests.send(new Request(HttpMethod.POST, target, Map.of(), false));
+        if (parent != null && isTooLate(reply)) {
+            throw ended("The saga \"" + name + "\" cannot start in its parent", reply);
+        }
+        if (reply.status() != HttpStatus.CREATED.value()) {
+            throw rejected("start the saga \"" + name + "\"", reply);
+        }
+        SagaContext saga = SagaContext.of(reply.body().strip());
+        observer.entered(saga);
+        return saga.url();
+    }
+
+    /**
+     * Registers the callbacks of a step.
+     *
+     * @param link the URL below which the step's callbacks are
+     * @throws SagaEndedException if the saga is not active
+     */
+    void join(SagaContext saga, String step, String link) {
+        String links = Stream.of("compensate", "complete", "forget")
+                .map(relation -> "<" + link + "/" + relation + ">; rel=\"" + relation + "\"")
+                .collect(Collectors.joining(", "));
+        Reply reply =
+                requests.send(new Request(HttpMethod.PUT, BASE + saga.id(), Map.of(HttpHeaders.LINK, links), false));
+        if (isTooLate(reply)) {
+            throw ended("The step \"" + step + "\" cannot join the saga " + saga, reply);
+        }
+        if (reply.status() != HttpStatus.OK.value()) {
+            throw rejected("add the step \"" + step + "\" to its saga", reply);
+        }
+    }
+
+    @Override
+    public void close(String saga) {
+        SagaContext context = SagaContext.of(saga);
+        SagaStatus status = end(context, "close");
+        if (status.isCancelled()) {
+            throw new SagaCancelledException("The saga " + context
+                    + " was cancelled before it could close, by its timeout, its parent,"
+                    + " a participant or an operator. Its steps are compensated, and its status is " + status + ".");
+        }
+        logIfFailed(context, status);
+    }
+
+    @Override
+    public void cancel(String saga) {
+        SagaContext context = SagaContext.of(saga);
+        SagaStatus status = end(context, "cancel");
+        if (status.isClosed()) {
+            throw new SagaEndedException(
+                    "The saga " + context + " cannot be cancelled, because it has closed. Its steps stay in effect.");
+        }
+        logIfFailed(context, status);
+    }
+
+    private static void logIfFailed(SagaContext saga, SagaStatus status) {
+        if (status == SagaStatus.FAILED_TO_CLOSE || status == SagaStatus.FAILED_TO_CANCEL) {
+            LOG.error("A saga needs an operator: saga={} status={}", saga, status);
+        }
+    }
+
+    /** Requests the end of the saga, and returns its status once it has ended in either way. A rejection names it too. */
+    private SagaStatus end(SagaContext saga, String operation) {
+        Reply reply;
+        try {
+            reply = requests.send(new Request(HttpMethod.PUT, BASE + saga.id() + "/" + operation, Map.of(), true));
+        } catch (CoordinatorUnavailableException e) {
+            throw unknown(saga, operation, String.valueOf(e.getMessage()), e);
+        }
+        if (!isTooLate(reply) && !HttpStatusCode.valueOf(reply.status()).is2xxSuccessful()) {
+            throw rejected(operation + " the saga", reply);
+        }
+        return parse(reply)
+                .filter(found -> found != SagaStatus.ACTIVE)
+                .orElseThrow(() -> unknown(saga, operation, describe(reply), null));
+    }
+
+    @Override
+    public Optional<SagaStatus> status(String saga) {
+        String target = BASE + SagaContext.of(saga).id() + "/status";
+        Reply reply = requests.send(new Request(HttpMethod.GET, target, Map.of(), false));
+        return reply.status() == HttpStatus.NOT_FOUND.value()
+                ? Optional.empty()
+                : Optional.of(parse(reply).orElseThrow(() -> rejected("report the status of the saga", reply)));
+    }
+
+    private static Optional<SagaStatus> parse(Reply reply) {
+        return Arrays.stream(SagaStatus.values())
+                .filter(status -> status.name()
+                        .replace("_", "")
+                        .equalsIgnoreCase(reply.body().strip()))
+                .findFirst();
+    }
+
+    private static boolean isTooLate(Reply reply) {
+        return reply.status() == HttpStatus.NOT_FOUND.value()
+                || reply.status() == HttpStatus.PRECONDITION_FAILED.value();
+    }
+
+    private static String encode(String value) {
+        return URLEncoder.encode(value, StandardCharsets.UTF_8).replace("+", "%20");
+    }
+
+    private static String describe(Reply reply) {
+        return "The coordinator responded with status " + reply.status() + ": " + reply.body();
+    }
+
+    private static SagaEndedException ended(String failure, Reply reply) {
+        return new SagaEndedException(
+                failure + ", which has ended or is unknown to assent.coordinators. " + describe(reply));
+    }
+
+    private static SagaException rejected(String operation, Reply reply) {
+        return new SagaException("Unable to " + operation + ". " + describe(reply), null);
+    }
+
+    private static SagaOutcomeUnknownException unknown(
+            SagaContext saga, String operation, String reason, @Nullable Throwable cause) {
+        return new SagaOutcomeUnknownException(
+                saga.url(),
+                "The outcome of the saga " + saga + " is unknown after the request to " + operation + " it. " + reason,
+                cause);
+    }
+}

@@ -1,0 +1,25 @@
+package io.assent.participant.internal.saga;
+
+import io.assent.participant.saga.SagaContext;
+
+/** Observes sagas on behalf of {@code assent-test}, which injects failures by throwing from these methods. */
+public interface SagaObserver {
+
+    /** Observes nothing. */
+    SagaObserver NONE = new SagaObserver() {};
+
+    /** Called when this service has started the saga, or is about to run a step in it. */
+    default void entered(SagaContext saga) {}
+
+    /** Called before the transaction of a step begins. */
+    default void beforeStep(String step) {}
+
+    /** Called after a step has committed. */
+    default void afterStep(String step) {}
+
+    /** Called before the transaction of a compensation begins. */
+    default void beforeCompensation(String step) {}
+
+    /** Called after a compensation has committed. */
+    default void afterCompensation(String step) {}
+}

@@ -1,0 +1,129 @@
+package io.assent.participant.internal.saga;
+
+import io.assent.participant.internal.action.CallerContext;
+import io.assent.participant.internal.action.JsonCodec;
+import io.assent.participant.internal.advice.SpringTransactions;
+import io.assent.participant.internal.saga.StepCatalog.Compensation;
+import io.assent.participant.saga.SagaContext;
+import java.lang.reflect.Method;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.aopalliance.intercept.MethodInvocation;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.util.ReflectionUtils;
+
+/**
+ * Handles the callbacks of a coordinator for the steps of this service. Each method first waits for a running step, and
+ * does nothing if the step has no record.
+ */
+public final class StepCallbacks {
+
+    private final Supplier<StepCatalog> catalog;
+    private final BeanFactory beans;
+    private final CallerContext callerContext;
+    private final SagaObserver observer;
+    private final RecordedTransaction transaction;
+
+    /** The compensation whose method this thread is about to call through its proxy. */
+    private static final ThreadLocal<@Nullable Pending> PENDING = new ThreadLocal<>();
+
+    private record Pending(StepTable table, StepRecord step) {}
+
+    /** The step that a callback names. */
+    public record Target(StepTable table, SagaContext saga, String id) {}
+
+    /** Creates the handler for the compensations among these beans. */
+    public StepCallbacks(
+            Supplier<StepCatalog> catalog,
+            BeanFactory beans,
+            CallerContext callerContext,
+            SpringTransactions spring,
+            SagaObserver observer) {
+        this.catalog = catalog;
+        this.beans = beans;
+        this.callerContext = callerContext;
+        this.observer = observer;
+        this.transaction = new RecordedTransaction(spring);
+    }
+
+    /** Deletes the record of a step that can no longer be compensated. */
+    public void release(Target target) {
+        find(target).ifPresent(step -> target.table().delete(step.id()));
+    }
+
+    /**
+     * Calls the step's compensation, and deletes its record in the same transaction.
+     *
+     * @throws io.assent.participant.action.PermanentActionException if the compensation has failed permanently. Any other exception needs a retry
+     */
+    public void compensate(Target target) {
+        StepRecord step = find(target).orElse(null);
+        if (step == null) {
+            return;
+        }
+        Compensation compensation = catalog.get()
+                .compensation(step.step())
+                .orElseThrow(() -> new IllegalStateException("This release has no compensation for the step \""
+                        + step.step() + "\". Add that name to a @Compensate method."));
+        observer.beforeCompensation(step.step());
+        PENDING.set(new Pending(target.table(), step));
+        try {
+            callerContext.runWith(step.argument(), () -> call(compensation, step));
+        } finally {
+            PENDING.remove();
+        }
+        if (target.table().find(step.id()).isPresent()) {
+            throw new IllegalStateException("The compensation of the step \"" + step.step() + "\" returned without"
+                    + " committing. Remove any fallback or other advice that hides its failure or skips it.");
+        }
+        observer.afterCompensation(step.step());
+    }
+
+    private static Optional<StepRecord> find(Target target) {
+        Optional<StepRecord> step = target.table().awaitStep(target.id());
+        if (step.isPresent() && !step.get().saga().equals(target.saga().id())) {
+            throw new IllegalArgumentException("The step belongs to another saga than the callback names.");
+        }
+        return step;
+    }
+
+    private void call(Compensation compensation, StepRecord step) {
+        Object argument = compensation.argument().read(CallerContext.argumentOf(step.argument()));
+        JsonCodec result = compensation.result();
+        @Nullable Object[] arguments = new @Nullable Object[result == null ? 1 : 2];
+        arguments[0] = argument;
+        if (result != null) {
+            arguments[1] = result.read(step.result());
+        }
+        Object bean = beans.getBean(compensation.source().bean());
+        if (!AopUtils.isAopProxy(bean)) {
+            throw new IllegalStateException(
+                    "The bean \"" + compensation.source().bean() + "\" has no proxy, so its"
+                            + " compensation would not be atomic. Do not inject it into a BeanPostProcessor or mock it.");
+        }
+        Method method = AopUtils.selectInvocableMethod(compensation.source().method(), bean.getClass());
+        ReflectionUtils.makeAccessible(method);
+        try {
+            method.invoke(bean, arguments);
+        } catch (ReflectiveOperationException e) {
+            ReflectionUtils.handleReflectionException(e);
+        }
+    }
+
+    /** The advice inside the transaction of a {@link Compensate} method. It ignores the application's own calls. */
+    public @Nullable Object claim(MethodInvocation invocation) throws Throwable {
+        Pending pending = PENDING.get();
+        if (pending == null) {
+            return invocation.proceed();
+        }
+        PENDING.remove();
+        try {
+            return transaction.run(
+                    invocation, () -> pending.table().claim(pending.step().id()) ? invocation.proceed() : null);
+        } finally {
+            PENDING.set(pending); // Retry advice calls the method again.
+        }
+    }
+}

@@ -1,0 +1,245 @@
+package io.assent.participant.internal.saga;
+
+import io.assent.participant.TransactionContext;
+import io.assent.participant.internal.action.CallerContext;
+import io.assent.participant.internal.advice.AnnotationPointcuts;
+import io.assent.participant.internal.advice.IdempotencyKeyExpression;
+import io.assent.participant.internal.advice.MethodCache;
+import io.assent.participant.internal.advice.SpringTransactions;
+import io.assent.participant.internal.jdbc.connection.WriteConfinement;
+import io.assent.participant.internal.saga.StepCatalog.Step;
+import io.assent.participant.saga.SagaContext;
+import io.assent.participant.saga.SagaEndedException;
+import io.assent.participant.saga.SagaStep;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.WeakHashMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import org.aopalliance.intercept.MethodInvocation;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.aop.ProxyMethodInvocation;
+import org.springframework.transaction.IllegalTransactionStateException;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/**
+ * Runs {@link SagaStep} methods. It advises each method twice. {@link #enter} runs outside the method's transaction,
+ * checks the call site and answers a repeated call. {@link #record} runs inside the transaction, where it inserts the
+ * step's row, joins the saga, calls the method and stores its result.
+ */
+public final class StepRunner {
+
+    private static final String CALL = Call.class.getName();
+    private static final Logger LOG = LoggerFactory.getLogger(StepRunner.class);
+
+    private final Supplier<StepCatalog> catalog;
+    private final List<StepTable> tables;
+    private final LraClient coordinators;
+    private final CallerContext callerContext;
+    private final SagaObserver observer;
+    private final RecordedTransaction transaction;
+    private final MethodCache<Declaration> declarations;
+
+    /** The steps without a key that have run in each request or saga method. An entry ends with its context. */
+    private final Map<SagaContext, Set<String>> unkeyedSteps = Collections.synchronizedMap(new WeakHashMap<>());
+
+    private record Declaration(Step step, boolean ownTransaction) {}
+
+    /** One invocation, which both advices share. */
+    private static final class Call {
+
+        private final SagaContext saga;
+        private final Step step;
+        private final StepRecord row;
+        private boolean ran;
+
+        Call(SagaContext saga, Step step, StepRecord row) {
+            this.saga = saga;
+            this.step = step;
+            this.row = row;
+        }
+    }
+
+    /** Rolls back the transaction of a step whose row exists. */
+    private static final class Repeated extends RuntimeException {
+
+        private final transient StepTable table;
+
+        Repeated(StepTable table) {
+            super("The step has already run", null, true, false);
+            this.table = table;
+        }
+    }
+
+    /** Creates the runner for a service with one table in each of its databases. */
+    public StepRunner(
+            Supplier<StepCatalog> catalog,
+            List<StepTable> tables,
+            LraClient coordinators,
+            CallerContext callerContext,
+            SpringTransactions spring,
+            SagaObserver observer) {
+        this.catalog = catalog;
+        this.tables = List.copyOf(tables);
+        this.coordinators = coordinators;
+        this.callerContext = callerContext;
+        this.observer = observer;
+        this.transaction = new RecordedTransaction(spring);
+        this.declarations = new MethodCache<>(invocation -> declare(invocation, spring.declared(invocation)));
+    }
+
+    private Declaration declare(MethodInvocation invocation, @Nullable TransactionDefinition declared) {
+        String name = AnnotationPointcuts.require(invocation, SagaStep.class).value();
+        Step step = catalog.get()
+                .step(name)
+                .orElseThrow(() -> new IllegalStateException("The step \"" + name + "\" was not found at startup, so"
+                        + " its compensation is unknown. Declare its bean with its own class as the type."));
+        return new Declaration(
+                step,
+                declared != null
+                        && declared.getPropagationBehavior() == TransactionDefinition.PROPAGATION_REQUIRES_NEW);
+    }
+
+    /** The advice outside the method's transaction. */
+    public @Nullable Object enter(MethodInvocation invocation) throws Throwable {
+        Declaration declaration = declarations.get(invocation);
+        Step step = declaration.step();
+        SagaContext saga = checkCallSite(declaration);
+        Call call = new Call(
+                saga, step, StepRecord.of(saga, step.name(), keyOf(step, invocation), argumentOf(step, invocation)));
+        ((ProxyMethodInvocation) invocation).setUserAttribute(CALL, call);
+        observer.entered(saga);
+        observer.beforeStep(step.name());
+        try {
+            Object result = invocation.proceed();
+            if (!call.ran) {
+                throw new IllegalStateException("The step \"" + step.name() + "\" was skipped by other advice, so"
+                        + " nothing would compensate it. Remove the idempotency key or fallback from the method.");
+            }
+            observer.afterStep(step.name());
+            return result;
+        } catch (Repeated repeated) {
+            return repeat(call, repeated.table);
+        } catch (RuntimeException | Error failure) {
+            if (call.ran) {
+                unkeyedStepsOf(saga).remove(step.name()); // The caller has seen no success, and may retry.
+            }
+            throw failure instanceof RecordedTransaction.CheckedFailure checked ? checked.failure() : failure;
+        }
+    }
+
+    private static SagaContext checkCallSite(Declaration declaration) {
+        String subject = "The step \"" + declaration.step().name() + "\"";
+        SagaContext saga = SagaContext.current();
+        if (saga == null) {
+            throw new IllegalTransactionStateException(subject + " requires a saga, but this thread has none. Call it"
+                    + " from a @Saga method or Sagas.run, or in a request with a " + SagaContext.HEADER + " header."
+                    + " On another thread, bind the SagaContext first.");
+        }
+        if (TransactionContext.current() != null) {
+            throw new IllegalTransactionStateException(subject + " cannot run inside its caller's distributed"
+                    + " transaction, which could abort after the step has succeeded. Put @SagaStep on the"
+                    + " @DistributedTransactional method instead.");
+        }
+        if (TransactionSynchronizationManager.isActualTransactionActive() && !declaration.ownTransaction()) {
+            throw new IllegalTransactionStateException(subject + " cannot join its caller's transaction, which could"
+                    + " roll back after the step has succeeded. Call it outside the transaction, or annotate it with"
+                    + " @Transactional(propagation = REQUIRES_NEW).");
+        }
+        return saga;
+    }
+
+    private static String keyOf(Step step, MethodInvocation invocation) {
+        IdempotencyKeyExpression expression = step.key();
+        String key = expression == null ? "" : expression.text(invocation);
+        if (key == null) {
+            throw new IllegalArgumentException(
+                    "The key of the step \"" + step.name() + "\" must not be null or blank.");
+        }
+        return key;
+    }
+
+    private String argumentOf(Step step, MethodInvocation invocation) {
+        Object argument = invocation.getArguments()[0];
+        if (argument == null) {
+            throw new IllegalArgumentException(step.argument().description() + " must not be null.");
+        }
+        return callerContext.prependTo(step.argument().write(argument));
+    }
+
+    /** The advice inside the method's transaction. */
+    public @Nullable Object record(MethodInvocation invocation) throws Throwable {
+        Call call = (Call) Objects.requireNonNull(((ProxyMethodInvocation) invocation).getUserAttribute(CALL));
+        return transaction.run(invocation, () -> {
+            StepTable table = tableInTransaction(call.step);
+            WriteConfinement confinement = WriteConfinement.begin(dataSource -> rejectWrite(call.step, dataSource));
+            try (confinement) {
+                if (!table.insert(call.row)) {
+                    throw new Repeated(table);
+                }
+                call.ran = true;
+                if (call.step.key() == null) {
+                    unkeyedStepsOf(call.saga).add(call.step.name());
+                }
+                coordinators.join(call.saga, call.step.name(), table.linkOf(call.row));
+                Object result = invocation.proceed();
+                String stored = call.step.result().write(result);
+                if (!stored.equals(StepRecord.NO_RESULT)) {
+                    table.setResult(call.row.id(), stored);
+                }
+                return result;
+            }
+        });
+    }
+
+    private StepTable tableInTransaction(Step step) {
+        List<StepTable> found =
+                tables.stream().filter(StepTable::isInTransaction).toList();
+        if (found.size() != 1) {
+            throw new IllegalTransactionStateException("The step \"" + step.name() + "\" must run in a transaction of"
+                    + " exactly one participant's database, but has " + found.size() + ". Use the transaction manager"
+                    + " of the main database or of one in assent.participant.databases, outside other transactions.");
+        }
+        return found.getFirst();
+    }
+
+    private static void rejectWrite(Step step, String dataSource) {
+        if (SagaContext.current() != null) {
+            throw new IllegalTransactionStateException("The step \"" + step.name() + "\" writes to \"" + dataSource
+                    + "\" outside its transaction, so the change would stay if the step failed. Make it a separate"
+                    + " step, or add @DistributedTransactional. For independent work, use SagaContext.suspend().");
+        }
+    }
+
+    private Set<String> unkeyedStepsOf(SagaContext saga) {
+        return unkeyedSteps.computeIfAbsent(saga, unused -> ConcurrentHashMap.newKeySet());
+    }
+
+    /** Returns the stored result of a step that has already run. */
+    private @Nullable Object repeat(Call call, StepTable table) {
+        Step step = call.step;
+        coordinators.join(call.saga, step.name(), table.linkOf(call.row));
+        StepRecord stored = table.find(call.row.id())
+                .orElseThrow(() -> new SagaEndedException("The saga of the step \"" + step.name() + "\" has ended."));
+        boolean same = step.argument()
+                .isSame(CallerContext.argumentOf(stored.argument()), CallerContext.argumentOf(call.row.argument()));
+        if (!same || unkeyedStepsOf(call.saga).contains(step.name())) {
+            throw new IllegalStateException("The step \"" + step.name() + "\" has already run in this saga"
+                    + (same ? "" : ", with a different argument") + ". To run it several times, give @SagaStep a key"
+                    + " that differs for each call.");
+        }
+        if (step.key() == null) {
+            LOG.warn(
+                    "Treated a repeated call of a step as a retry, and returned its stored result. If the saga runs the"
+                            + " step several times on purpose, give @SagaStep a key: step={}",
+                    step.name());
+        }
+        return step.result().read(stored.result());
+    }
+}

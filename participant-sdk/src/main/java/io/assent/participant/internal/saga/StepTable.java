@@ -1,0 +1,168 @@
+package io.assent.participant.internal.saga;
+
+import io.assent.participant.internal.jdbc.Schema;
+import io.assent.participant.internal.jdbc.SqlAccess;
+import io.assent.participant.internal.jdbc.sql.Sql;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.springframework.dao.CannotAcquireLockException;
+import org.springframework.dao.DataAccessException;
+import org.springframework.jdbc.UncategorizedSQLException;
+import org.springframework.jdbc.support.SQLExceptionSubclassTranslator;
+import org.springframework.transaction.IllegalTransactionStateException;
+
+/**
+ * The table {@code assent_saga_step} in one participant's database.
+ *
+ * <p>A step inserts its row before it joins the saga. By the time a callback for that step arrives, its row is therefore
+ * committed, locked by the running step, or gone. A callback that sees no row inserts the same key, which waits for a
+ * running step. A step that begins later cannot join, so no tombstone is needed.
+ */
+public final class StepTable {
+
+    /** The scripts that create the table. */
+    public static final Schema.Tables SCHEMA = new Schema.Tables("-sagas.sql", List.of("assent_saga_step"));
+
+    /** How long a callback waits for a running step before it asks the coordinator to retry. */
+    private static final Duration LOCK_TIMEOUT = Duration.ofSeconds(2);
+
+    private final String participant;
+    private final Supplier<String> endpoint;
+    private final SqlAccess database;
+    private final String table;
+    private final String insert;
+    private final String delete;
+
+    /**
+     * Creates the access to the table.
+     *
+     * @param endpoint the URL below which coordinators send this participant's callbacks
+     */
+    public StepTable(String participant, Supplier<String> endpoint, SqlAccess database) {
+        this.participant = participant;
+        this.endpoint = endpoint;
+        this.database = database;
+        this.table = database.tablePrefix() + "assent_saga_step";
+        this.insert = "INSERT INTO " + table + " (step_id, saga_id, step_name, argument_json, result_json, created_at)"
+                + " VALUES (?, ?, ?, ?, ?, CAST(? AS DECIMAL(19)))";
+        this.delete = "DELETE FROM " + table + " WHERE step_id = ?";
+    }
+
+    /** Returns the ID of the participant. */
+    public String participant() {
+        return participant;
+    }
+
+    /** Returns the URL below which the callbacks of the step are. */
+    String linkOf(StepRecord step) {
+        return endpoint.get() + "/" + step.step() + "/" + step.id();
+    }
+
+    /** Returns whether the thread's Spring transaction has a connection to this database. */
+    boolean isInTransaction() {
+        return database.current().get().isPresent();
+    }
+
+    /** Inserts the row in the thread's transaction. Returns false if it exists, and the transaction must then end. */
+    boolean insert(StepRecord step) {
+        try {
+            Sql.execute(connection(), insert, values(step));
+            return true;
+        } catch (SQLException e) {
+            if (database.dialect().isDuplicateKey(e)) {
+                return false;
+            }
+            throw translate(e);
+        }
+    }
+
+    /** Stores the result in the thread's transaction. */
+    void setResult(String id, String result) {
+        update("UPDATE " + table + " SET result_json = ? WHERE step_id = ?", result, id);
+    }
+
+    /** Deletes the row in the thread's transaction, and returns whether it existed. */
+    boolean claim(String id) {
+        return update(delete, id) > 0;
+    }
+
+    /** Returns the committed row. */
+    Optional<StepRecord> find(String id) {
+        String query = "SELECT saga_id, step_name, argument_json, result_json FROM " + table + " WHERE step_id = ?";
+        Sql.RowReader<StepRecord> reader =
+                row -> new StepRecord(id, row.getString(1), row.getString(2), row.getString(3), row.getString(4));
+        try {
+            return database.transactions().read(connection -> Sql.rows(connection, 1, reader, query, id)).stream()
+                    .findFirst();
+        } catch (SQLException e) {
+            throw translate(e);
+        }
+    }
+
+    /**
+     * Returns the row once its step has ended, or empty if the step has rolled back or has been dealt with.
+     *
+     * @throws CannotAcquireLockException if the step is still running
+     */
+    Optional<StepRecord> awaitStep(String id) {
+        return find(id).or(() -> isTaken(id) ? find(id) : Optional.empty());
+    }
+
+    private boolean isTaken(String id) {
+        try {
+            return database.transactions().run(connection -> {
+                database.dialect().insert(connection, LOCK_TIMEOUT, insert, values(new StepRecord(id, "", "", "", "")));
+                connection.rollback();
+                return false;
+            });
+        } catch (SQLException e) {
+            if (database.dialect().isDuplicateKey(e)) {
+                return true;
+            }
+            throw database.dialect().isLockTimeout(e)
+                    ? new CannotAcquireLockException("The step is still running.", e)
+                    : translate(e);
+        }
+    }
+
+    /** Deletes the row in a transaction of its own. */
+    void delete(String id) {
+        try {
+            database.transactions().run(connection -> Sql.execute(connection, delete, id));
+        } catch (SQLException e) {
+            throw translate(e);
+        }
+    }
+
+    private int update(String statement, String... values) {
+        try {
+            return Sql.execute(connection(), statement, values);
+        } catch (SQLException e) {
+            throw translate(e);
+        }
+    }
+
+    private Connection connection() {
+        return database.current()
+                .get()
+                .orElseThrow(() -> new IllegalTransactionStateException("The step was recorded in the database of \""
+                        + participant + "\", but this transaction uses another. Name that database's transaction"
+                        + " manager in @Transactional."));
+    }
+
+    private static String[] values(StepRecord step) {
+        String now = Long.toString(Instant.now().toEpochMilli());
+        return new String[] {step.id(), step.saga(), step.step(), step.argument(), step.result(), now};
+    }
+
+    private static DataAccessException translate(SQLException failure) {
+        String task = "Accessing assent_saga_step";
+        DataAccessException known = new SQLExceptionSubclassTranslator().translate(task, null, failure);
+        return known == null ? new UncategorizedSQLException(task, null, failure) : known;
+    }
+}

@@ -1,0 +1,59 @@
+package io.assent.participant.internal.saga.http;
+
+import io.assent.participant.saga.SagaContext;
+import java.util.UUID;
+import org.reactivestreams.Publisher;
+import org.springframework.web.reactive.function.client.ClientRequest;
+import org.springframework.web.reactive.function.client.ClientResponse;
+import org.springframework.web.reactive.function.client.ExchangeFilterFunction;
+import org.springframework.web.reactive.function.client.ExchangeFunction;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Hooks;
+import reactor.core.publisher.Mono;
+import reactor.util.context.Context;
+
+/**
+ * Propagates the current saga in calls of a {@code WebClient}. Later calls of a reactive chain start on an event loop,
+ * so a Reactor hook copies the saga into the context of every subscription that starts inside it.
+ */
+public final class SagaExchangeFilter implements ExchangeFilterFunction, AutoCloseable {
+
+    private final String hook = "assent-saga-" + UUID.randomUUID();
+
+    /** Creates the filter and installs the hook. */
+    public SagaExchangeFilter() {
+        Hooks.onLastOperator(hook, SagaExchangeFilter::withCurrentSaga);
+    }
+
+    private static Publisher<Object> withCurrentSaga(Publisher<Object> publisher) {
+        SagaContext saga = SagaContext.current();
+        if (saga == null) {
+            return publisher;
+        }
+        Context context = Context.of(SagaContext.class, saga);
+        return switch (publisher) {
+            case Mono<Object> mono -> mono.contextWrite(context);
+            case Flux<Object> flux -> flux.contextWrite(context);
+            default -> publisher;
+        };
+    }
+
+    @Override
+    public Mono<ClientResponse> filter(ClientRequest request, ExchangeFunction next) {
+        return Mono.deferContextual(reactor -> {
+            SagaContext saga = reactor.getOrDefault(SagaContext.class, SagaContext.current());
+            return next.exchange(
+                    saga == null
+                            ? request
+                            : ClientRequest.from(request)
+                                    .headers(headers -> headers.set(SagaContext.HEADER, saga.url()))
+                                    .build());
+        });
+    }
+
+    /** Removes the hook. */
+    @Override
+    public void close() {
+        Hooks.resetOnLastOperator(hook);
+    }
+}

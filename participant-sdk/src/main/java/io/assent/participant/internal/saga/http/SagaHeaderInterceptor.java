@@ -1,0 +1,31 @@
+package io.assent.participant.internal.saga.http;
+
+import io.assent.participant.saga.SagaContext;
+import java.io.IOException;
+import org.springframework.core.Ordered;
+import org.springframework.http.HttpRequest;
+import org.springframework.http.client.ClientHttpRequestExecution;
+import org.springframework.http.client.ClientHttpRequestInterceptor;
+import org.springframework.http.client.ClientHttpResponse;
+
+/** Propagates the current saga in calls of a {@code RestClient} or {@code RestTemplate}. */
+public final class SagaHeaderInterceptor implements ClientHttpRequestInterceptor, Ordered {
+
+    /** Before the interceptor for transactions, which must be the last. */
+    public static final int ORDER = Ordered.LOWEST_PRECEDENCE - 1;
+
+    @Override
+    public int getOrder() {
+        return ORDER;
+    }
+
+    @Override
+    public ClientHttpResponse intercept(HttpRequest request, byte[] body, ClientHttpRequestExecution execution)
+            throws IOException {
+        SagaContext saga = SagaContext.current();
+        if (saga != null) {
+            request.getHeaders().set(SagaContext.HEADER, saga.url());
+        }
+        return execution.execute(request, body);
+    }
+}

@@ -1,0 +1,34 @@
+package io.assent.participant.saga;
+
+import java.lang.annotation.Documented;
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+
+/**
+ * Runs a method in a new saga. The saga closes when the method returns, and is cancelled if the method throws any
+ * exception, checked or not, or returns a {@code ProblemDetail} or a {@code ResponseEntity} with an error status.
+ * The coordinator then compensates its {@linkplain SagaStep steps}, latest first.
+ *
+ * <p>If the thread already has a saga, the new one is nested in it. A nested saga can be cancelled on its own, and is
+ * compensated if its parent is cancelled later.
+ *
+ * <p>The method throws {@link SagaCancelledException} if the saga was cancelled before it could close, and {@link
+ * SagaOutcomeUnknownException} if no coordinator reported the outcome in time. It must not run in a read-write or
+ * distributed transaction, which could roll back after the saga has closed.
+ */
+@Target(ElementType.METHOD)
+@Retention(RetentionPolicy.RUNTIME)
+@Documented
+public @interface Saga {
+
+    /**
+     * The time after which the saga is cancelled unless it has closed. If the service crashes, compensation begins only
+     * then. Accepts a duration such as {@code 30s} or {@code PT30S}, or a property placeholder.
+     */
+    String timeout() default "5m";
+
+    /** A human-readable name of at most 128 characters. Defaults to the class and method name. */
+    String name() default "";
+}

@@ -1,0 +1,102 @@
+package io.assent.participant.saga;
+
+import java.net.URL;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The saga in which the current thread works, either started by this service or received with a request. The HTTP
+ * clients that the SDK configures send its URL in the {@value #HEADER} header.
+ *
+ * <p>A context reaches another thread through {@link #bind} or Micrometer's context propagation. It is immutable.
+ */
+public final class SagaContext {
+
+    /** The HTTP header that carries the URL of a saga. */
+    public static final String HEADER = "Long-Running-Action";
+
+    private static final int MAX_URL_LENGTH = 8_192;
+    private static final Pattern URL =
+            Pattern.compile("https?://[!-~&&[^?#]]+/lra-coordinator/(\\w[\\w.~-]{0,199})(\\?[!-~]*)?");
+    private static final ThreadLocal<@Nullable SagaContext> CURRENT = new ThreadLocal<>();
+
+    private final String url;
+    private final String id;
+
+    /** A binding that must be closed on the thread that created it. */
+    @FunctionalInterface
+    public interface Scope extends AutoCloseable {
+
+        @Override
+        void close();
+    }
+
+    private SagaContext(String url, String id) {
+        this.url = url;
+        this.id = id;
+    }
+
+    /**
+     * Returns a new context for the saga with this URL. The URL itself is never requested.
+     *
+     * @throws IllegalArgumentException if it is not the URL of a saga
+     */
+    public static SagaContext of(String url) {
+        Matcher parts = URL.matcher(url);
+        if (url.length() > MAX_URL_LENGTH || !parts.matches()) {
+            throw new IllegalArgumentException("The URL of a saga must have the form http(s)://host/lra-coordinator/id"
+                    + " and at most " + MAX_URL_LENGTH + " characters. Pass on the URL that its start returned.");
+        }
+        return new SagaContext(url, parts.group(1));
+    }
+
+    /** Returns the context of the current thread, or null if the thread is not in a saga. */
+    public static @Nullable SagaContext current() {
+        return CURRENT.get();
+    }
+
+    /** Binds this context to the current thread. Closing the returned scope restores the previous context. */
+    public Scope bind() {
+        return replace(this);
+    }
+
+    /**
+     * Unbinds the current thread's context until the returned scope is closed. The thread's requests meanwhile carry no
+     * saga, and its writes are not part of a step.
+     */
+    public static Scope suspend() {
+        return replace(null);
+    }
+
+    private static Scope replace(@Nullable SagaContext context) {
+        SagaContext before = CURRENT.get();
+        set(context);
+        return () -> set(before);
+    }
+
+    static void set(@Nullable SagaContext context) {
+        if (context == null) {
+            CURRENT.remove();
+        } else {
+            CURRENT.set(context);
+        }
+    }
+
+    /** Returns the URL that identifies the saga. It may suffice to end the saga, so do not publish it. */
+    public String url() {
+        return url;
+    }
+
+    /** Returns the last path segment of the URL, which identifies the saga at every coordinator. */
+    public String id() {
+        return id;
+    }
+
+    /** Returns the ID under which operators find the saga. It omits the secret part of the URL, and is safe to log. */
+    @Override
+    public String toString() {
+        int secret = id.indexOf('-');
+        return secret < 0 ? id : id.substring(0, secret);
+    }
+}

@@ -1,0 +1,40 @@
+package io.assent.participant.saga;
+
+import java.lang.annotation.Documented;
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+
+/**
+ * Runs a method as a step of the current saga. The method's changes commit at once, in one transaction with a record
+ * of its argument and result. If the saga is cancelled, the {@link Compensate} method of the same name receives these.
+ *
+ * <p>The method has exactly one parameter. Its argument and result must survive a round trip through JSON. Any
+ * exception, checked or not, rolls the step back.
+ *
+ * <p>Add {@code @Transactional} to select a transaction manager, an isolation level or a timeout, or
+ * {@code @DistributedTransactional} to make the step a distributed transaction. A step cannot join its caller's
+ * transaction.
+ *
+ * <p>A step runs at most once for each saga and {@linkplain #key key}. A repeated call returns the stored result, or
+ * throws {@link IllegalStateException} if its argument differs. A call after the saga has ended throws {@link
+ * SagaEndedException}.
+ */
+@Target(ElementType.METHOD)
+@Retention(RetentionPolicy.RUNTIME)
+@Documented
+public @interface SagaStep {
+
+    /**
+     * The name of the step, which is unique in the service and is stored with each record. It starts with a letter or a
+     * digit, and has at most 64 letters, digits, dots, hyphens and underscores.
+     */
+    String value();
+
+    /**
+     * A SpEL expression, such as {@code "#stay.id"}, that distinguishes the calls of a step that runs several times in
+     * one saga. It must yield a value that is not blank.
+     */
+    String key() default "";
+}

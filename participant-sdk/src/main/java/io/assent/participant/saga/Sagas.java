@@ -1,0 +1,65 @@
+package io.assent.participant.saga;
+
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Controls sagas that outlast one method call. Store the URL that {@link #start} returns. Any instance of any service
+ * that uses the same coordinators can continue the saga with it.
+ *
+ * <p>The methods that contact a coordinator retry for {@code assent.initiator.timeout}. They throw {@link
+ * IllegalArgumentException} for text that is not the URL of a saga.
+ */
+public interface Sagas {
+
+    /**
+     * Starts a saga, which is nested in the current thread's saga if there is one.
+     *
+     * @param name a human-readable name of at most 128 characters
+     * @param timeout the time after which the saga is cancelled unless it has closed
+     * @return the URL that identifies the saga
+     * @throws io.assent.participant.CoordinatorUnavailableException if no coordinator could start it
+     */
+    String start(String name, Duration timeout);
+
+    /** Runs the work in the saga. The saga stays active, even if the work throws. */
+    default void run(String saga, Runnable work) {
+        SagaContext.Scope bound = SagaContext.of(saga).bind();
+        try (bound) {
+            work.run();
+        }
+    }
+
+    /** Runs the work in the saga and returns its result. The saga stays active, even if the work throws. */
+    default <T extends @Nullable Object> T call(String saga, Supplier<T> work) {
+        SagaContext.Scope bound = SagaContext.of(saga).bind();
+        try (bound) {
+            return work.get();
+        }
+    }
+
+    /**
+     * Closes the saga, so that its steps stay in effect. The call can be repeated.
+     *
+     * @throws SagaCancelledException if the saga has been cancelled
+     * @throws SagaOutcomeUnknownException if no coordinator reported the outcome
+     */
+    void close(String saga);
+
+    /**
+     * Cancels the saga. Its compensations may still be running when the call returns. The call can be repeated.
+     *
+     * @throws SagaEndedException if the saga has closed
+     * @throws SagaOutcomeUnknownException if no coordinator reported the outcome
+     */
+    void cancel(String saga);
+
+    /**
+     * Returns the status of the saga, or empty if the coordinators do not know it or no longer retain it.
+     *
+     * @throws io.assent.participant.CoordinatorUnavailableException if no coordinator responded
+     */
+    Optional<SagaStatus> status(String saga);
+}

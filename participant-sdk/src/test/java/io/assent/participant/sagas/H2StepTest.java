@@ -1,0 +1,297 @@
+package io.assent.participant.sagas;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.assent.participant.saga.SagaCancelledException;
+import io.assent.participant.saga.SagaContext;
+import io.assent.participant.saga.SagaEndedException;
+import io.assent.participant.saga.SagaOutcomeUnknownException;
+import io.assent.participant.saga.SagaStatus;
+import io.assent.participant.sagas.Hotel.Stay;
+import io.assent.participant.sagas.StubCoordinator.Lra;
+import io.micrometer.context.ContextSnapshotFactory;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.Test;
+import org.springframework.boot.restclient.RestTemplateBuilder;
+import org.springframework.boot.webclient.WebClientCustomizer;
+import org.springframework.http.client.reactive.JdkClientHttpConnector;
+import org.springframework.transaction.IllegalTransactionStateException;
+import org.springframework.transaction.UnexpectedRollbackException;
+import org.springframework.transaction.interceptor.TransactionAspectSupport;
+import org.springframework.web.client.RestClient;
+import org.springframework.web.reactive.function.client.WebClient;
+import reactor.core.publisher.Mono;
+
+/** Runs the {@link StepContract} on H2, and tests the behavior that does not depend on the database. */
+class H2StepTest extends StepContract {
+
+    @Override
+    String newDatabase() {
+        return Hotel.newH2Database();
+    }
+
+    private String post(String path, String saga) {
+        String port = service.getEnvironment().getRequiredProperty("local.server.port");
+        return coordinator.send("POST", "http://127.0.0.1:" + port + path, SagaContext.HEADER, saga);
+    }
+
+    @Test
+    void sagaThatWasCancelledMeanwhileThrows() {
+        assertThatThrownBy(() -> work.saga(() -> {
+                    steps.room(ADA);
+                    sagas.cancel(coordinator.last().url);
+                }))
+                .isInstanceOf(SagaCancelledException.class);
+
+        assertThat(guests(hotel)).isEmpty();
+    }
+
+    @Test
+    void errorResponseCancelsTheSagaAndASuccessfulOneClosesIt() throws Exception {
+        work.respond(409, () -> steps.room(ADA));
+        work.respond(201, () -> steps.room(BOB));
+
+        assertThat(guests(hotel)).containsExactly("bob");
+    }
+
+    @Test
+    void cancellingAClosedSagaThrows() {
+        String saga = startSaga().url;
+        sagas.close(saga);
+
+        assertThatThrownBy(() -> sagas.cancel(saga)).isInstanceOf(SagaEndedException.class);
+        assertThat(sagas.status(saga)).contains(SagaStatus.CLOSED);
+    }
+
+    @Test
+    void closingAnUnknownSagaIsNotReportedAsSuccess() {
+        String saga = coordinator.url() + "/lra-coordinator/unknown";
+
+        assertThatThrownBy(() -> sagas.close(saga)).isInstanceOf(SagaOutcomeUnknownException.class);
+        assertThat(sagas.status(saga)).isEmpty();
+    }
+
+    @Test
+    void caughtFailureLeavesNoTraceAndTheStepCanBeRetried() throws Exception {
+        steps.next(() -> {
+            throw new IllegalStateException("full");
+        });
+
+        work.saga(() -> {
+            assertThatThrownBy(() -> steps.room(ADA)).hasMessage("full");
+            steps.room(BOB);
+        });
+
+        assertThat(guests(hotel)).containsExactly("bob");
+    }
+
+    @Test
+    void stepThatMarksItsTransactionRollbackOnlyThrows() {
+        steps.next(() -> TransactionAspectSupport.currentTransactionStatus().setRollbackOnly());
+
+        assertThatThrownBy(() -> work.saga(() -> steps.room(ADA))).isInstanceOf(UnexpectedRollbackException.class);
+
+        assertThat(coordinator.last().status).isEqualTo("Cancelled");
+    }
+
+    @Test
+    void loopOverAStepWithoutAKeyThrows() {
+        assertThatThrownBy(() -> work.saga(() -> {
+                    steps.room(ADA);
+                    steps.room(ADA);
+                }))
+                .hasMessageContaining("give @SagaStep a key");
+
+        assertThat(guests(hotel)).isEmpty();
+    }
+
+    @Test
+    void repeatedStepWithADifferentArgumentThrows() throws Exception {
+        Lra saga = startSaga();
+        in(saga, () -> steps.meal(ADA));
+
+        assertThatThrownBy(() -> in(saga, () -> steps.meal(new Stay("ada", 2))))
+                .hasMessageContaining("with a different argument");
+    }
+
+    @Test
+    void blankKeyAndOversizedArgumentAreRejectedBeforeTheStepJoins() {
+        Lra saga = startSaga();
+
+        assertThatThrownBy(() -> in(saga, () -> steps.meal(new Stay(" ")))).hasMessageContaining("null or blank");
+        assertThatThrownBy(() -> in(saga, () -> steps.room(new Stay("x".repeat(70_000)))))
+                .hasMessageContaining("the limit is 65536");
+
+        assertThat(saga.links).isEmpty();
+    }
+
+    @Test
+    void stepOnAnotherThreadNeedsThePropagatedContext() throws Exception {
+        Callable<String> step = () -> steps.room(ADA);
+
+        try (ExecutorService thread = Executors.newSingleThreadExecutor()) {
+            failSagaAfter(() -> {
+                assertThatThrownBy(() -> thread.submit(step).get()).hasMessageContaining("requires a saga");
+                thread.submit(ContextSnapshotFactory.builder()
+                                .build()
+                                .captureAll()
+                                .wrap(step))
+                        .get();
+            });
+        }
+
+        assertThat(steps.compensated()).containsExactly("booking-ada");
+    }
+
+    @Test
+    void stepOrSagaInsideATransactionIsRejected() {
+        Lra saga = startSaga();
+
+        assertThatThrownBy(() -> in(saga, () -> work.local(() -> steps.room(ADA))))
+                .hasMessageContaining("cannot join its caller's transaction");
+        assertThatThrownBy(() -> in(saga, () -> work.distributed(() -> steps.parking(ADA))))
+                .hasMessageContaining("cannot run inside its caller's distributed transaction");
+        assertThatThrownBy(() -> work.local(() -> work.saga(() -> {})))
+                .hasMessageContaining("cannot run inside a transaction");
+        assertThatThrownBy(() -> work.distributed(() -> work.saga(() -> {})))
+                .hasMessageContaining("cannot run inside a transaction");
+
+        assertThat(guests(hotel)).isEmpty();
+    }
+
+    @Test
+    void stepWithItsOwnTransactionCommitsWithItsRecordDespiteTheCallersRollback() {
+        Lra saga = startSaga();
+
+        assertThatThrownBy(() -> in(
+                        saga,
+                        () -> work.local(() -> {
+                            steps.parking(ADA);
+                            throw new IllegalStateException("withdrawn");
+                        })))
+                .hasMessage("withdrawn");
+
+        assertThat(guests(hotel)).containsExactly("ada");
+        assertThat(records(hotel)).containsExactly("parking");
+    }
+
+    @Test
+    void writeOutsideTheStepsTransactionIsRejectedUnlessTheSagaIsSuspended() throws Exception {
+        Lra saga = startSaga();
+        Runnable write = () -> steps.spa().update("INSERT INTO booking VALUES ('log')");
+        steps.next(() -> {
+            assertThat(guests(steps.spa())).isEmpty();
+            assertThatThrownBy(write::run).hasMessageContaining("writes to \"spaDataSource\" outside its transaction");
+            assertThatThrownBy(() -> work.inSpa(write)).hasMessageContaining("outside its transaction");
+            assertThatThrownBy(() -> work.distributed(() -> {})).isInstanceOf(IllegalTransactionStateException.class);
+            SagaContext.Scope suspended = SagaContext.suspend();
+            try (suspended) {
+                write.run();
+            }
+        });
+
+        in(saga, () -> steps.room(ADA));
+
+        assertThat(guests(steps.spa())).containsExactly("log");
+    }
+
+    @Test
+    void closedNestedSagaKeepsItsRecordUntilItIsForgotten() throws Exception {
+        Lra parent = startSaga();
+
+        in(parent, () -> work.saga(() -> steps.room(ADA)));
+        assertThat(records(hotel)).containsExactly("room");
+        assertThat(coordinator.call(coordinator.last(), "forget")).isEqualTo("200");
+
+        assertThat(records(hotel)).isEmpty();
+        assertThat(guests(hotel)).containsExactly("ada");
+    }
+
+    @Test
+    void compensationRunsWithTheCallersContext() {
+        Hotel.TENANT.set("north");
+        try {
+            failSagaAfter(() -> steps.room(ADA));
+        } finally {
+            Hotel.TENANT.remove();
+        }
+
+        assertThat(steps.compensated()).containsExactly("booking-ada of north");
+    }
+
+    @Test
+    void recordOfAnotherReleaseStaysUntilACompensationCanReadIt() throws Exception {
+        Lra saga = startSaga();
+        in(saga, () -> steps.room(ADA));
+        String rewrite = "UPDATE assent_saga_step SET step_name = ?, argument_json = ?";
+
+        hotel.update(rewrite, "cabin", "{\"guest\":\"ada\"}");
+        assertThat(coordinator.call(saga, "compensate")).startsWith("500").contains("no compensation", "cabin");
+        hotel.update(rewrite, "suite", "{\"visitor\":\"ada\"}");
+        assertThat(coordinator.call(saga, "compensate")).startsWith("500").contains("does not fit");
+        hotel.update(rewrite, "suite", "{\"guest\":\"ada\"}");
+        assertThat(coordinator.call(saga, "compensate")).isEqualTo("200");
+
+        assertThat(guests(hotel)).isEmpty();
+    }
+
+    @Test
+    void callbackWithoutCredentialsOrForAnotherParticipantOrSagaIsRejected() throws Exception {
+        Lra saga = startSaga();
+        in(saga, () -> steps.room(ADA));
+        String link = saga.links.getFirst();
+
+        assertThat(coordinator.send("PUT", link + "/compensate", SagaContext.HEADER, saga.url))
+                .startsWith("401");
+        assertThat(coordinator.call(saga.url, link.replace("/hotel/", "/airline/"), "compensate"))
+                .startsWith("404");
+        assertThat(coordinator.call(startSaga().url, link, "complete")).contains("another saga");
+
+        assertThat(records(hotel)).containsExactly("room");
+    }
+
+    @Test
+    void requestRunsInTheSagaOfItsHeader() {
+        Lra saga = startSaga();
+
+        assertThat(post("/rooms/ada", saga.url)).isEqualTo("200 booking-ada");
+        sagas.cancel(saga.url);
+
+        assertThat(steps.compensated()).containsExactly("booking-ada");
+        assertThat(post("/rooms/ada", saga.url)).startsWith("409");
+        assertThat(post("/rooms/ada", "../start")).startsWith("400").contains("Long-Running-Action is invalid");
+    }
+
+    @Test
+    void httpClientsSendTheHeaderOnlyInASaga() {
+        String saga = startSaga().url;
+        String echo = coordinator.url() + "/echo";
+        RestClient rest = service.getBean(RestClient.Builder.class).build();
+        WebClient.Builder builder = WebClient.builder().clientConnector(new JdkClientHttpConnector());
+        service.getBeanProvider(WebClientCustomizer.class).forEach(customizer -> customizer.customize(builder));
+        WebClient web = builder.build();
+        Mono<String> reactive = web.get().uri(echo).retrieve().bodyToMono(String.class);
+        Supplier<List<String>> calls = () -> Arrays.asList(
+                rest.get().uri(echo).retrieve().body(String.class),
+                service.getBean(RestTemplateBuilder.class).build().getForObject(echo, String.class),
+                reactive.then(reactive).block(),
+                feignHeader());
+
+        assertThat(sagas.call(saga, calls)).containsOnly("[" + saga + "]");
+        assertThat(calls.get()).containsOnly("null");
+    }
+
+    private String feignHeader() {
+        feign.RequestTemplate request = new feign.RequestTemplate();
+        service.getBean(feign.RequestInterceptor.class).apply(request);
+        Collection<String> values = request.headers().get(SagaContext.HEADER);
+        return values == null ? "null" : List.copyOf(values).toString();
+    }
+}

@@ -1,0 +1,257 @@
+package io.assent.participant.sagas;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.assent.participant.action.PermanentActionException;
+import io.assent.participant.saga.SagaContext;
+import io.assent.participant.saga.SagaEndedException;
+import io.assent.participant.saga.Sagas;
+import io.assent.participant.sagas.Hotel.Script;
+import io.assent.participant.sagas.Hotel.Stay;
+import io.assent.participant.sagas.StubCoordinator.Lra;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.jdbc.core.JdbcTemplate;
+
+/**
+ * Tests that steps and compensations take effect exactly once, on each database engine. The {@link Hotel} runs with a
+ * {@link StubCoordinator}, whose callbacks a test can repeat or send early.
+ */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@SuppressWarnings("NullAway.Init")
+abstract class StepContract {
+
+    static final Stay ADA = new Stay("ada");
+    static final Stay BOB = new Stay("bob");
+
+    StubCoordinator coordinator;
+    ConfigurableApplicationContext service;
+    Hotel.Steps steps;
+    Hotel.Work work;
+    Sagas sagas;
+    JdbcTemplate hotel;
+
+    abstract String newDatabase();
+
+    @BeforeAll
+    void start() throws IOException {
+        String hotelUrl = newDatabase();
+        coordinator = new StubCoordinator();
+        service = Hotel.start(coordinator.url(), hotelUrl, newDatabase());
+        steps = service.getBean(Hotel.Steps.class);
+        work = service.getBean(Hotel.Work.class);
+        sagas = service.getBean(Sagas.class);
+        hotel = service.getBean(JdbcTemplate.class);
+        List.of(hotel, steps.spa()).forEach(jdbc -> jdbc.execute("CREATE TABLE booking (guest VARCHAR(40))"));
+    }
+
+    @AfterAll
+    void stop() {
+        if (service != null) {
+            service.close();
+            coordinator.close();
+        }
+    }
+
+    @AfterEach
+    void clear() {
+        steps.compensated().clear();
+        for (JdbcTemplate jdbc : List.of(hotel, steps.spa())) {
+            jdbc.update("DELETE FROM booking");
+            jdbc.update("DELETE FROM assent_saga_step");
+        }
+    }
+
+    static List<String> guests(JdbcTemplate database) {
+        return database.query("SELECT guest FROM booking ORDER BY guest", (row, number) -> row.getString(1));
+    }
+
+    static List<String> records(JdbcTemplate database) {
+        return database.query("SELECT step_name FROM assent_saga_step", (row, number) -> row.getString(1));
+    }
+
+    Lra startSaga() {
+        sagas.start("test", Duration.ofMinutes(5));
+        return coordinator.last();
+    }
+
+    /** Runs the work as one request of the saga. */
+    static void in(Lra saga, Script work) throws Exception {
+        SagaContext.Scope bound = SagaContext.of(saga.url).bind();
+        try (bound) {
+            work.run();
+        }
+    }
+
+    void failSagaAfter(Script steps) {
+        assertThatThrownBy(() -> work.saga(() -> {
+                    steps.run();
+                    throw new IOException("no flight");
+                }))
+                .isExactlyInstanceOf(IOException.class)
+                .hasMessage("no flight")
+                .hasNoSuppressedExceptions();
+    }
+
+    @Test
+    void closedSagaKeepsItsStepsAndLeavesNoRecord() throws Exception {
+        work.saga(() -> {
+            assertThat(steps.room(ADA)).isEqualTo("booking-ada");
+            assertThat(records(hotel)).containsExactly("room");
+        });
+
+        assertThat(coordinator.last().status).isEqualTo("Closed");
+        assertThat(coordinator.last().query).isEqualTo("ClientID=trip%20%26%20more&TimeLimit=90000");
+        assertThat(guests(hotel)).containsExactly("ada");
+        assertThat(records(hotel)).isEmpty();
+    }
+
+    @Test
+    void checkedExceptionCancelsTheSagaAndCompensatesEachStepOnce() {
+        failSagaAfter(() -> {
+            steps.room(new Stay("zoë"));
+            steps.meal(ADA);
+            steps.meal(BOB);
+        });
+
+        assertThat(coordinator.call(coordinator.last(), "compensate")).isEqualTo("200");
+        assertThat(steps.compensated()).containsExactly("booking-bob", "booking-ada", "booking-zoë");
+        assertThat(guests(hotel)).isEmpty();
+        assertThat(records(hotel)).isEmpty();
+    }
+
+    @Test
+    void checkedExceptionRollsTheStepBackAndItsCompensationIsNotCalled() {
+        steps.next(() -> {
+            throw new IOException("no flight");
+        });
+
+        failSagaAfter(() -> steps.room(ADA));
+
+        assertThat(coordinator.last().links).hasSize(1);
+        assertThat(guests(hotel)).isEmpty();
+        assertThat(steps.compensated()).isEmpty();
+    }
+
+    @Test
+    void repeatedStepReturnsTheStoredResultWithoutRunning() throws Exception {
+        Lra saga = startSaga();
+
+        in(saga, () -> steps.room(ADA));
+        in(saga, () -> assertThat(steps.room(ADA)).isEqualTo("booking-ada"));
+
+        assertThat(guests(hotel)).containsExactly("ada");
+    }
+
+    @Test
+    void concurrentCallsOfOneStepRunItOnce() throws Exception {
+        Lra saga = startSaga();
+        Callable<String> call = () -> {
+            SagaContext.Scope bound = SagaContext.of(saga.url).bind();
+            try (bound) {
+                return steps.room(ADA);
+            }
+        };
+
+        try (ExecutorService threads = Executors.newFixedThreadPool(3)) {
+            for (Future<String> result : threads.invokeAll(List.of(call, call, call))) {
+                assertThat(result.get()).isEqualTo("booking-ada");
+            }
+        }
+
+        assertThat(guests(hotel)).containsExactly("ada");
+    }
+
+    @Test
+    void stepAfterItsCompensationIsRejectedAndChangesNothing() throws Exception {
+        Lra saga = startSaga();
+        in(saga, () -> steps.room(ADA));
+        sagas.cancel(saga.url);
+
+        assertThatThrownBy(() -> in(saga, () -> steps.room(ADA))).isInstanceOf(SagaEndedException.class);
+
+        assertThat(guests(hotel)).isEmpty();
+        assertThat(records(hotel)).isEmpty();
+    }
+
+    @Test
+    void compensationDuringTheStepIsRetriedAndThenUndoesIt() throws Exception {
+        Lra saga = startSaga();
+        steps.next(() -> assertThat(coordinator.call(saga, "compensate"))
+                .startsWith("500")
+                .contains("still running"));
+        in(saga, () -> steps.room(ADA));
+
+        assertThat(coordinator.call(saga, "compensate")).isEqualTo("200");
+
+        assertThat(steps.compensated()).containsExactly("booking-ada");
+        assertThat(guests(hotel)).isEmpty();
+    }
+
+    @Test
+    void failedCompensationRollsBackAndKeepsTheRecordForTheRetry() throws Exception {
+        Lra saga = startSaga();
+        in(saga, () -> steps.room(ADA));
+        steps.next(() -> {
+            throw new IOException("the desk is closed");
+        });
+        steps.next(() -> {
+            throw new PermanentActionException("the guest has left");
+        });
+
+        assertThat(coordinator.call(saga, "compensate")).startsWith("500").contains("the desk is closed");
+        assertThat(coordinator.call(saga, "compensate")).startsWith("409").contains("the guest has left");
+        assertThat(guests(hotel)).containsExactly("ada");
+        assertThat(coordinator.call(saga, "compensate")).isEqualTo("200");
+
+        assertThat(guests(hotel)).isEmpty();
+    }
+
+    @Test
+    void stepInAnAdditionalDatabaseIsRecordedAndCompensatedThere() {
+        failSagaAfter(() -> {
+            steps.sauna(ADA);
+            assertThat(records(steps.spa())).containsExactly("sauna");
+            assertThat(records(hotel)).isEmpty();
+        });
+
+        assertThat(guests(steps.spa())).isEmpty();
+        assertThat(records(steps.spa())).isEmpty();
+    }
+
+    @Test
+    void distributedStepChangesBothDatabasesOnceAndIsCompensatedInBoth() throws Exception {
+        Hotel.Packages packages = service.getBean(Hotel.Packages.class);
+        Lra saga = startSaga();
+
+        in(saga, () -> packages.book(new Stay("ada", 3)));
+        in(saga, () -> assertThat(packages.book(new Stay("ada", 3))).isEqualTo(3));
+        assertThat(List.of(guests(hotel), guests(steps.spa()))).containsOnly(List.of("ada"));
+        assertThat(coordinator.call(saga, "compensate")).isEqualTo("200");
+
+        assertThat(List.of(guests(hotel), guests(steps.spa()), records(hotel))).containsOnly(List.of());
+    }
+
+    @Test
+    void distributedStepThatFailsLeavesNeitherChangesNorARecord() {
+        Lra saga = startSaga();
+
+        assertThatThrownBy(() ->
+                        in(saga, () -> service.getBean(Hotel.Packages.class).book(new Stay("ada", 0))))
+                .isExactlyInstanceOf(IOException.class);
+
+        assertThat(List.of(guests(hotel), guests(steps.spa()), records(hotel))).containsOnly(List.of());
+    }
+}

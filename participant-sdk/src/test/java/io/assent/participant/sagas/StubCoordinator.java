@@ -1,0 +1,149 @@
+package io.assent.participant.sagas;
+
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import io.assent.participant.saga.SagaContext;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+
+/**
+ * A minimal LRA coordinator. It sends one round of callbacks when a saga ends, and lets a test send others. Its path
+ * {@code /echo} returns the saga header of the request.
+ */
+final class StubCoordinator implements AutoCloseable {
+
+    static final String SECRET = "the-secret-of-the-stub-coordinator";
+
+    private final HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+    private final HttpClient http =
+            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+    private final List<Lra> sagas = new CopyOnWriteArrayList<>();
+
+    /** One saga. Each link is the URL below which the callbacks of a step are. */
+    static final class Lra {
+        final String url;
+        final String query;
+        final List<String> links = new CopyOnWriteArrayList<>();
+        volatile String status = "Active";
+
+        Lra(String url, String query) {
+            this.url = url;
+            this.query = query;
+        }
+    }
+
+    private record Answer(int status, String body) {}
+
+    StubCoordinator() throws IOException {
+        server.setExecutor(threads);
+        server.createContext("/lra-coordinator/", exchange -> respond(exchange, handle(exchange)));
+        server.createContext(
+                "/echo",
+                exchange -> respond(
+                        exchange,
+                        new Answer(
+                                200, String.valueOf(exchange.getRequestHeaders().get(SagaContext.HEADER)))));
+        server.start();
+    }
+
+    String url() {
+        return "http://127.0.0.1:" + server.getAddress().getPort();
+    }
+
+    Lra last() {
+        return sagas.getLast();
+    }
+
+    private Answer handle(HttpExchange exchange) {
+        String[] path = exchange.getRequestURI().getPath().split("/", -1);
+        if (path[2].equals("start")) {
+            String query = exchange.getRequestURI().getRawQuery();
+            String parent = query.contains("ParentLRA") ? "?" + query.substring(query.indexOf("ParentLRA")) : "";
+            Lra saga = new Lra(url() + "/lra-coordinator/" + UUID.randomUUID() + parent, query);
+            sagas.add(saga);
+            return new Answer(201, saga.url);
+        }
+        return sagas.stream()
+                .filter(saga -> SagaContext.of(saga.url).id().equals(path[2]))
+                .findFirst()
+                .map(saga -> switch (path.length == 3 ? "join" : path[3]) {
+                    case "join" -> join(saga, exchange.getRequestHeaders().getFirst("Link"));
+                    case "close" -> end(saga, "Closed", "complete", 404);
+                    case "cancel" -> end(saga, "Cancelled", "compensate", 412);
+                    default -> new Answer(200, saga.status);
+                })
+                .orElse(new Answer(404, "The saga is unknown."));
+    }
+
+    private static Answer join(Lra saga, String header) {
+        if (!saga.status.equals("Active")) {
+            return new Answer(412, saga.status);
+        }
+        String link = header.substring(1, header.indexOf("/compensate>"));
+        if (!saga.links.contains(link)) {
+            saga.links.add(link);
+        }
+        return new Answer(200, "joined");
+    }
+
+    private Answer end(Lra saga, String outcome, String relation, int rejection) {
+        if (saga.status.equals("Active")) {
+            saga.status = outcome;
+            saga.links.reversed().forEach(link -> call(saga.url, link, relation));
+        }
+        return new Answer(saga.status.equals(outcome) ? 200 : rejection, saga.status);
+    }
+
+    /** Sends a callback for the saga's first step, and returns the status and the body. */
+    String call(Lra saga, String relation) {
+        return call(saga.url, saga.links.getFirst(), relation);
+    }
+
+    String call(String saga, String link, String relation) {
+        return send(
+                relation.equals("forget") ? "DELETE" : "PUT",
+                link + "/" + relation,
+                SagaContext.HEADER,
+                saga,
+                "Authorization",
+                "Bearer " + SECRET);
+    }
+
+    /** Sends a request without a body, and returns the status and the body. */
+    String send(String method, String url, String... headers) {
+        HttpRequest request = HttpRequest.newBuilder(URI.create(url))
+                .method(method, HttpRequest.BodyPublishers.noBody())
+                .headers(headers)
+                .build();
+        HttpResponse<String> response =
+                http.sendAsync(request, HttpResponse.BodyHandlers.ofString()).join();
+        return (response.statusCode() + " " + response.body()).strip();
+    }
+
+    private static void respond(HttpExchange exchange, Answer answer) throws IOException {
+        byte[] body = answer.body().getBytes(StandardCharsets.UTF_8);
+        try (exchange) {
+            exchange.sendResponseHeaders(answer.status(), body.length);
+            exchange.getResponseBody().write(body);
+        }
+    }
+
+    @Override
+    public void close() {
+        server.stop(0);
+        threads.shutdownNow();
+        http.shutdownNow();
+    }
+}
