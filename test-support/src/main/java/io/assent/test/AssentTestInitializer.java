@@ -53,6 +53,7 @@ public final class AssentTestInitializer implements ApplicationContextInitialize
         ConfigurationPropertiesBindHandlerAdvisor ignoreDeployment = IgnoreDeployment::new;
         beans.registerSingleton("assentTestIgnoredProperties", ignoreDeployment);
         beans.registerSingleton("assentTestActionFaults", new ActionFaults(kit));
+        beans.registerSingleton("assentTestSagaFaults", new SagaFaults(kit));
         beans.registerSingleton(KIT_BEAN, kit);
         beans.addBeanPostProcessor(kit.participants());
         beans.addBeanPostProcessor(new BranchFaults(kit));

@@ -1,5 +1,7 @@
 package io.assent.test;
 
+import io.assent.participant.saga.SagaContext;
+import io.assent.participant.saga.SagaStatus;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.api.TransactionView;
 import java.net.URI;
@@ -27,7 +29,7 @@ public final class AssentTestKit {
      * Makes the next operation that reaches the point fail. Each call arms one failure. The test fails if the point is
      * not reached.
      *
-     * @param name the participant ID or, for the points of an action, the bean name of its handler
+     * @param name the participant ID, the bean name of an action's handler, or the name of a saga step
      */
     public void failOnce(String name, Point point) {
         running().faults().arm(name, point, null);
@@ -37,7 +39,7 @@ public final class AssentTestKit {
      * Makes the next operation that reaches the point wait for the duration, or until the test method has ended. Each
      * call arms one delay. The test fails if the point is not reached.
      *
-     * @param name the participant ID or, for the points of an action, the bean name of its handler
+     * @param name the participant ID, the bean name of an action's handler, or the name of a saga step
      */
     public void delayOnce(String name, Point point, Duration delay) {
         running().faults().arm(name, point, requirePositive(delay, "delay"));
@@ -54,7 +56,8 @@ public final class AssentTestKit {
 
     /**
      * Waits for the transactions of this test to complete. A transaction is complete when it has an outcome, its
-     * branches have ended and have run their completion callbacks, and its actions are confirmed or cancelled.
+     * branches have ended and have run their completion callbacks, and its actions are confirmed or cancelled. The call
+     * also waits for the callbacks of the sagas that have closed or been cancelled, but not for an active saga.
      *
      * @throws AssertionError if a transaction is incomplete after the timeout, or needs an operator to complete
      */
@@ -78,6 +81,16 @@ public final class AssentTestKit {
      */
     public TransactionView assertAborted() {
         return running().assertOutcome(Outcome.ABORTED);
+    }
+
+    /** Waits for completion, and asserts that the last top-level saga of this test has closed. */
+    public void assertSagaClosed() {
+        running().assertSaga(SagaStatus.CLOSED);
+    }
+
+    /** Waits for completion, and asserts that the last top-level saga of this test is cancelled and compensated. */
+    public void assertSagaCancelled() {
+        running().assertSaga(SagaStatus.CANCELLED);
     }
 
     /** Returns the current state of the transactions that began in this test, oldest first, up to the last 10,000. */
@@ -118,6 +131,14 @@ public final class AssentTestKit {
 
     void endTest() {
         test = null;
+    }
+
+    /** Adds the saga to the running test, if there is one. */
+    void track(SagaContext saga) {
+        RunningTest running = test;
+        if (running != null) {
+            running.sagas().add(saga);
+        }
     }
 
     /** Applies the fault that the running test has armed for the point, if any, and returns whether it is a failure. */

@@ -1,7 +1,7 @@
 package io.assent.test;
 
 /**
- * A point in a transaction at which a test can inject a failure or a delay. Later versions may add constants.
+ * A point in a transaction or saga at which a test can inject a failure or a delay. Later versions may add constants.
  *
  * @see AssentTestKit#failOnce
  * @see AssentTestKit#delayOnce
@@ -33,5 +33,17 @@ public enum Point {
     BEFORE_CANCEL,
 
     /** After an action handler's {@code cancel}. After a failure, the handler is called a second time. */
-    AFTER_CANCEL
+    AFTER_CANCEL,
+
+    /** Before a saga step. A failure is thrown to the caller, and the step has no effect. */
+    BEFORE_STEP,
+
+    /** After a saga step has committed. A failure is thrown to the caller, as if the response were lost. */
+    AFTER_STEP,
+
+    /** Before the compensation of a saga step. After a failure, the coordinator retries. */
+    BEFORE_COMPENSATE,
+
+    /** After the compensation of a saga step has committed. After a failure, the coordinator repeats its callback. */
+    AFTER_COMPENSATE
 }

@@ -2,6 +2,7 @@ package io.assent.test;
 
 import io.assent.participant.Deadline;
 import io.assent.participant.internal.action.PendingAction;
+import io.assent.participant.saga.SagaStatus;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.TransactionView;
@@ -22,6 +23,7 @@ final class RunningTest {
 
     private final TestCoordinator coordinator;
     private final Participants participants;
+    private final TestSagas sagas;
     private final Faults faults = new Faults();
 
     /** The last transaction that began before this test. */
@@ -33,7 +35,12 @@ final class RunningTest {
     RunningTest(TestCoordinator coordinator, Participants participants) {
         this.coordinator = coordinator;
         this.participants = participants;
+        this.sagas = new TestSagas(coordinator);
         this.predecessor = coordinator.newest();
+    }
+
+    TestSagas sagas() {
+        return sagas;
     }
 
     Faults faults() {
@@ -48,9 +55,10 @@ final class RunningTest {
     List<TransactionView> awaitCompletion(Duration timeout) {
         Deadline until = Deadline.in(timeout);
         while (true) {
+            // First, because a compensation can begin a transaction.
+            List<String> pending = new ArrayList<>(sagas.describe(SagaStatus.CLOSING, SagaStatus.CANCELLING));
             List<TransactionView> transactions = transactions();
-            List<String> pending = new ArrayList<>(
-                    transactions.stream().flatMap(this::pendingBranches).toList());
+            transactions.stream().flatMap(this::pendingBranches).forEach(pending::add);
             // After the branches, because an open branch can still add actions.
             List<PendingAction> actions = actionsOf(transactions);
             actions.stream().filter(action -> !action.failed()).forEach(action -> pending.add(describe(action)));
@@ -93,8 +101,9 @@ final class RunningTest {
         Stream<String> heuristics = transactions.stream()
                 .filter(transaction -> !transaction.heuristics().isEmpty())
                 .map(transaction -> describe(transaction) + ": heuristic outcomes " + transaction.heuristics());
-        List<String> causes = Stream.concat(failedActions.stream().map(RunningTest::describe), heuristics)
-                .toList();
+        List<String> causes = new ArrayList<>(sagas.describe(SagaStatus.FAILED_TO_CLOSE, SagaStatus.FAILED_TO_CANCEL));
+        Stream.concat(failedActions.stream().map(RunningTest::describe), heuristics)
+                .forEach(causes::add);
         if (!causes.isEmpty()) {
             givenUp = true;
             throw failure("cannot complete without an operator", causes);
@@ -118,6 +127,11 @@ final class RunningTest {
                     + (last.reason() == null ? "" : ": " + last.reason()));
         }
         return last;
+    }
+
+    void assertSaga(SagaStatus expected) {
+        awaitCompletion(DEFAULT_TIMEOUT);
+        sagas.assertLast(expected);
     }
 
     private static String describe(TransactionView transaction) {

@@ -1,6 +1,13 @@
 package io.assent.test;
 
 import io.assent.participant.Deadline;
+import io.assent.participant.internal.http.ClientSecurity;
+import io.assent.participant.internal.http.coordinator.TextRequests;
+import io.assent.participant.internal.saga.LraClient;
+import io.assent.participant.internal.saga.SagaObserver;
+import io.assent.participant.saga.SagaContext;
+import io.assent.participant.saga.SagaStatus;
+import io.assent.participant.saga.Sagas;
 import io.assent.protocol.api.MissingNodeView;
 import io.assent.protocol.api.TransactionView;
 import java.io.IOException;
@@ -14,6 +21,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.SpringApplication;
@@ -30,6 +38,7 @@ final class TestCoordinator {
     private static final int MAX_TRANSACTIONS = 10_000;
 
     private final IsolatedNode node;
+    private final Sagas sagas;
     private final JsonMapper json = new JsonMapper();
     private final HttpClient http = HttpClient.newBuilder()
             .version(HttpClient.Version.HTTP_1_1)
@@ -41,6 +50,10 @@ final class TestCoordinator {
 
     private TestCoordinator(IsolatedNode node) {
         this.node = node;
+        this.sagas = new LraClient(
+                new TextRequests(
+                        ClientSecurity.of(null), List.of(node.url()), SEARCH_TIMEOUT, SEARCH_TIMEOUT, SEARCH_TIMEOUT),
+                SagaObserver.NONE);
     }
 
     /** Returns the coordinator, after starting it if this is the first call. */
@@ -57,6 +70,11 @@ final class TestCoordinator {
 
     URI url() {
         return node.url();
+    }
+
+    /** Returns the status of the saga. The application's own client is not used, because its context may be closed. */
+    Optional<SagaStatus> statusOf(SagaContext saga) {
+        return sagas.status(saga.url());
     }
 
     /** Returns the transaction that began last, or null if there is none. */

@@ -19,7 +19,13 @@ import org.springframework.web.bind.annotation.RestController;
 /** The application under test. Spring Security protects every path except {@code /sales}. */
 @SpringBootConfiguration(proxyBeanMethods = false)
 @EnableAutoConfiguration
-@Import({Store.Sales.class, Store.MailSender.class, RecordingPaymentHandler.class})
+@Import({
+    Store.Sales.class,
+    Store.MailSender.class,
+    RecordingPaymentHandler.class,
+    Reservations.class,
+    Reservations.Orders.class
+})
 class Store {
 
     @Bean
