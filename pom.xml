@@ -54,6 +54,7 @@
         <module>sample-bank</module>
         <module>sample-bank-tests</module>
         <module>sample-checkout</module>
+        <module>sample-trips</module>
         <module>demo-runner</module>
         <module>system-tests</module>
         <module>benchmarks</module>

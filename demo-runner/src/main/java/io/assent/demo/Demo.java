@@ -5,6 +5,7 @@ import io.assent.demo.cluster.Databases;
 import io.assent.demo.cluster.DemoException;
 import io.assent.demo.cluster.LocalCluster;
 import io.assent.demo.cluster.PolyglotCluster;
+import io.assent.demo.cluster.TripCluster;
 import io.assent.launcher.Jvm;
 import io.assent.launcher.LauncherException;
 import io.assent.protocol.Protocol;
@@ -39,7 +40,7 @@ public final class Demo {
      *     {@code --protocol=} (two-phase, three-phase or paxos-commit), {@code --database=} (h2, postgres, mariadb, or two
      *     joined by +) with {@code --database-program=}, and {@code --exit}. With {@code --checkout-jar=}, the demo
      *     runs the checkout scenario. With {@code --resolver-jar=} and {@code --clients=} (the directory of the client
-     *     libraries), it runs the polyglot scenario.
+     *     libraries), it runs the polyglot scenario. With {@code --trips-jar=}, it runs the saga scenario.
      */
     public static void main(String[] arguments) {
         quietLogs();
@@ -83,6 +84,13 @@ public final class Demo {
             PolyglotCluster cluster = new PolyglotCluster(programs, directory(options), databases);
             stopAtExit(cluster::close, output, idleAfterSuccess);
             PolyglotScenario scenario = new PolyglotScenario(cluster, protocol(required(options, "protocol")), output);
+            passed = scenario.run();
+            leaveRunning = scenario::leaveRunning;
+        } else if (options.containsProperty("trips-jar")) {
+            TripCluster cluster =
+                    new TripCluster(coordinator, Jvm.jar(file(options, "trips-jar")), directory(options), databases);
+            stopAtExit(cluster::close, output, idleAfterSuccess);
+            SagaScenario scenario = new SagaScenario(cluster, output);
             passed = scenario.run();
             leaveRunning = scenario::leaveRunning;
         } else {

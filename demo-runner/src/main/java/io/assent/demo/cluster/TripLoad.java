@@ -1,0 +1,90 @@
+package io.assent.demo.cluster;
+
+import io.assent.launcher.Polling;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.springframework.http.MediaType;
+import org.springframework.web.client.RestClient;
+import org.springframework.web.client.RestClientException;
+
+/** Concurrent clients that book trips at the agency until they are stopped. One party in five is too large. */
+public final class TripLoad {
+
+    private static final int CLIENTS = 8;
+    private static final Duration PAUSE_AFTER_FAILURE = Duration.ofMillis(100);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
+
+    private final RestClient http =
+            ClusterClient.restClient(Duration.ofMinutes(1)).build();
+    private final TripCluster cluster;
+    private final Map<String, Result> results = new ConcurrentHashMap<>();
+    private final AtomicInteger numbers = new AtomicInteger();
+    private final AtomicInteger booked = new AtomicInteger();
+    private final ExecutorService clients = Executors.newFixedThreadPool(CLIENTS);
+
+    /** What the agency told the client. */
+    public enum Result {
+        BOOKED,
+        CANCELLED,
+        UNKNOWN
+    }
+
+    public TripLoad(TripCluster cluster) {
+        this.cluster = cluster;
+    }
+
+    public void start() {
+        for (int client = 0; client < CLIENTS; client++) {
+            clients.execute(this::runClient);
+        }
+    }
+
+    private void runClient() {
+        while (!clients.isShutdown()) {
+            int number = numbers.incrementAndGet();
+            String trip = "trip-" + number;
+            Result result = book(trip, 1 + number % (TripCluster.HOTEL_CAPACITY + 1));
+            results.put(trip, result);
+            if (result == Result.BOOKED) {
+                booked.incrementAndGet();
+            } else {
+                Polling.pause(PAUSE_AFTER_FAILURE);
+            }
+            cluster.throttleWhileStarting();
+        }
+    }
+
+    private Result book(String trip, int travelers) {
+        try {
+            return http.post()
+                    .uri(cluster.agency().url() + "/trips")
+                    .contentType(MediaType.APPLICATION_JSON)
+                    .body(Map.of("id", trip, "travelers", travelers))
+                    .exchangeForRequiredValue((request, response) -> switch (response.getStatusCode()
+                            .value()) {
+                        case 200 -> Result.BOOKED;
+                        case 409 -> Result.CANCELLED;
+                        default -> Result.UNKNOWN;
+                    });
+        } catch (RestClientException e) {
+            return Result.UNKNOWN;
+        }
+    }
+
+    /** Waits for more bookings than there are clients, so that at least one began after this call. */
+    public void awaitBookings() {
+        int before = booked.get();
+        Polling.until("trips are booked again", TIMEOUT, () -> booked.get() > before + CLIENTS);
+    }
+
+    /** Stops sending requests, waits for the outstanding responses, and returns the result of each trip. */
+    public Map<String, Result> stop() {
+        clients.shutdown();
+        Polling.until("every request has a response", TIMEOUT, clients::isTerminated);
+        return Map.copyOf(results);
+    }
+}
