@@ -191,7 +191,12 @@ public final class SagaTransition {
         if (other != null && other.number() != participant.number()) {
             return SagaRejection.DUPLICATE_PARTICIPANT;
         }
-        saga = saga.with(participant.with(relink.links(), participant.data()));
+        Participant moved = participant.with(relink.links(), participant.data());
+        // The participant may already have forgotten its failure, and would then report success to a retry.
+        if (participant.progress().result().isFailure() && !isRetryable(participant) && isRetryable(moved)) {
+            return SagaRejection.WRONG_STATE;
+        }
+        saga = saga.with(moved);
         return null;
     }
 
