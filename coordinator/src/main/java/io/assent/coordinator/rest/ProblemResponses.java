@@ -9,6 +9,7 @@ import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.api.ProblemView;
 import io.assent.protocol.state.RetainedFacts;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,6 +29,9 @@ import tools.jackson.core.JacksonException;
 final class ProblemResponses {
 
     private static final Logger LOG = LoggerFactory.getLogger(ProblemResponses.class);
+
+    /** The end of a saga's URL, which must not be logged. */
+    private static final Pattern SAGA_SECRET = Pattern.compile("-[0-9a-f]{32}");
 
     private ProblemResponses() {}
 
@@ -72,7 +76,7 @@ final class ProblemResponses {
                         path);
             case ErrorResponse e -> blank(e.getStatusCode().value(), e.getHeaders(), path);
             default -> {
-                LOG.error("Request failed with an unexpected exception: method={} path={}", method, path, failure);
+                LOG.error("Request failed with an unexpected exception: method={} path={}", method, SAGA_SECRET.matcher(path).replaceAll(""), failure);
                 yield blank(HttpStatus.INTERNAL_SERVER_ERROR.value(), new HttpHeaders(), path);
             }
         };

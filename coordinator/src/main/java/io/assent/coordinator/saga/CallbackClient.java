@@ -7,6 +7,7 @@ import io.assent.protocol.saga.Callback;
 import io.assent.protocol.saga.CallbackResult;
 import io.assent.protocol.saga.Links;
 import io.assent.protocol.saga.Participant;
+import io.assent.protocol.saga.Progress;
 import io.assent.protocol.saga.Relation;
 import io.assent.protocol.saga.Saga;
 import io.assent.protocol.saga.SagaLimits;
@@ -99,8 +100,7 @@ final class CallbackClient implements AutoCloseable {
                 .orElseGet(() -> exchange(request(saga, participant, callback, link, url), link, response -> {
                     String body = bodyOf(response);
                     CallbackResult result = link == Relation.STATUS
-                            ? CallbackResult.ofStatus(
-                                    callback.relation(), participant.scope() != Scope.ROOT, response.statusCode(), body)
+                            ? resultOfStatus(participant, callback, response.statusCode(), body)
                             : CallbackResult.ofResponse(link, response.statusCode(), body);
                     String error = describe(link, "returned HTTP " + response.statusCode() + detailOf(body));
                     return new Reply(
@@ -108,6 +108,18 @@ final class CallbackClient implements AutoCloseable {
                 }));
         counters.recordCallback(link, reply.result());
         return reply;
+    }
+
+    /** A participant that does not know the saga has finished only if it is known to have accepted the request. */
+    private static CallbackResult resultOfStatus(Participant participant, Callback callback, int status, String body) {
+        Progress progress = participant.progress();
+        boolean accepted = progress.forget() == Progress.Forget.OWED;
+        // In a nested saga, the request that it accepted may have been the completion before this compensation.
+        boolean nested = participant.scope() != Scope.ROOT;
+        boolean proven = accepted && !(nested && callback.relation() == Relation.COMPENSATE);
+        return status == 410 && !proven
+                ? CallbackResult.NOT_RECEIVED
+                : CallbackResult.ofStatus(callback.relation(), nested, status, body);
     }
 
     private HttpRequest request(Saga saga, Participant participant, Callback callback, Relation link, URI url) {

@@ -13,7 +13,7 @@ public final class SagaLimits {
     public static final int DEPTH = 8;
 
     /** The maximum length of all links and participant data together, which are ASCII. */
-    public static final int TOTAL_TEXT = 128 * 1024;
+    public static final int TOTAL_TEXT = 96 * 1024;
 
     /** The maximum length of one link. */
     public static final int LINK = 2_048;
@@ -24,7 +24,10 @@ public final class SagaLimits {
     /** The maximum length of a saga's name. */
     public static final int NAME = 256;
 
-    /** The maximum length of a stored error, and of an operator's name or reason. */
+    /** The maximum length of an operator's name. */
+    public static final int OPERATOR = 64;
+
+    /** The maximum length of a stored error, and of an operator's reason. */
     public static final int NOTE = 200;
 
     private SagaLimits() {}

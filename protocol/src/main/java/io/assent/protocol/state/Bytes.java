@@ -52,9 +52,7 @@ public final class Bytes implements Comparable<Bytes> {
 
     /** Returns this sequence followed by another. */
     public Bytes concat(Bytes suffix) {
-        byte[] joined = Arrays.copyOf(content, content.length + suffix.content.length);
-        System.arraycopy(suffix.content, 0, joined, content.length, suffix.content.length);
-        return new Bytes(joined);
+        return new Bytes(ByteBuffer.allocate(length() + suffix.length()).put(content).put(suffix.content).array());
     }
 
     public boolean startsWith(Bytes prefix) {

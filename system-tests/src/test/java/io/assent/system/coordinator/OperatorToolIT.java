@@ -68,7 +68,7 @@ class OperatorToolIT {
     private void startCluster(ServerGroup servers) {
         nodes.addAll(servers.startCluster(List.of("n1", "n2", "n3", "n4"), program(), List.of(SECRET_ARGUMENT)));
         endpoint = nodes.getFirst().url();
-        assent(OK, "raise-version 2");
+        assent(OK, "raise-version 3");
         assertThat(assent(OK, "status"))
                 .containsPattern("n1 +UP +(yes|-) +ACTIVE +0")
                 .contains("is healthy");

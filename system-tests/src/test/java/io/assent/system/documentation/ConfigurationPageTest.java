@@ -35,6 +35,8 @@ class ConfigurationPageTest {
             "assent.history.max-size",
             "assent.history.retention",
             "assent.log.retention",
+            "assent.lra.allowed-urls",
+            "assent.lra.url",
             "assent.node.data-dir",
             "assent.node.id",
             "assent.node.raft",

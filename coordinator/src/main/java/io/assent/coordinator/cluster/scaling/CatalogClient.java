@@ -11,9 +11,11 @@ import io.assent.protocol.cluster.NodeReport;
 import io.assent.protocol.state.Catalog;
 import io.assent.protocol.state.ClusterCodec;
 import io.assent.protocol.state.LogRecord;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.springframework.stereotype.Component;
+import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /** Sends this package's requests to other nodes. Each future fails if no successful response arrives within 2 s. */
@@ -49,6 +51,12 @@ final class CatalogClient {
 
     CompletableFuture<NodeReport> sync(String url, SyncForm form) {
         return post(url, CATALOG, form, NodeReport.class);
+    }
+
+    /** Asks a node to persist a cluster version if it supports it, and returns the version that it has persisted. */
+    CompletableFuture<Integer> persistVersion(String url, int version) {
+        return post(url, "/v1/cluster/version", Map.of("version", version), JsonNode.class)
+                .thenApply(report -> report.path("persisted").asInt(0));
     }
 
     CompletableFuture<LayoutView> join(String url, JoinForm form) {

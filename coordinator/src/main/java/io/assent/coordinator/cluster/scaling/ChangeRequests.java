@@ -18,6 +18,7 @@ import io.assent.protocol.cluster.Survey;
 import io.assent.protocol.cluster.UnsafeRequestException;
 import io.assent.protocol.state.Catalog;
 import io.assent.protocol.state.ClusterNode;
+import io.assent.protocol.state.ClusterVersion;
 import jakarta.servlet.http.HttpServletRequest;
 import java.time.Duration;
 import java.util.Objects;
@@ -42,8 +43,10 @@ public final class ChangeRequests {
     private final Logs logs;
     private final LeaderRouting routing;
     private final CatalogLeader leader;
+    private final CatalogClient client;
 
-    ChangeRequests(Logs logs, LeaderRouting routing, CatalogLeader leader) {
+    ChangeRequests(Logs logs, LeaderRouting routing, CatalogLeader leader, CatalogClient client) {
+        this.client = client;
         this.logs = logs;
         this.routing = routing;
         this.leader = leader;
@@ -96,8 +99,19 @@ public final class ChangeRequests {
                         "Node " + id + " has data that does not belong to this cluster. Start it"
                                 + " with an empty data directory and assent.cluster.join.");
             }
+            requireVersionAt(id, url);
             return ClusterRequests.register(catalog, report.node());
         });
+    }
+
+    /** Has a registering node persist the cluster version. Every node that can register supports MEMBERSHIP. */
+    private void requireVersionAt(String id, String url) {
+        int version = logs.of(0).map(log -> log.state().version()).orElse(ClusterVersion.LATEST);
+        if (version > ClusterVersion.MEMBERSHIP
+                && client.persistVersion(url, version).exceptionally(failure -> 0).join() < version) {
+            throw new UnsafeRequestException("The cluster has version " + version + ", which node " + id
+                    + " has not persisted. Start it with a release that supports this version.");
+        }
     }
 
     /** Sets the number of groups, the number of replicas, or both. */

@@ -144,9 +144,9 @@ final class VersionGate {
         if (confirmed < version && (!behind.isEmpty() || logs.hosted().isEmpty())) {
             confirm(version);
         }
-        if (confirmed >= version) {
-            behind.forEach(log -> appendIfLeader(log, version));
-        }
+        // A new group needs the version of cluster changes, even while a later one cannot be confirmed.
+        int usable = Math.min(version, confirmed);
+        behind.stream().filter(log -> log.state().version() < usable).forEach(log -> appendIfLeader(log, usable));
     }
 
     private void raiseIfNew() throws IOException {

@@ -206,13 +206,14 @@ final class SagaController {
         String name = caller.name();
         String stated = Objects.requireNonNullElse(given.by(), "");
         String by = name == null ? stated : name;
+        String recorded = by.substring(0, by.offsetByCodePoints(0, Math.min(SagaLimits.OPERATOR, by.codePointCount(0, by.length()))));
         String reason = Objects.requireNonNullElse(given.reason(), "");
         FieldErrors errors = new FieldErrors();
         errors.require(
                 stated.isBlank() || stated.equals(by),
                 "by",
                 "must be \"" + by + "\" (the authenticated caller) or be omitted");
-        errors.requireLength(by, SagaLimits.NOTE, "by");
+        errors.requireLength(name == null ? stated : null, SagaLimits.OPERATOR, "by");
         errors.requireLength(reason, SagaLimits.NOTE, "reason");
         if (!action.equals("retry")) {
             boolean ofStep = action.equals("settle");
@@ -221,7 +222,7 @@ final class SagaController {
             errors.require(ofStep == (given.step() != null), "step", ofStep ? "is missing" : "must be omitted");
         }
         errors.throwIfAny();
-        return new Order(action, given.step(), by, reason, caller);
+        return new Order(action, given.step(), recorded, reason, caller);
     }
 
     private static RefusedRequestException notFound(SagaId id) {
