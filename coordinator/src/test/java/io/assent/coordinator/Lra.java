@@ -30,7 +30,8 @@ record Lra(Api api) {
 
     /** Starts a nested saga. Like Quarkus, it encodes the parent twice. */
     String nest(String parent) {
-        return start("ParentLRA=" + URLEncoder.encode(URLEncoder.encode(parent, StandardCharsets.UTF_8), StandardCharsets.UTF_8));
+        return start("ParentLRA="
+                + URLEncoder.encode(URLEncoder.encode(parent, StandardCharsets.UTF_8), StandardCharsets.UTF_8));
     }
 
     Api.Reply join(String saga, String links) {
@@ -54,7 +55,8 @@ record Lra(Api api) {
         await().atMost(TIMEOUT)
                 .pollDelay(Duration.ZERO)
                 .pollInterval(Duration.ofMillis(10))
-                .untilAsserted(() -> assertThat(view(saga).expect(200).text(pointer)).isEqualTo(value));
+                .untilAsserted(
+                        () -> assertThat(view(saga).expect(200).text(pointer)).isEqualTo(value));
     }
 
     /** Waits until no callback remains, and asserts the saga's state. */

@@ -53,14 +53,19 @@ class MillionSagasIT {
     private static Saga saga(int number, long incarnation, LraParticipant participant) {
         long now = System.currentTimeMillis();
         String secret = UUID.randomUUID().toString().replace("-", "");
-        Saga.Origin origin = new Saga.Origin(SagaId.of(0, incarnation, now, number), secret, "http://127.0.0.1/lra-coordinator");
+        Saga.Origin origin =
+                new Saga.Origin(SagaId.of(0, incarnation, now, number), secret, "http://127.0.0.1/lra-coordinator");
         Saga saga = Saga.start(origin, "trip", now, now + Duration.ofDays(1).toMillis());
         for (String step : List.of("/flights/", "/rooms/", "/cars/")) {
             String url = participant.url(step + number);
             Links links = Links.of(Map.of(Relation.COMPENSATE, url + "/undo", Relation.COMPLETE, url + "/done"));
-            saga = SagaTransition.on(saga, new SagaEvent.Join(0, links, "", Scope.NO_DEADLINE), incarnation, now).after();
+            saga = SagaTransition.on(saga, new SagaEvent.Join(0, links, "", Scope.NO_DEADLINE), incarnation, now)
+                    .after();
         }
-        return number % 2 == 0 ? saga : SagaTransition.on(saga, new SagaEvent.End(0, true), incarnation, now).after();
+        return number % 2 == 0
+                ? saga
+                : SagaTransition.on(saga, new SagaEvent.End(0, true), incarnation, now)
+                        .after();
     }
 
     private static void fill(Group group, LraParticipant participant) {
@@ -86,7 +91,8 @@ class MillionSagasIT {
                                 "--assent.raft.election.step-down-wait=1h",
                                 "--assent.lra.url=http://127.0.0.1:0/lra-coordinator")) {
             Lra lra = new Lra(new Api(port));
-            await().atMost(Lra.TIMEOUT).until(() -> lra.api().post(Lra.BASE + "/start", "").status() == 201);
+            await().atMost(Lra.TIMEOUT)
+                    .until(() -> lra.api().post(Lra.BASE + "/start", "").status() == 201);
             silent.hang();
             long before = usedHeap();
 
@@ -97,7 +103,11 @@ class MillionSagasIT {
             lra.join(saga, shop.links("room", "compensate")).expect(200);
             lra.put(saga, "cancel").expect(200);
             lra.awaitFinished(saga, "Cancelled");
-            assertThat(node.getBean(MeterRegistry.class).get("assent.sagas.open").gauge().value()).isEqualTo(SAGAS + 1);
+            assertThat(node.getBean(MeterRegistry.class)
+                            .get("assent.sagas.open")
+                            .gauge()
+                            .value())
+                    .isEqualTo(SAGAS + 1);
             assertThat(usedHeap() - before).isLessThan(MAX_HEAP_GROWTH);
         }
     }

@@ -60,14 +60,17 @@ class SagaAccessTest {
     }
 
     private void awaitState(String saga, String state) {
-        await().atMost(Lra.TIMEOUT).until(() -> lra.status(saga).response().body().equals(state));
+        await().atMost(Lra.TIMEOUT)
+                .until(() -> lra.status(saga).response().body().equals(state));
     }
 
     @Test
     void startBelowClusterVersionThreeIsRejectedWithTheRemedy() {
         group.state().apply(new LogRecord.Version(ClusterVersion.MEMBERSHIP), FakeGroup.TERM);
 
-        assertThat(api.post(Lra.BASE + "/start", "").expect(ProblemType.CLUSTER_CONFLICT).text("/detail"))
+        assertThat(api.post(Lra.BASE + "/start", "")
+                        .expect(ProblemType.CLUSTER_CONFLICT)
+                        .text("/detail"))
                 .contains("sagas require version 3", "PATCH /v1/cluster");
     }
 
@@ -119,6 +122,7 @@ class SagaAccessTest {
         api.post(settle, body, as("anna")).expect(202);
         api.post(settle, body, as("anna")).expect(202);
 
-        assertThat(api.post(settle, body, as("berta")).expect(200).text("/saga/state")).isEqualTo("CANCELLED");
+        assertThat(api.post(settle, body, as("berta")).expect(200).text("/saga/state"))
+                .isEqualTo("CANCELLED");
     }
 }

@@ -56,10 +56,13 @@ class SagaDurabilityIT {
                 "--assent.raft.election.timeout-max=5s",
                 "--assent.raft.election.step-down-wait=10s",
                 "--assent.lra.url=http://127.0.0.1:0/lra-coordinator");
-        running.put(number, new SpringApplicationBuilder(CoordinatorApplication.class)
-                .run(Stream.concat(common, Stream.of(own)).toArray(String[]::new)));
+        running.put(
+                number,
+                new SpringApplicationBuilder(CoordinatorApplication.class)
+                        .run(Stream.concat(common, Stream.of(own)).toArray(String[]::new)));
         Api api = new Api(port);
-        await().atMost(Lra.TIMEOUT).until(() -> api.get("/actuator/health/readiness").status() == 200);
+        await().atMost(Lra.TIMEOUT)
+                .until(() -> api.get("/actuator/health/readiness").status() == 200);
         return new Lra(api);
     }
 
@@ -80,7 +83,9 @@ class SagaDurabilityIT {
                 .POST(BodyPublishers.noBody())
                 .build();
         try (HttpClient client = HttpClient.newHttpClient()) {
-            assertThat(client.send(request, BodyHandlers.ofFile(backups.resolve("group-0.backup"))).statusCode()).isEqualTo(200);
+            assertThat(client.send(request, BodyHandlers.ofFile(backups.resolve("group-0.backup")))
+                            .statusCode())
+                    .isEqualTo(200);
         }
         return backups;
     }
@@ -105,7 +110,8 @@ class SagaDurabilityIT {
             lra.awaitFinished(saga, "Cancelled");
         }
         assertThat(shop.lines())
-                .containsExactly("PUT /tour/complete", "PUT /room/compensate", "PUT /flight/compensate", "PUT /car/compensate");
+                .containsExactly(
+                        "PUT /tour/complete", "PUT /room/compensate", "PUT /flight/compensate", "PUT /car/compensate");
     }
 
     @Test
@@ -127,7 +133,8 @@ class SagaDurabilityIT {
         lra.put(later, "close").expect(412);
         lra.status(released).expect(412);
         assertThat(lra.put(released, "close").expect(412).response().body()).contains("is held");
-        assertThat(lra.api().get("/v1/sagas?attention=HELD").body().path("sagas")).hasSize(2);
+        assertThat(lra.api().get("/v1/sagas?attention=HELD").body().path("sagas"))
+                .hasSize(2);
         lra.api().post(Lra.viewPathOf(closed) + "/close", BY).expect(200);
         lra.awaitFinished(closed, "Closed");
         lra.api().post(Lra.viewPathOf(released) + "/release", BY).expect(200);
@@ -141,7 +148,11 @@ class SagaDurabilityIT {
         Lra first = start(1, "n1", "--assent.cluster.replicas=1");
         String saga = startWith(first, "room");
         backUp(first);
-        Lra second = start(2, "n2", "--assent.cluster.replicas=1", "--assent.cluster.join=" + first.api().url());
+        Lra second = start(
+                2,
+                "n2",
+                "--assent.cluster.replicas=1",
+                "--assent.cluster.join=" + first.api().url());
         awaitSettled(first.api());
 
         first.api().patch("/v1/cluster", "{'groups':2}").expect(202);
@@ -154,13 +165,15 @@ class SagaDurabilityIT {
             assertThat(groups.findValuesAsString("leader")).containsExactly("n2", "n2");
             assertThat(groups.findValuesAsString("version")).containsExactly("3", "3");
         });
-        assertThat(first.api().get("/v1/sagas").expect(200).body().path("sagas")).hasSize(1);
+        assertThat(first.api().get("/v1/sagas").expect(200).body().path("sagas"))
+                .hasSize(1);
         first.put(saga, "cancel").expect(200);
         second.awaitFinished(saga, "Cancelled");
         assertThat(shop.lines()).containsExactly("PUT /room/compensate");
     }
 
     private static void awaitSettled(Api api) {
-        await().atMost(Lra.TIMEOUT).until(() -> api.get("/v1/cluster/layout").text("/settled").equals("true"));
+        await().atMost(Lra.TIMEOUT)
+                .until(() -> api.get("/v1/cluster/layout").text("/settled").equals("true"));
     }
 }

@@ -74,7 +74,9 @@ class SagaNodeTest {
 
     @BeforeEach
     void awaitReady() {
-        await().atMost(Lra.TIMEOUT).pollDelay(Duration.ZERO).until(() -> api.get("/actuator/health/readiness").status() == 200);
+        await().atMost(Lra.TIMEOUT)
+                .pollDelay(Duration.ZERO)
+                .until(() -> api.get("/actuator/health/readiness").status() == 200);
     }
 
     @AfterEach
@@ -84,7 +86,9 @@ class SagaNodeTest {
 
     private String startWith(String query, String... steps) {
         String saga = lra.start(query);
-        Stream.of(steps).forEach(step -> lra.join(saga, shop.links(step, "compensate", "complete")).expect(200));
+        Stream.of(steps)
+                .forEach(step -> lra.join(saga, shop.links(step, "compensate", "complete"))
+                        .expect(200));
         return saga;
     }
 
@@ -104,7 +108,10 @@ class SagaNodeTest {
     void closeCompletesEachStepOnceAndThenNotifiesTheListener() {
         String saga = lra.start("ClientID=trip&TimeLimit=&ParentLRA=");
         String links = shop.links("room", "compensate", "complete", "after") + ",<0>; rel=\"TimeLimit\"";
-        String recovery = api.put(Lra.pathOf(saga), "", "Link", links, LraHeaders.PARTICIPANT_DATA, "17").expect(200).response().body();
+        String recovery = api.put(Lra.pathOf(saga), "", "Link", links, LraHeaders.PARTICIPANT_DATA, "17")
+                .expect(200)
+                .response()
+                .body();
         assertThat(lra.join(saga, links).header(LraHeaders.PARTICIPANT_DATA)).contains("17");
 
         lra.put(saga, "close").expect(200);
@@ -117,7 +124,9 @@ class SagaNodeTest {
                 .containsEntry(LraHeaders.RECOVERY, List.of(recovery))
                 .containsEntry(LraHeaders.PARTICIPANT_DATA, List.of("17"));
         assertThat(shop.calls().getLast().body()).isEqualTo("Closed");
-        assertThat(api.put(Lra.pathOf(saga) + "/close", "", "Accept", "application/json").text("/status")).isEqualTo("Closed");
+        assertThat(api.put(Lra.pathOf(saga) + "/close", "", "Accept", "application/json")
+                        .text("/status"))
+                .isEqualTo("Closed");
         lra.put(saga, "cancel").expect(412);
         lra.join(saga, shop.links("late", "compensate")).expect(412);
     }
@@ -136,7 +145,8 @@ class SagaNodeTest {
         lra.put(saga, "cancel").expect(200);
 
         lra.awaitFinished(nested, "Cancelled");
-        assertThat(shop.lines()).containsExactly("PUT /car/compensate", "PUT /room/compensate", "PUT /flight/compensate");
+        assertThat(shop.lines())
+                .containsExactly("PUT /car/compensate", "PUT /room/compensate", "PUT /flight/compensate");
         assertThat(shop.calls().get(1).headers().getFirst(LraHeaders.PARENT)).isEqualTo(saga);
         assertThat(lra.put(saga, "close").expect(404).response().body()).isEqualTo("Cancelled");
     }
@@ -207,9 +217,11 @@ class SagaNodeTest {
     void redirectIsNotFollowedAndAMovedParticipantCanReplaceItsLinks() {
         shop.respondWithLocation("/old/compensate", 307, shop.url("/redirected"));
         String saga = lra.start("");
-        String recovery = Lra.pathOf(lra.join(saga, shop.links("old", "compensate")).response().body());
+        String recovery = Lra.pathOf(
+                lra.join(saga, shop.links("old", "compensate")).response().body());
         api.put(Lra.pathOf(saga) + "/cancel", "", LraHeaders.API_VERSION, "2.0").expect(202);
-        assertThat(api.get(Lra.BASE + "/recovery").expect(200).body().findValuesAsString("lraId")).contains(saga);
+        assertThat(api.get(Lra.BASE + "/recovery").expect(200).body().findValuesAsString("lraId"))
+                .contains(saga);
         assertThat(api.get(recovery).expect(200).response().body()).isEqualTo(shop.links("old", "compensate"));
 
         api.put(recovery, shop.links("new", "compensate")).expect(200);
@@ -224,9 +236,11 @@ class SagaNodeTest {
             silent.hang();
             String blocked = lra.start("TimeLimit=3600000");
             for (int step = 0; step < 70; step++) {
-                lra.join(blocked, silent.links("s" + step, "compensate", "complete")).expect(200);
+                lra.join(blocked, silent.links("s" + step, "compensate", "complete"))
+                        .expect(200);
             }
-            CompletableFuture<Api.Reply> closing = CompletableFuture.supplyAsync(() -> lra.put(blocked, "close"), Thread::startVirtualThread);
+            CompletableFuture<Api.Reply> closing =
+                    CompletableFuture.supplyAsync(() -> lra.put(blocked, "close"), Thread::startVirtualThread);
             await().atMost(Lra.TIMEOUT).until(() -> silent.calls().size() >= 64);
 
             String saga = startWith("", "room");
@@ -244,20 +258,25 @@ class SagaNodeTest {
     void operatorSeesTheErrorOfAStuckStepAndSettlesIt() {
         shop.respond("/car/compensate", 500, "The database\nis down" + ".".repeat(100_000));
         String saga = startWith("ClientID=stuck", "room");
-        lra.join(saga, "<" + shop.url("/car/compensate?driver=Jane Doe,Berlin") + ">; rel=compensate").expect(200);
+        lra.join(saga, "<" + shop.url("/car/compensate?driver=Jane Doe,Berlin") + ">; rel=compensate")
+                .expect(200);
         act(saga, "cancel", "{" + BY + "}").expect(200);
         lra.awaitView(saga, "/steps/1/state", "COMPENSATING");
         TIME.advance(Duration.ofMinutes(5));
 
-        await().atMost(Lra.TIMEOUT).until(() -> lra.view(saga).body().at("/steps/1/attempts").asInt() >= 2);
+        await().atMost(Lra.TIMEOUT)
+                .until(() -> lra.view(saga).body().at("/steps/1/attempts").asInt() >= 2);
         Api.Reply view = lra.view(saga).expect(200);
-        assertThat(view.text("/steps/1/lastError")).startsWith("The compensate link returned HTTP 500: The database is down").hasSize(200);
+        assertThat(view.text("/steps/1/lastError"))
+                .startsWith("The compensate link returned HTTP 500: The database is down")
+                .hasSize(200);
         assertThat(view.response().body()).doesNotContain("Jane", saga.substring(saga.length() - 32));
         assertThat(found("attention=stuck")).containsExactly("stuck");
         assertThat(gauge("stuck")).isOne();
         assertThat(shop.lines()).containsOnly("PUT /car/compensate");
 
-        assertThat(act(saga, "settle", "{'step':2," + BY + "}").expect(200).text("/steps/1/settlement/by")).isEqualTo("anna");
+        assertThat(act(saga, "settle", "{'step':2," + BY + "}").expect(200).text("/steps/1/settlement/by"))
+                .isEqualTo("anna");
 
         lra.awaitFinished(saga, "Cancelled");
         assertThat(shop.lines()).contains("PUT /room/compensate");
@@ -338,7 +357,9 @@ class SagaNodeTest {
         assertInvalid(lra.join(saga, shop.links("room", "complete")), "Link");
         assertInvalid(lra.join(saga, shop.links("a|b", "compensate")), "Link.compensate");
         assertInvalid(lra.join(saga, shop.links("x".repeat(2_048), "compensate")), "Link.compensate");
-        assertInvalid(api.put(Lra.pathOf(saga), valid, LraHeaders.PARTICIPANT_DATA, "x".repeat(4_097)), LraHeaders.PARTICIPANT_DATA);
+        assertInvalid(
+                api.put(Lra.pathOf(saga), valid, LraHeaders.PARTICIPANT_DATA, "x".repeat(4_097)),
+                LraHeaders.PARTICIPANT_DATA);
         lra.join(saga, valid + "," + shop.links("a/..", "after")).expect(ProblemType.ENDPOINT_NOT_ALLOWED);
         assertThat(lra.view(saga).text("/saga/stepCount")).isEqualTo("0");
     }
@@ -349,12 +370,19 @@ class SagaNodeTest {
 
     @Test
     void rejectsAJoinBeyondTheLimitsOfASaga() {
-        String many = startWith("", IntStream.range(0, 128).mapToObj(step -> "s" + step).toArray(String[]::new));
-        String large = startWith("", IntStream.range(0, 24).mapToObj(step -> step + "x".repeat(1_990)).toArray(String[]::new));
+        String many = startWith(
+                "", IntStream.range(0, 128).mapToObj(step -> "s" + step).toArray(String[]::new));
+        String large = startWith(
+                "",
+                IntStream.range(0, 24)
+                        .mapToObj(step -> step + "x".repeat(1_990))
+                        .toArray(String[]::new));
         String links = shop.links("x".repeat(1_990), "compensate");
 
-        assertThat(lra.join(many, links).expect(ProblemType.TOO_LARGE).text("/detail")).contains("128 participants");
-        assertThat(lra.join(large, links).expect(ProblemType.TOO_LARGE).text("/detail")).contains("98304 characters");
+        assertThat(lra.join(many, links).expect(ProblemType.TOO_LARGE).text("/detail"))
+                .contains("128 participants");
+        assertThat(lra.join(large, links).expect(ProblemType.TOO_LARGE).text("/detail"))
+                .contains("98304 characters");
     }
 
     @Test

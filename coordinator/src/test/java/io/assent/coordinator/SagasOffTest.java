@@ -16,7 +16,8 @@ class SagasOffTest {
 
     @Test
     void lraRoutesReturn501WithTheRemedyBecause404MeansFinished() {
-        assertThat(api.post(Lra.BASE + "/start", "").expect(501).text("/detail")).contains("assent.lra.url");
+        assertThat(api.post(Lra.BASE + "/start", "").expect(501).text("/detail"))
+                .contains("assent.lra.url");
         api.put(Lra.BASE + "/x/close", "").expect(501);
         assertThat(api.get("/v1/sagas").expect(200).body().path("sagas")).isEmpty();
     }

@@ -5,6 +5,7 @@ import io.assent.coordinator.routing.NodeProperties;
 import io.assent.coordinator.security.LocalHosts;
 import io.assent.transport.Tls;
 import java.net.URI;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.springframework.boot.ssl.SslBundles;
 import org.springframework.boot.web.server.Ssl;
@@ -45,8 +46,8 @@ public class NetworkConfiguration {
                 .map(URI::getHost);
         // ServerProperties has only the resolved address, not the name that was configured.
         Stream<String> address = Stream.ofNullable(environment.getProperty("server.address"));
-        Stream<String> sagas = Stream.ofNullable(environment.getProperty("assent.lra.url", URI.class))
-                .flatMap(url -> Stream.ofNullable(url.getHost()));
+        Stream<String> sagas =
+                Optional.ofNullable(environment.getProperty("assent.lra.url", URI.class)).map(URI::getHost).stream();
         return new LocalHosts(
                 Stream.of(nodes, address, sagas).flatMap(hosts -> hosts).toList());
     }

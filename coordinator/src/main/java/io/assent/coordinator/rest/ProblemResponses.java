@@ -76,7 +76,11 @@ final class ProblemResponses {
                         path);
             case ErrorResponse e -> blank(e.getStatusCode().value(), e.getHeaders(), path);
             default -> {
-                LOG.error("Request failed with an unexpected exception: method={} path={}", method, SAGA_SECRET.matcher(path).replaceAll(""), failure);
+                LOG.error(
+                        "Request failed with an unexpected exception: method={} path={}",
+                        method,
+                        SAGA_SECRET.matcher(path).replaceAll(""),
+                        failure);
                 yield blank(HttpStatus.INTERNAL_SERVER_ERROR.value(), new HttpHeaders(), path);
             }
         };

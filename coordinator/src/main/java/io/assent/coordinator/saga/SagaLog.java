@@ -24,7 +24,6 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,6 +41,7 @@ final class SagaLog {
     private final long term;
     private final long incarnation;
     private final SteadyClock clock;
+    private final long retentionOffset;
     private final BiConsumer<@Nullable Saga, Saga> onChanged;
     private final Map<SagaId, Turn> turns = new ConcurrentHashMap<>();
     private volatile boolean closed;
@@ -59,6 +59,7 @@ final class SagaLog {
         this.term = term;
         this.incarnation = Objects.requireNonNull(group.state().founded()).incarnation();
         this.clock = clock;
+        this.retentionOffset = new SagaRows(group.state().rows()).retentionTime() - clock.millis();
         this.onChanged = onChanged;
     }
 
@@ -115,17 +116,34 @@ final class SagaLog {
     private SagaChange apply(Saga saga, SagaEvent event) {
         SagaChange change = SagaTransition.on(saga, event, incarnation, clock.millis());
         if (change.isChanged()) {
-            write(SagaRows.change(saga, change.after()), false);
+            write(SagaRows.change(saga, change.after(), retentionTime()), false);
             onChanged.accept(saga, change.after());
         }
         return change;
     }
 
+    /** Returns the time of the {@linkplain SagaRows#retentionTime retention clock}. */
+    long retentionTime() {
+        return retentionOffset + clock.millis();
+    }
+
+    /** Logs the time of the retention clock for the next leader, if it has advanced by the given interval. */
+    void persistRetentionTime(long intervalMillis) {
+        long stored = rows().retentionTime();
+        long current = retentionTime();
+        if (current - stored > intervalMillis) {
+            write(SagaRows.advanceRetentionTime(stored, current), false);
+        }
+    }
+
     /** Deletes finished sagas. They never change again, so their records need no turn. */
-    void delete(List<SagaId> finished) {
+    void delete(List<SagaRows.Deadline> finished) {
         finished.stream()
-                .flatMap(id -> Stream.ofNullable(rows().find(id)))
-                .map(saga -> group.write(SagaRows.change(saga, null), term, false))
+                .flatMap(entry ->
+                        Optional.ofNullable(rows().find(entry.id()))
+                                .map(saga -> SagaRows.expire(saga, entry.at()))
+                                .stream())
+                .map(record -> group.write(record, term, false))
                 .toList()
                 .forEach(this::await);
     }

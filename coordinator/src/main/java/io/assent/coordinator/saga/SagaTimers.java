@@ -6,13 +6,11 @@ import io.assent.protocol.saga.SagaPhase;
 import io.assent.protocol.saga.SagaRows;
 import io.assent.protocol.saga.Scope;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Cancels the sagas of one group whose deadline has passed, and deletes those whose retention has ended. It reads both
@@ -27,6 +25,9 @@ final class SagaTimers {
 
     private static final long EXPIRY_INTERVAL_MILLIS = 1_000;
 
+    /** How often the retention clock is logged. A change of leader lengthens retention by up to this time. */
+    private static final long CLOCK_INTERVAL_MILLIS = 60_000;
+
     private final SagaLog log;
     private final SteadyClock clock;
     private final Duration retention;
@@ -37,13 +38,8 @@ final class SagaTimers {
 
     private volatile long nextExpiry;
 
-    /** All sagas that finished before this time have been deleted. */
+    /** All sagas that finished before this time of the retention clock have been deleted. */
     private long deletedBefore;
-
-    /** The position of an unfinished pass over the expired sagas, or null. */
-    private SagaRows.@Nullable Position expiryCursor;
-
-    private long passStart;
 
     SagaTimers(SagaLog log, SteadyClock clock, Duration retention, Executor threads) {
         this.log = log;
@@ -95,23 +91,18 @@ final class SagaTimers {
     }
 
     private void deleteExpired(long now) {
-        SagaRows.Position cursor = expiryCursor;
-        if (cursor == null) {
-            passStart = now - retention.toMillis();
-            cursor = SagaRows.Position.at(passStart);
-        }
-        List<SagaRows.Position> expired = new ArrayList<>();
+        List<SagaRows.Deadline> expired = List.of();
+        long cutoff = log.retentionTime() - retention.toMillis();
         if (log.rows().count(SagaPhase.FINISHED) > 0) {
-            log.rows().scan(SagaPhase.FINISHED, cursor, deletedBefore, (position, name) -> {
-                expired.add(position);
-                return expired.size() < BATCH;
-            });
+            log.persistRetentionTime(Math.min(CLOCK_INTERVAL_MILLIS, retention.toMillis() / 4));
+            expired = log.rows().finished(deletedBefore, Math.max(0, cutoff), BATCH);
+            log.delete(expired);
         }
-        log.delete(expired.stream().map(SagaRows.Position::id).toList());
-        expiryCursor = expired.size() == BATCH ? expired.getLast() : null;
-        if (expiryCursor == null) {
-            // A saga's time precedes the applying of its record, so the next pass overlaps with this one.
-            deletedBefore = Math.max(0, passStart - LOOKAHEAD_MILLIS);
+        if (expired.size() == BATCH) {
+            deletedBefore = expired.getLast().at();
+        } else {
+            // A saga's time precedes the applying of its record, so the next scan overlaps with this one.
+            deletedBefore = Math.max(0, cutoff - LOOKAHEAD_MILLIS);
             nextExpiry = now + EXPIRY_INTERVAL_MILLIS;
         }
     }

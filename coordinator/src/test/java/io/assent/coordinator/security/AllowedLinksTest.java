@@ -17,7 +17,11 @@ class AllowedLinksTest {
 
     private static AllowedLinks links(boolean loopback, String... prefixes) {
         LraProperties properties = new LraProperties(
-                URI.create("http://c.test/lra-coordinator"), List.of(prefixes), false, Duration.ofDays(1), Duration.ofMinutes(1));
+                URI.create("http://c.test/lra-coordinator"),
+                List.of(prefixes),
+                false,
+                Duration.ofDays(1),
+                Duration.ofMinutes(1));
         return new AllowedLinks(properties, loopback, new AllowedEndpoints(List.of("sdk.test")), Credentials.none());
     }
 
@@ -49,7 +53,8 @@ class AllowedLinksTest {
         "http://orders.test:8080/assent/v1/sagas/hotel/room, false"
     })
     void allowsOnlyUnambiguousUrlsBelowAPrefixOrOfTheSdk(String url, boolean allowed) {
-        AllowedLinks links = links(true, "https://*.shop.test/lra", "http://orders.test:8080", "http://any-port.test:*");
+        AllowedLinks links =
+                links(true, "https://*.shop.test/lra", "http://orders.test:8080", "http://any-port.test:*");
 
         assertThat(links.refuses(URI.create(url)).isEmpty()).isEqualTo(allowed);
     }
@@ -57,19 +62,29 @@ class AllowedLinksTest {
     @Test
     void nodeOnLoopbackAllowsOnlyLoopbackByDefault() {
         assertThat(links(true).refuses(URI.create("http://localhost:1/undo"))).isEmpty();
-        assertThat(links(true).refuses(URI.create("http://orders.test/undo"))).get().asString().contains("assent.lra.allowed-urls");
+        assertThat(links(true).refuses(URI.create("http://orders.test/undo")))
+                .get()
+                .asString()
+                .contains("assent.lra.allowed-urls");
     }
 
     @Test
     void nodeOnAnotherAddressRequiresAValidAllowlist() {
-        assertThatThrownBy(() -> links(false)).isInstanceOf(StartupRefusedException.class).hasMessageContaining("assent.lra.allowed-urls is not set");
-        assertThatThrownBy(() -> links(false, "orders.test")).isInstanceOf(StartupRefusedException.class).hasMessageContaining("is not a URL prefix");
-        assertThat(links(false, "none").refuses(URI.create("http://localhost:1/undo"))).isPresent();
+        assertThatThrownBy(() -> links(false))
+                .isInstanceOf(StartupRefusedException.class)
+                .hasMessageContaining("assent.lra.allowed-urls is not set");
+        assertThatThrownBy(() -> links(false, "orders.test"))
+                .isInstanceOf(StartupRefusedException.class)
+                .hasMessageContaining("is not a URL prefix");
+        assertThat(links(false, "none").refuses(URI.create("http://localhost:1/undo")))
+                .isPresent();
     }
 
     @Test
     void signsOnlyRequestsToTheSdk() {
-        assertThat(links(true).credentialsFor(URI.create("http://sdk.test/assent/v1/sagas/hotel/room"))).containsKey(Headers.ENDPOINT_SIGNATURE);
-        assertThat(links(true).credentialsFor(URI.create("http://localhost:1/undo"))).isEmpty();
+        assertThat(links(true).credentialsFor(URI.create("http://sdk.test/assent/v1/sagas/hotel/room")))
+                .containsKey(Headers.ENDPOINT_SIGNATURE);
+        assertThat(links(true).credentialsFor(URI.create("http://localhost:1/undo")))
+                .isEmpty();
     }
 }

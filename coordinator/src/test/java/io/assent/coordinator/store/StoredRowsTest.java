@@ -28,7 +28,8 @@ class StoredRowsTest {
     private final TreeMap<Bytes, Bytes> expected = new TreeMap<>();
 
     private DiskFacts open(String name, @Nullable Checkpoint origin) throws IOException {
-        return DiskFacts.create(directory.resolve(name), origin, new DiskFacts.Settings(directory, 1 << 20, failure -> {}));
+        return DiskFacts.create(
+                directory.resolve(name), origin, new DiskFacts.Settings(directory, 1 << 20, failure -> {}));
     }
 
     private Bytes anyKey() {
@@ -92,7 +93,9 @@ class StoredRowsTest {
                 assertThat(copy.reclaim()).isFalse();
                 copy.clear();
 
-                assertThat(scan(copy.rows(), Bytes.EMPTY, RowStore.END, KEYS)).isNotEmpty().isEqualTo(List.copyOf(frozen.entrySet()));
+                assertThat(scan(copy.rows(), Bytes.EMPTY, RowStore.END, KEYS))
+                        .isNotEmpty()
+                        .isEqualTo(List.copyOf(frozen.entrySet()));
             }
         }
     }

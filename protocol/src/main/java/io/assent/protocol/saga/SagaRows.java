@@ -6,6 +6,8 @@ import io.assent.protocol.state.RowStore;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.SortedMap;
@@ -26,6 +28,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>The callbacks that are due, by host.
  *   <li>The number of sagas in each phase.
  *   <li>The number of active top-level sagas of each incarnation.
+ *   <li>The finished sagas, by the time of the retention clock at which they finished.
+ *   <li>The {@linkplain #retentionTime retention clock}.
  * </ol>
  */
 public final class SagaRows {
@@ -36,6 +40,8 @@ public final class SagaRows {
     private static final Bytes CALLBACKS = Bytes.of((byte) 4);
     private static final Bytes PHASE_COUNTS = Bytes.of((byte) 5);
     private static final Bytes ACTIVE_COUNTS = Bytes.of((byte) 6);
+    private static final Bytes FINISHED = Bytes.of((byte) 7);
+    private static final Bytes RETENTION_CLOCK = Bytes.of((byte) 8);
 
     private final RowStore rows;
 
@@ -53,7 +59,7 @@ public final class SagaRows {
         }
     }
 
-    /** A saga and its next deadline. */
+    /** A saga and its next deadline, or the time of the retention clock at which it finished. */
     public record Deadline(long at, SagaId id) {}
 
     /** A participant to which a callback is due. */
@@ -75,8 +81,8 @@ public final class SagaRows {
     public static LogRecord.RowsChanged change(@Nullable Saga before, @Nullable Saga after) {
         Bytes key = SAGAS.concat(
                 Objects.requireNonNull(before == null ? after : before).id().bytes());
-        SortedMap<Bytes, Bytes> old = indexesOf(before);
-        SortedMap<Bytes, Bytes> puts = indexesOf(after);
+        NavigableMap<Bytes, Bytes> old = indexesOf(before);
+        NavigableMap<Bytes, Bytes> puts = indexesOf(after);
         List<Bytes> deletes = new ArrayList<>(old.keySet());
         deletes.removeIf(puts::containsKey);
         puts.keySet().removeIf(old::containsKey);
@@ -94,8 +100,43 @@ public final class SagaRows {
         return new LogRecord.RowsChanged(key, expected, puts, deletes, increments);
     }
 
-    private static SortedMap<Bytes, Bytes> indexesOf(@Nullable Saga saga) {
-        SortedMap<Bytes, Bytes> indexes = new TreeMap<>();
+    /** Returns the same record as {@link #change(Saga, Saga)}, which also starts the retention of a finished saga. */
+    public static LogRecord.RowsChanged change(Saga before, Saga after, long retentionTime) {
+        LogRecord.RowsChanged record = change(before, after);
+        if (after.phase() != SagaPhase.FINISHED) {
+            return record;
+        }
+        NavigableMap<Bytes, Bytes> puts = new TreeMap<>(record.puts());
+        puts.put(finishedKey(retentionTime).concat(after.id().bytes()), Bytes.EMPTY);
+        return new LogRecord.RowsChanged(
+                record.guard(), record.expected(), puts, record.deletes(), record.increments());
+    }
+
+    /** Returns the record that deletes a saga which {@link #finished} has listed with the given time. */
+    public static LogRecord.RowsChanged expire(Saga saga, long retentionTime) {
+        LogRecord.RowsChanged record = change(saga, null);
+        List<Bytes> deletes = new ArrayList<>(record.deletes());
+        deletes.add(finishedKey(retentionTime).concat(saga.id().bytes()));
+        return new LogRecord.RowsChanged(
+                record.guard(), record.expected(), record.puts(), deletes, record.increments());
+    }
+
+    /** Returns the record that moves the retention clock from its stored time to a later one. */
+    public static LogRecord.RowsChanged advanceRetentionTime(long stored, long next) {
+        return new LogRecord.RowsChanged(
+                RETENTION_CLOCK,
+                stored == 0 ? Bytes.EMPTY : Bytes.ofLong(stored),
+                new TreeMap<>(Map.of(RETENTION_CLOCK, Bytes.ofLong(next))),
+                List.of(),
+                new TreeMap<>());
+    }
+
+    private static Bytes finishedKey(long retentionTime) {
+        return FINISHED.concat(Bytes.ofLong(retentionTime));
+    }
+
+    private static NavigableMap<Bytes, Bytes> indexesOf(@Nullable Saga saga) {
+        NavigableMap<Bytes, Bytes> indexes = new TreeMap<>();
         if (saga == null) {
             return indexes;
         }
@@ -177,6 +218,24 @@ public final class SagaRows {
     /** Returns whether the saga of a record from {@link #change} has exactly the state that the record writes. */
     public boolean reflects(LogRecord.RowsChanged record) {
         return Objects.equals(rows.get(record.guard()), record.puts().get(record.guard()));
+    }
+
+    /**
+     * Returns the stored time of the retention clock in milliseconds. Each leader continues from it with its monotonic
+     * clock, so a wrong wall clock and time without a leader can only lengthen retention.
+     */
+    public long retentionTime() {
+        return rows.count(RETENTION_CLOCK);
+    }
+
+    /** Returns the first sagas that finished in a range of the retention clock, which excludes {@code to}. */
+    public List<Deadline> finished(long from, long to, int limit) {
+        List<Deadline> found = new ArrayList<>();
+        rows.scan(finishedKey(from), finishedKey(to), (key, value) -> {
+            found.add(new Deadline(key.longAt(1), idAt(key, 1 + Long.BYTES)));
+            return found.size() < limit;
+        });
+        return found;
     }
 
     public long count(SagaPhase phase) {

@@ -52,7 +52,10 @@ public final class Bytes implements Comparable<Bytes> {
 
     /** Returns this sequence followed by another. */
     public Bytes concat(Bytes suffix) {
-        return new Bytes(ByteBuffer.allocate(length() + suffix.length()).put(content).put(suffix.content).array());
+        return new Bytes(ByteBuffer.allocate(length() + suffix.length())
+                .put(content)
+                .put(suffix.content)
+                .array());
     }
 
     public boolean startsWith(Bytes prefix) {

@@ -40,12 +40,14 @@ class SagaFormatTest {
                     new Scope(0, Scope.NONE, "trip", 1_000, 9_000, null),
                     new Scope(1, 0, "stay", 2_000, 3_000, new Scope.End(true, Scope.Cause.TIMEOUT, 3_001, false))),
             List.of(
-                    new Participant(1, 1, Links.of(Map.of(Relation.COMPENSATE, "http://a/undo")), "", 2_100, Progress.INITIAL),
+                    new Participant(
+                            1, 1, Links.of(Map.of(Relation.COMPENSATE, "http://a/undo")), "", 2_100, Progress.INITIAL),
                     new Participant(
                             3,
                             1,
                             Links.of(Stream.of(Relation.values())
-                                    .collect(Collectors.toMap(relation -> relation, relation -> "http://b/" + relation))),
+                                    .collect(Collectors.toMap(
+                                            relation -> relation, relation -> "http://b/" + relation))),
                             "data",
                             2_200,
                             new Progress(
@@ -76,12 +78,15 @@ class SagaFormatTest {
         GroupStateCodec.write(state, new DataOutputStream(snapshot));
         assertThat(Bytes.of(snapshot.toByteArray())).isEqualTo(fixture(1));
 
-        SagaRows rows = new SagaRows(GroupStateCodec.read(new DataInputStream(new ByteArrayInputStream(fixture(1).toByteArray()))).rows());
+        SagaRows rows = new SagaRows(GroupStateCodec.read(
+                        new DataInputStream(new ByteArrayInputStream(fixture(1).toByteArray())))
+                .rows());
 
         assertThat(rows.find(ID)).isEqualTo(SAGA);
         assertThat(rows.count(SagaPhase.FAILED)).isOne();
         assertThat(rows.countHeld(9)).isOne();
         assertThat(rows.deadlines(8, 0, 10_000, 10)).containsExactly(new SagaRows.Deadline(9_000, ID));
-        assertThat(rows.recipients(rows.nextHost(0).orElseThrow(), null, 10)).containsExactly(new SagaRows.Recipient(ID, 1));
+        assertThat(rows.recipients(rows.nextHost(0).orElseThrow(), null, 10))
+                .containsExactly(new SagaRows.Recipient(ID, 1));
     }
 }

@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
 import io.assent.protocol.state.ApplyResult;
+import io.assent.protocol.state.Bytes;
 import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.LogRecord;
 import io.assent.protocol.state.LogRecordCodec;
+import io.assent.protocol.state.RowStore;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
@@ -36,7 +38,8 @@ class SagaTransitionTest {
     }
 
     private ApplyResult log(LogRecord record) {
-        return state.apply(LogRecordCodec.decode(LogRecordCodec.encode(List.of(record))).getFirst(), 1);
+        return state.apply(
+                LogRecordCodec.decode(LogRecordCodec.encode(List.of(record))).getFirst(), 1);
     }
 
     private Saga saga() {
@@ -63,7 +66,8 @@ class SagaTransitionTest {
     }
 
     private int join(int scope, String path) {
-        return on(joining(scope, path, Relation.COMPENSATE, Relation.COMPLETE, Relation.FORGET)).number();
+        return on(joining(scope, path, Relation.COMPENSATE, Relation.COMPLETE, Relation.FORGET))
+                .number();
     }
 
     private SagaChange nest(int parent) {
@@ -73,7 +77,9 @@ class SagaTransitionTest {
     /** Asserts that exactly this callback is due, and responds to it. */
     private void respond(int participant, Relation relation, CallbackResult result) {
         List<Callback> due = Callbacks.due(saga());
-        assertThat(due).extracting(Callback::participant, Callback::relation).containsExactly(tuple(participant, relation));
+        assertThat(due)
+                .extracting(Callback::participant, Callback::relation)
+                .containsExactly(tuple(participant, relation));
         on(new SagaEvent.Responded(due.getFirst(), result, null, Progress.Attempts.NONE));
     }
 
@@ -102,11 +108,29 @@ class SagaTransitionTest {
     }
 
     @Test
+    void retentionIsCountedByTheLoggedClockAndExpiryLeavesNoOtherRow() {
+        log(SagaRows.advanceRetentionTime(0, 40));
+        log(SagaRows.advanceRetentionTime(0, 20));
+        SagaChange closed = SagaTransition.on(saga(), new SagaEvent.End(0, false), incarnation, now);
+        log(SagaRows.change(closed.before(), closed.after(), 50));
+        assertThat(rows.retentionTime()).isEqualTo(40);
+        assertThat(rows.finished(0, 50, 10)).isEmpty();
+        assertThat(rows.finished(0, 51, 10)).containsExactly(new SagaRows.Deadline(50, ID));
+
+        log(SagaRows.expire(saga(), 50));
+
+        List<Bytes> keys = new ArrayList<>();
+        state.rows().scan(Bytes.EMPTY, RowStore.END, (key, value) -> keys.add(key));
+        assertThat(keys).containsExactly(Bytes.of((byte) 8));
+    }
+
+    @Test
     void earliestTimeLimitWins() {
         on(new SagaEvent.Join(0, links("a", Relation.COMPENSATE), "", 3_000));
         on(new SagaEvent.Join(0, links("b", Relation.COMPENSATE), "", 4_000));
 
-        assertThat(rows.deadlines(INCARNATION, 0, Long.MAX_VALUE, 10)).containsExactly(new SagaRows.Deadline(3_000, ID));
+        assertThat(rows.deadlines(INCARNATION, 0, Long.MAX_VALUE, 10))
+                .containsExactly(new SagaRows.Deadline(3_000, ID));
     }
 
     @Test
@@ -194,7 +218,8 @@ class SagaTransitionTest {
         int step = join(0, "a");
         on(new SagaEvent.End(0, false));
 
-        assertThat(on(new SagaEvent.Relink(step, links("b", Relation.COMPENSATE))).rejection())
+        assertThat(on(new SagaEvent.Relink(step, links("b", Relation.COMPENSATE)))
+                        .rejection())
                 .isEqualTo(SagaRejection.WRONG_STATE);
     }
 
@@ -221,7 +246,8 @@ class SagaTransitionTest {
         }
         Progress progress = Progress.INITIAL
                 .plus(new Progress.Attempts(1, "€".repeat(SagaLimits.NOTE)))
-                .withSettlement(new Progress.Settlement(new OperatorAction(note.substring(0, 2 * SagaLimits.OPERATOR), note, 0), false));
+                .withSettlement(new Progress.Settlement(
+                        new OperatorAction(note.substring(0, 2 * SagaLimits.OPERATOR), note, 0), false));
         Links links = links("a", Relation.COMPENSATE, Relation.COMPLETE);
         String data = "x".repeat(SagaLimits.TOTAL_TEXT / SagaLimits.PARTICIPANTS - links.length());
         Saga largest = saga().withScopes(scopes)
@@ -255,6 +281,7 @@ class SagaTransitionTest {
     void classifiesTheResponsesToACompensationAndToItsStatusQuery(
             int status, String body, CallbackResult ofResponse, CallbackResult ofStatus) {
         assertThat(CallbackResult.ofResponse(Relation.COMPENSATE, status, body)).isEqualTo(ofResponse);
-        assertThat(CallbackResult.ofStatus(Relation.COMPENSATE, false, status, body)).isEqualTo(ofStatus);
+        assertThat(CallbackResult.ofStatus(Relation.COMPENSATE, false, status, body))
+                .isEqualTo(ofStatus);
     }
 }

@@ -108,7 +108,10 @@ public final class ChangeRequests {
     private void requireVersionAt(String id, String url) {
         int version = logs.of(0).map(log -> log.state().version()).orElse(ClusterVersion.LATEST);
         if (version > ClusterVersion.MEMBERSHIP
-                && client.persistVersion(url, version).exceptionally(failure -> 0).join() < version) {
+                && client.persistVersion(url, version)
+                                .exceptionally(failure -> 0)
+                                .join()
+                        < version) {
             throw new UnsafeRequestException("The cluster has version " + version + ", which node " + id
                     + " has not persisted. Start it with a release that supports this version.");
         }

@@ -117,7 +117,11 @@ final class SagaController {
         Order order = read("settle", body, request);
         int step = Objects.requireNonNull(order.step());
         return atLeader(id, request, (leader, saga) -> {
-            String subject = "saga=" + saga.id() + " step=" + step;
+            // Both operators must mean the same callback, which changes if a closed nested saga is cancelled.
+            boolean cancelled = saga.participant(step)
+                    .filter(known -> saga.scope(known.scope()).isCancelled())
+                    .isPresent();
+            String subject = "saga=" + saga.id() + " step=" + step + " cancelled=" + cancelled;
             Optional<ConfirmationView> pending = confirmations.findOrRecordPending("Settlement", subject, order.by());
             if (pending.isPresent()) {
                 return ResponseEntity.accepted().body(pending.get());
@@ -206,7 +210,8 @@ final class SagaController {
         String name = caller.name();
         String stated = Objects.requireNonNullElse(given.by(), "");
         String by = name == null ? stated : name;
-        String recorded = by.substring(0, by.offsetByCodePoints(0, Math.min(SagaLimits.OPERATOR, by.codePointCount(0, by.length()))));
+        String recorded = by.substring(
+                0, by.offsetByCodePoints(0, Math.min(SagaLimits.OPERATOR, by.codePointCount(0, by.length()))));
         String reason = Objects.requireNonNullElse(given.reason(), "");
         FieldErrors errors = new FieldErrors();
         errors.require(
