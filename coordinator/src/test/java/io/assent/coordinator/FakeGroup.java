@@ -1,3 +1,4 @@
+// Justification for FileLength: it implements every method of both Group and Log for the API tests.
 package io.assent.coordinator;
 
 import io.assent.coordinator.leader.Group;
