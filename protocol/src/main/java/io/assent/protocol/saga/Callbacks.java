@@ -14,7 +14,7 @@ public final class Callbacks {
      * Returns the callbacks that are due, latest participant first.
      *
      * <p>Completions are all due at once. The compensations of a cancelled scope and its nested scopes are due one at a
-     * time, in the reverse order of joining.
+     * time, in the reverse order of joining (S7).
      */
     public static List<Callback> due(Saga saga) {
         List<Callback> due = new ArrayList<>();
@@ -46,7 +46,7 @@ public final class Callbacks {
         return scope.number();
     }
 
-    /** Returns the request that follows the final state of the participant's scope: first forget, and then after. */
+    /** Returns the request that follows the final state of the participant's scope: forget (S9), then after (S10). */
     private static Optional<Callback> notice(Saga saga, Participant participant, SagaStatus status) {
         Progress progress = participant.progress();
         Progress.Settlement settlement = progress.settlement();

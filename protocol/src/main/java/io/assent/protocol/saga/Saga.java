@@ -95,7 +95,7 @@ public record Saga(
 
     /**
      * Returns whether the saga was active in a backup from which the group has been restored. It may have ended or
-     * gained participants after the backup, so only an operator may end or release it.
+     * gained participants after the backup, so only an operator may end or release it (S12).
      */
     public boolean isHeld(long currentIncarnation) {
         return root().isActive() && incarnation != currentIncarnation;

@@ -4,7 +4,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The result of an event. Neither a response nor a callback may be based on it until {@code after} has been applied.
- * If nothing has changed, a response needs a read barrier instead.
+ * If nothing has changed, a response needs a read barrier instead (S1).
  *
  * @param after the next state, which can differ from {@code before} despite a rejection if a deadline has passed
  * @param rejection the reason why the event had no effect, or null

@@ -8,6 +8,6 @@ public enum SagaPhase {
     ENDING,
     /** A participant has failed permanently, and an operator must act. Other callbacks may still be due. */
     FAILED,
-    /** Nothing remains to be done. The saga is deleted after the retention period. */
+    /** Nothing remains to be done. The saga is deleted after the retention period (S13). */
     FINISHED
 }

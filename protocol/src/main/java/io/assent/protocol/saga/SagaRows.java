@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * Lays out sagas and their indexes in a group's {@link RowStore}. The layout is persistent.
  *
  * <p>The leader logs the rows that a change produces, guarded by the saga's revision. Replicas therefore never run the
- * state machine, and a repeated or outdated record has no effect. The first byte of a key selects its table:
+ * state machine, and a repeated or outdated record has no effect (S2). The first byte of a key selects its table:
  *
  * <ol>
  *   <li>Sagas, by ID.

@@ -20,7 +20,7 @@ public final class SagaTransition {
 
     /**
      * Applies an event. Scopes whose deadline has passed are cancelled first, so the result does not depend on how
-     * promptly a timer fires. Repeating an event has no further effect, except that each NEST starts a scope.
+     * promptly a timer fires (S5). Repeating an event has no further effect, except that each NEST starts a scope.
      *
      * @param incarnation the current incarnation of the group
      * @param now the time in epoch milliseconds
@@ -93,6 +93,7 @@ public final class SagaTransition {
         return null;
     }
 
+    /** Adds a participant while it can still receive the outcome in order (S4). */
     private @Nullable SagaRejection join(SagaEvent.Join join) {
         Scope scope = saga.scope(join.scope());
         Participant known = find(join.scope(), join.links().identity());
@@ -140,6 +141,7 @@ public final class SagaTransition {
         return null;
     }
 
+    /** Closes or cancels a scope. The first decision of a top-level saga stands (S3). */
     private @Nullable SagaRejection end(SagaEvent.End end) {
         Scope scope = saga.scope(end.scope());
         if (!scope.isActive() && !(end.cancel() && saga.isCancellable(end.scope()))) {
@@ -153,7 +155,7 @@ public final class SagaTransition {
         return null;
     }
 
-    /** Ends a scope and its nested scopes. A cancellation also overrides those that have closed. */
+    /** Ends a scope and its nested scopes. A cancellation also overrides those that have closed (S6). */
     private void decide(int target, boolean cancel, Scope.Cause cause) {
         boolean provisional = !cancel && target != Scope.ROOT;
         for (Scope scope : saga.scopes()) {
@@ -165,7 +167,7 @@ public final class SagaTransition {
         }
     }
 
-    /** An operator who has settled a completion has not settled the compensation that now follows. */
+    /** An operator who has settled a completion has not settled the compensation that now follows (S11). */
     private void discardSettlements(int scope) {
         for (Participant participant : saga.participants()) {
             if (participant.scope() == scope && participant.progress().settlement() != null) {
@@ -202,6 +204,7 @@ public final class SagaTransition {
 
     // Participants
 
+    /** Records a response if its request is still the one that the participant must carry out (S8). */
     private void recordResponse(Participant participant, SagaEvent.Responded responded) {
         Callback callback = responded.callback();
         // A compensation stays awaited when a cancelled parent puts later ones ahead of it.

@@ -4,7 +4,7 @@ import java.util.PriorityQueue;
 import java.util.SplittableRandom;
 
 /** Provides virtual time and randomness, so that the seed alone determines a run. Times are in milliseconds. */
-final class Scheduler {
+public final class Scheduler {
 
     private final PriorityQueue<Task> queue = new PriorityQueue<>();
     private final SplittableRandom random;
@@ -21,11 +21,11 @@ final class Scheduler {
         }
     }
 
-    Scheduler(long seed) {
+    public Scheduler(long seed) {
         random = new SplittableRandom(seed);
     }
 
-    long now() {
+    public long now() {
         return now;
     }
 
@@ -43,12 +43,12 @@ final class Scheduler {
         fingerprint = fingerprint * 0x9e3779b97f4a7c15L + value;
     }
 
-    void after(long delay, String label, Runnable action) {
+    public void after(long delay, String label, Runnable action) {
         queue.add(new Task(now + Math.max(0, delay), order++, label, action));
     }
 
     /** Executes the next event. Returns false if there is none. */
-    boolean step() {
+    public boolean step() {
         Task task = queue.poll();
         if (task == null) {
             return false;
@@ -60,17 +60,17 @@ final class Scheduler {
         return true;
     }
 
-    boolean chance(double probability) {
+    public boolean chance(double probability) {
         return probability > 0 && random.nextDouble() < probability;
     }
 
     /** Returns a random number from 0 to {@code bound - 1}. */
-    int below(int bound) {
+    public int below(int bound) {
         return random.nextInt(bound);
     }
 
     /** Returns a random number from {@code low} to {@code high}, inclusive. */
-    long between(long low, long high) {
+    public long between(long low, long high) {
         return low >= high ? low : low + random.nextLong(high - low + 1);
     }
 

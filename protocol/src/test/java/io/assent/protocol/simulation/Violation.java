@@ -1,19 +1,19 @@
 package io.assent.protocol.simulation;
 
 /** Thrown when a simulation violates an invariant. */
-final class Violation extends RuntimeException {
+public final class Violation extends RuntimeException {
 
     private static final long serialVersionUID = 1L;
 
     private final String invariant;
 
-    Violation(String invariant, String message) {
+    public Violation(String invariant, String message) {
         super(invariant + ": " + message);
         this.invariant = invariant;
     }
 
     /** Returns the invariant's ID in {@code docs/internals/rules.md}. */
-    String invariant() {
+    public String invariant() {
         return invariant;
     }
 }

@@ -1,0 +1,196 @@
+package io.assent.protocol.saga;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+
+import io.assent.protocol.state.Bytes;
+import java.util.EnumMap;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Tests the requests that the simulator does not send: those with participant data, status URLs, changed identities or
+ * too much content. Every state is encoded and decoded again.
+ */
+class SagaRequestsTest {
+
+    private static final long NOW = 1_000;
+    private static final SagaId ID = SagaId.of(0, 1, NOW, 1);
+    private static final OperatorAction ACTION = new OperatorAction("anna", "Checked", NOW);
+
+    private Saga saga = Saga.start(new Saga.Origin(ID, "a".repeat(32), "http://c"), "trip", NOW, Scope.NO_DEADLINE);
+
+    private SagaChange on(SagaEvent event) {
+        SagaChange change = SagaTransition.on(saga, event, ID.incarnation(), NOW);
+        saga = SagaCodec.decode(ID, SagaCodec.encode(change.after()));
+        assertThat(saga).isEqualTo(change.after());
+        return change;
+    }
+
+    private static Links links(String name, Relation... others) {
+        Map<Relation, String> urls = new EnumMap<>(Relation.class);
+        urls.put(Relation.COMPENSATE, "http://p/" + name + "?card=4711");
+        for (Relation relation : others) {
+            urls.put(relation, "http://p/" + name + "/" + relation.wireName());
+        }
+        return Links.of(urls);
+    }
+
+    private SagaChange join(Links links, String data) {
+        return on(new SagaEvent.Join(Scope.ROOT, links, data, Scope.NO_DEADLINE));
+    }
+
+    private void cancel() {
+        on(new SagaEvent.End(Scope.ROOT, true));
+    }
+
+    private void respond(CallbackResult result, String statusUrl) {
+        on(new SagaEvent.Responded(Callbacks.due(saga).getFirst(), result, statusUrl, Progress.Attempts.NONE));
+    }
+
+    private Participant first() {
+        return saga.participants().getFirst();
+    }
+
+    @Test
+    @Tag("S4")
+    void repeatedJoinKeepsTheLinksAndThePositionAndReplacesOnlyNonEmptyData() {
+        join(links("room"), "old");
+        join(links("flight"), "");
+
+        assertThat(join(links("room", Relation.COMPLETE), "").isChanged()).isFalse();
+        assertThat(join(links("room"), "new").number()).isOne();
+        assertThat(saga.participants()).extracting(Participant::data).containsExactly("new", "");
+    }
+
+    @Test
+    void participantThatJoinsAgainAfterLeavingGetsANewNumber() {
+        join(links("room"), "");
+        on(new SagaEvent.Leave(Scope.ROOT, links("room").identity()));
+
+        assertThat(join(links("room"), "").number()).isEqualTo(2);
+    }
+
+    @Test
+    void onlyTheDecidingRequestReplacesTheDataOfItsSender() {
+        join(links("room"), "joined");
+
+        on(new SagaEvent.End(Scope.ROOT, true, links("room").identity(), "first"));
+        on(new SagaEvent.End(Scope.ROOT, true, links("room").identity(), "second"));
+
+        assertThat(first().data()).isEqualTo("first");
+    }
+
+    @Test
+    void fullSagaRejectsANewParticipantButAcceptsARepeatedJoin() {
+        for (int number = 1; number <= SagaLimits.PARTICIPANTS; number++) {
+            assertThat(join(links("step" + number), "").rejection()).isNull();
+        }
+
+        assertThat(join(links("extra"), "").rejection()).isEqualTo(SagaRejection.TOO_MANY_PARTICIPANTS);
+        assertThat(join(links("step1"), "").rejection()).isNull();
+        assertThat(saga.participants()).hasSize(SagaLimits.PARTICIPANTS);
+    }
+
+    @Test
+    void sagaAtTheTextLimitRejectsAJoinButStillRecordsResponses() {
+        int room = SagaLimits.TOTAL_TEXT;
+        for (int number = 0; room > 0; number++) {
+            Links links = links("step" + number);
+            int data = room - links.length() <= SagaLimits.DATA ? room - links.length() : SagaLimits.DATA / 2;
+            assertThat(join(links, "x".repeat(data)).rejection()).isNull();
+            room -= links.length() + data;
+        }
+
+        SagaChange rejected = join(links("extra"), "");
+        assertThat(rejected.rejection()).isEqualTo(SagaRejection.TOO_LARGE);
+        assertThat(rejected.isChanged()).isFalse();
+
+        cancel();
+        respond(CallbackResult.IN_PROGRESS, "http://p/status");
+        assertThat(saga.participants().getLast().progress().forget()).isEqualTo(Progress.Forget.OWED);
+        assertThat(saga.participants().getLast().links().has(Relation.STATUS)).isFalse();
+    }
+
+    @Test
+    void statusUrlOfAResponseIsStoredOnlyIfTheParticipantHasNone() {
+        join(links("room"), "");
+        cancel();
+
+        respond(CallbackResult.IN_PROGRESS, "http://p/first");
+        respond(CallbackResult.IN_PROGRESS, "http://p/second");
+
+        assertThat(first().links().url(Relation.STATUS)).isEqualTo("http://p/first");
+    }
+
+    @Test
+    void finishedSagaKeepsNeitherDataNorQueriesAndNeverChangesAgain() {
+        join(links("room", Relation.COMPLETE), "secret");
+        cancel();
+        respond(CallbackResult.FINISHED, null);
+
+        assertThat(saga.phase()).isEqualTo(SagaPhase.FINISHED);
+        assertThat(first().data()).isEmpty();
+        assertThat(first().links().urls()).containsExactly(Map.entry(Relation.COMPENSATE, "http://p/room"));
+        assertThat(on(new SagaEvent.Relink(1, links("room"))).rejection()).isEqualTo(SagaRejection.WRONG_STATE);
+        assertThat(on(new SagaEvent.Settle(1, ACTION)).rejection()).isEqualTo(SagaRejection.NOTHING_TO_RESOLVE);
+    }
+
+    @Test
+    void participantCannotTakeTheIdentityOfAnother() {
+        join(links("room"), "");
+        join(links("flight"), "");
+
+        assertThat(on(new SagaEvent.Relink(1, links("flight"))).rejection())
+                .isEqualTo(SagaRejection.DUPLICATE_PARTICIPANT);
+        assertThat(on(new SagaEvent.Relink(1, links("hotel"))).rejection()).isNull();
+        assertThat(first().links()).isEqualTo(links("hotel"));
+    }
+
+    @Test
+    @Tag("S11")
+    void failedParticipantCanMoveButCannotDropItsForgetLink() {
+        join(links("room", Relation.FORGET), "");
+        cancel();
+        respond(CallbackResult.FAILED, null);
+
+        assertThat(on(new SagaEvent.Relink(1, links("hotel"))).rejection()).isEqualTo(SagaRejection.WRONG_STATE);
+        assertThat(on(new SagaEvent.Relink(1, links("hotel", Relation.FORGET))).rejection())
+                .isNull();
+        assertThat(on(new SagaEvent.Retry(1)).rejection()).isEqualTo(SagaRejection.FORGOTTEN);
+    }
+
+    @Test
+    @Tag("S11")
+    void repeatedSettlementDoesNotAbandonTheRequestToForget() {
+        join(links("room", Relation.FORGET), "");
+        cancel();
+        respond(CallbackResult.FAILED, null);
+        on(new SagaEvent.Settle(1, ACTION));
+
+        assertThat(on(new SagaEvent.Settle(1, ACTION)).isChanged()).isFalse();
+        assertThat(Callbacks.due(saga)).containsExactly(new Callback(1, Relation.FORGET, null));
+    }
+
+    @Test
+    void handleOpensOnlyAnExistingScopeWithTheRightSecret() {
+        SagaHandle handle = saga.handle(Scope.ROOT);
+
+        assertThat(SagaHandle.parse(handle.segment())).contains(handle);
+        assertThat(handle.opens(saga)).isTrue();
+        assertThat(handle.toString()).doesNotContain(handle.secret());
+        assertThat(saga.handle(1).opens(saga)).isFalse();
+        assertThat(new SagaHandle(ID, Scope.ROOT, "b".repeat(32)).opens(saga)).isFalse();
+    }
+
+    @Test
+    void rowOfALaterFormatIsRejectedWithTheRemedy() {
+        byte[] row = SagaCodec.encode(saga).toByteArray();
+        row[Long.BYTES]++;
+
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> SagaCodec.decode(ID, Bytes.of(row)))
+                .withMessageContaining("run a newer version");
+    }
+}
