@@ -20,7 +20,7 @@ import javax.sql.DataSource;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.ProxyFactory;
-import org.springframework.jdbc.CannotGetJdbcConnectionException;
+import org.springframework.dao.DataAccessResourceFailureException;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.jdbc.support.JdbcUtils;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -133,7 +133,7 @@ public final class WatchedDataSource {
                     && connection.unwrap(WatchedDataSource.class) == this
                     && !connection.getAutoCommit();
         } catch (SQLException e) {
-            throw new CannotGetJdbcConnectionException("Failed to inspect the connection of the transaction", e);
+            throw new DataAccessResourceFailureException("Failed to inspect the connection of the transaction", e);
         }
     }
 
