@@ -30,8 +30,8 @@ import java.util.function.Consumer;
 import java.util.function.LongFunction;
 
 /**
- * A model of the coordinator's {@code SagaLeader} for one term. Like that class, it finds its deadlines, callbacks and
- * expired sagas only through the indexes of {@link SagaRows}.
+ * A model of the coordinator's {@code SagaLeader} for one term. Like that class, it finds its deadlines and callbacks
+ * through the indexes of {@link SagaRows}. It has no retention clock, and finds expired sagas by their phase.
  */
 final class SimulatedLeader {
 
