@@ -34,6 +34,10 @@ tests:
       - {series: 'assent_shortage_rejections_total{job="assent", instance="n1", resource="heap"}', values: '7x60'}
       - {series: 'assent_horizon_lag_seconds{job="assent", instance="n1", group="0"}', values: '0x60'}
       - {series: 'assent_acceptor_floor_lag_seconds{job="assent", instance="n1", group="0"}', values: '20x60'}
+      - {series: 'assent_sagas_open{job="assent", instance="n1", group="0"}', values: '900x60'}
+      - {series: 'assent_sagas_failed{job="assent", instance="n1", group="0"}', values: '0x60'}
+      - {series: 'assent_sagas_stuck{job="assent", instance="n1", group="0"}', values: '0x60'}
+      - {series: 'assent_sagas_held{job="assent", instance="n1", group="0"}', values: '0x60'}
     promql_expr_test:
       - {expr: 'count(ALERTS) or vector(0)', eval_time: 25m, exp_samples: [{value: 0, labels: '{}'}]}
 
@@ -247,3 +251,23 @@ tests:
         eval_time: 15m
         exp_samples:
           - {value: 1, labels: '{alertname="AssentNoLeader", group="1"}'}
+
+  # The leader of group 0 moves from n1 to n2 after 5 minutes. In group 3, a saga is stuck for only 30 seconds.
+  - name: sagas that fail, are stuck or are held until an operator has dealt with them
+    interval: 30s
+    input_series:
+      - {series: 'assent_leader{job="assent", instance="n1", group="1"}', values: '1x30'}
+      - {series: 'assent_sagas_failed{job="assent", instance="n1", group="0"}', values: '0x1 2x7 0x20'}
+      - {series: 'assent_sagas_failed{job="assent", instance="n2", group="0"}', values: '0x9 2x9 0x10'}
+      - {series: 'assent_sagas_stuck{job="assent", instance="n1", group="1"}', values: '0x1 5x17 0x10'}
+      - {series: 'assent_sagas_held{job="assent", instance="n1", group="2"}', values: '0x1 9x17 0x10'}
+      - {series: 'assent_sagas_stuck{job="assent", instance="n1", group="3"}', values: '0x11 1 0x17'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS) or vector(0)', eval_time: 30s, exp_samples: [{value: 0, labels: '{}'}]}
+      - expr: count by (alertname, severity, group) (ALERTS{alertstate="firing"})
+        eval_time: 6m
+        exp_samples:
+          - {value: 1, labels: '{alertname="AssentSagaFailed", severity="critical", group="0"}'}
+          - {value: 1, labels: '{alertname="AssentSagaStuck", severity="warning", group="1"}'}
+          - {value: 1, labels: '{alertname="AssentSagaHeld", severity="warning", group="2"}'}
+      - {expr: 'count(ALERTS) or vector(0)', eval_time: 11m, exp_samples: [{value: 0, labels: '{}'}]}

@@ -207,6 +207,32 @@ groups:
           summary: "The acceptors of group {{ $labels.group }} have not discarded records for {{ $value | humanizeDuration }}, so their files keep growing."
           runbook: docs/operating/runbook.md#a-coordinator-is-short-of-heap-or-disk-space
 
+  # Only the leader of a group reports its sagas.
+  - name: assent-sagas
+    rules:
+      - alert: AssentSagaFailed
+        expr: max by (job, group) (assent_sagas_failed) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} sagas in group {{ $labels.group }} have a step that has failed permanently and is no longer retried."
+          runbook: docs/operating/runbook.md#a-saga-needs-an-operator
+
+      # The metric already allows for assent.lra.stuck-after.
+      - alert: AssentSagaStuck
+        expr: max by (job, group) (assent_sagas_stuck) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} sagas in group {{ $labels.group }} cannot finish, because their callbacks do not succeed."
+          runbook: docs/operating/runbook.md#a-saga-needs-an-operator
+
+      - alert: AssentSagaHeld
+        expr: max by (job, group) (assent_sagas_held) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} sagas in group {{ $labels.group }} were active in a restored backup, and wait for an operator."
+          runbook: docs/operating/runbook.md#a-saga-needs-an-operator
+
   - name: assent-participants
     rules:
       - alert: AssentBranchInDoubt
