@@ -12,6 +12,9 @@ import io.assent.cli.options.DurationConverter;
 import io.assent.cli.options.GlobalOptions;
 import io.assent.cli.output.CommandException;
 import io.assent.cli.output.ExitCode;
+import io.assent.cli.sagas.InterventionCommand;
+import io.assent.cli.sagas.ListSagasCommand;
+import io.assent.cli.sagas.ShowSagaCommand;
 import io.assent.cli.status.StatusCommand;
 import io.assent.cli.transactions.ListCommand;
 import io.assent.cli.transactions.ResolveCommand;
@@ -73,6 +76,7 @@ public final class Assent {
                         new ListCommand(options),
                         new ShowCommand(options),
                         new ResolveCommand(options)))
+                .addSubcommand("sagas", sagaCommands(), "saga")
                 .addSubcommand(new DrainCommand(options))
                 .addSubcommand(new RemoveCommand(options))
                 .addSubcommand(new ResizeCommand(options))
@@ -95,6 +99,19 @@ public final class Assent {
                 .registerConverter(Duration.class, new DurationConverter())
                 .setParameterExceptionHandler((failure, arguments) -> report(failure))
                 .setExecutionExceptionHandler((failure, command, parsed) -> report(failure));
+    }
+
+    private CommandLine sagaCommands() {
+        return group(
+                "sagas",
+                "List, show, cancel and repair sagas.",
+                new ListSagasCommand(options),
+                new ShowSagaCommand(options),
+                new InterventionCommand.Cancel(options),
+                new InterventionCommand.Retry(options),
+                new InterventionCommand.Settle(options),
+                new InterventionCommand.Close(options),
+                new InterventionCommand.Release(options));
     }
 
     private static CommandLine group(String name, String description, Object... commands) {

@@ -9,7 +9,7 @@ public enum ExitCode {
     OK(0, "The command succeeded."),
     FAILED(1, "A local file could not be written, or an unexpected error occurred."),
     USAGE(2, "An argument or a credential file is invalid."),
-    DEGRADED(3, "The cluster is unhealthy, or the result may be incomplete."),
+    DEGRADED(3, "The cluster is unhealthy, a saga has a failed step, or the result may be incomplete."),
     UNAVAILABLE(4, "No coordinator or no leader could serve the request."),
     DENIED(5, "The credentials are missing or wrong, or lack the role."),
     REJECTED(6, "The cluster rejects the request, or its release does not support it."),

@@ -1,19 +1,13 @@
 package io.assent.cli.transactions;
 
-import io.assent.cli.output.CommandException;
-import io.assent.cli.output.ExitCode;
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
+import io.assent.cli.client.Query;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** The filters and the page of a search. The coordinator validates their values. */
 final class SearchOptions {
-
-    private static final int MAX_QUERY_LENGTH = 7_000;
 
     @Option(
             names = "--attention",
@@ -71,19 +65,20 @@ final class SearchOptions {
     String cursor;
 
     String query() {
-        String query = "limit=" + limit + and("attention", attention) + and("state", state) + and("outcome", outcome)
-                + and("protocol", protocol) + and("participant", participant) + and("name", name)
-                + and("initiator", initiator) + and("from", from) + and("to", to) + and("olderThan", olderThan)
-                + and("cursor", cursor)
-                + labels.stream().map(label -> and("label", label)).collect(Collectors.joining());
-        if (query.length() > MAX_QUERY_LENGTH) {
-            throw new CommandException(
-                    ExitCode.USAGE, "The filters exceed " + MAX_QUERY_LENGTH + " characters. Use fewer of them.");
-        }
-        return query;
-    }
-
-    private static String and(String parameter, @Nullable String value) {
-        return value == null ? "" : "&" + parameter + "=" + URLEncoder.encode(value, StandardCharsets.UTF_8);
+        Query query = new Query()
+                .add("limit", limit)
+                .add("attention", attention)
+                .add("state", state)
+                .add("outcome", outcome)
+                .add("protocol", protocol)
+                .add("participant", participant)
+                .add("name", name)
+                .add("initiator", initiator)
+                .add("from", from)
+                .add("to", to)
+                .add("olderThan", olderThan)
+                .add("cursor", cursor);
+        labels.forEach(label -> query.add("label", label));
+        return query.encoded();
     }
 }

@@ -29,8 +29,9 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Operates coordinator processes with the tool's jar: resolves a branch, changes the cluster, replaces a dead node, and
- * restores the backup of the last survivor. Node n1, which starts without a replica, is the only endpoint.
+ * Operates coordinator processes with the tool's jar: resolves a branch, settles a saga, changes the cluster, replaces
+ * a dead node, and restores the backup of the last survivor. Node n1, which starts without a replica, is the only
+ * endpoint.
  */
 @SystemTest
 @Rotating
@@ -41,6 +42,7 @@ class OperatorToolIT {
     private static final int OK = 0;
     private static final int DEGRADED = 3;
     private static final int REJECTED = 6;
+    private static final int PENDING = 7;
 
     private final List<Server> nodes = new ArrayList<>();
 
@@ -56,6 +58,7 @@ class OperatorToolIT {
             startCluster(servers);
             String id = commitWithALostParticipant();
             resolveBranch(id);
+            cancelAndSettleASaga();
             assertThat(assent(OK, "backup create first")).contains("groups=1");
             changeCluster();
             replaceDeadNode();
@@ -66,7 +69,9 @@ class OperatorToolIT {
     }
 
     private void startCluster(ServerGroup servers) {
-        nodes.addAll(servers.startCluster(List.of("n1", "n2", "n3", "n4"), program(), List.of(SECRET_ARGUMENT)));
+        List<String> settings = List.of(
+                SECRET_ARGUMENT, "--assent.lra.url=http://127.0.0.1:0/lra-coordinator", "--assent.lra.anonymous=true");
+        nodes.addAll(servers.startCluster(List.of("n1", "n2", "n3", "n4"), program(), settings));
         endpoint = nodes.getFirst().url();
         assent(OK, "raise-version 3");
         assertThat(assent(OK, "status"))
@@ -78,6 +83,23 @@ class OperatorToolIT {
         assertThat(assent(OK, "transactions list --participant lost")).contains(id);
         assent(OK, "transactions resolve --branch lost --outcome COMMITTED --by anna --reason booked " + id);
         assertThat(assent(OK, "transactions show " + id)).containsPattern("State +COMMITTED");
+    }
+
+    /** The step's link leads to a route that does not exist, so its compensation never succeeds. */
+    private void cancelAndSettleASaga() throws IOException {
+        String saga = PlainHttp.post(endpoint + "/lra-coordinator/start?ClientID=trip", "")
+                .headers()
+                .firstValue("Location")
+                .orElseThrow();
+        assertThat(PlainHttp.send("PUT", saga, "<" + endpoint + "/lost>; rel=compensate")
+                        .statusCode())
+                .isEqualTo(200);
+
+        assertThat(assent(PENDING, "sagas cancel --by anna --reason lost " + saga))
+                .containsPattern("/lost +COMPENSATING +COMPENSATE");
+        assertThat(assent(OK, "sagas list --phase ENDING")).containsPattern("CANCELLING .* trip");
+        assertThat(assent(OK, "sagas settle --step 1 --by anna --reason refunded " + saga))
+                .containsPattern("State +CANCELLED");
     }
 
     private void changeCluster() {

@@ -1,0 +1,158 @@
+package io.assent.cli.sagas;
+
+import io.assent.cli.client.Request;
+import io.assent.cli.client.Response;
+import io.assent.cli.options.GlobalOptions;
+import io.assent.cli.output.ExitCode;
+import io.assent.cli.output.Printer;
+import io.assent.protocol.api.ConfirmationView;
+import io.assent.protocol.api.SagaActionRequest;
+import io.assent.protocol.api.SagaView;
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/**
+ * A command that changes a saga and prints the result. An accepted request does not imply that the callbacks have
+ * succeeded, so the exit code follows from the saga's phase.
+ */
+public abstract class InterventionCommand implements Callable<Integer> {
+
+    private static final int AWAITS_CONFIRMATION = 202;
+    private static final String REASON = "An explanation for the audit log, of at most 200 characters.";
+
+    @Parameters(paramLabel = "ID", converter = SagaIdConverter.class, description = SagaIdConverter.DESCRIPTION)
+    String id = "";
+
+    @Option(names = "--by", paramLabel = "NAME", description = "Your name, unless you have your own credential.")
+    @Nullable
+    String by;
+
+    private final GlobalOptions options;
+
+    private InterventionCommand(GlobalOptions options) {
+        this.options = options;
+    }
+
+    final int send(String action, @Nullable Integer step, @Nullable String reason) {
+        Printer printer = options.printer();
+        Response response = options.client()
+                .send(Request.change(
+                        "POST", "/v1/sagas/" + id + "/" + action, new SagaActionRequest(step, by, reason)));
+        if (response.status() == AWAITS_CONFIRMATION) {
+            ConfirmationView pending = response.as(ConfirmationView.class);
+            printer.result(
+                    pending,
+                    List.of("A second operator must settle the same step before " + pending.confirmBefore() + "."));
+            return ExitCode.PENDING.code();
+        }
+        SagaView view = response.as(SagaView.class);
+        printer.result(view, new SagaReport(view).lines());
+        return switch (view.saga().phase()) {
+            case "FAILED" -> printer.warn(List.of("The request was accepted, but the saga has a failed step."));
+            case "ENDING" -> {
+                printer.progress("The request was accepted. Some callbacks have not succeeded yet, and are retried.");
+                yield ExitCode.PENDING.code();
+            }
+            default -> ExitCode.OK.code();
+        };
+    }
+
+    /** Implements {@code assent sagas cancel}. */
+    @Command(name = "cancel", description = "Cancel an active saga, which compensates its steps.")
+    public static final class Cancel extends InterventionCommand {
+
+        @Option(names = "--reason", required = true, description = REASON)
+        String reason = "";
+
+        public Cancel(GlobalOptions options) {
+            super(options);
+        }
+
+        @Override
+        public Integer call() {
+            return send("cancel", null, reason);
+        }
+    }
+
+    /** Implements {@code assent sagas retry}. */
+    @Command(name = "retry", description = "Repeat the callbacks that have failed or are due, without delay.")
+    public static final class Retry extends InterventionCommand {
+
+        @Option(names = "--step", paramLabel = "N", description = "The number of one step. Default: all steps.")
+        @Nullable
+        Integer step;
+
+        @Option(names = "--reason", description = REASON)
+        @Nullable
+        String reason;
+
+        public Retry(GlobalOptions options) {
+            super(options);
+        }
+
+        @Override
+        public Integer call() {
+            return send("retry", step, reason);
+        }
+    }
+
+    /** Implements {@code assent sagas settle}. */
+    @Command(
+            name = "settle",
+            description = "Record that you have compensated or completed a step yourself. Changes no data.")
+    public static final class Settle extends InterventionCommand {
+
+        @Option(names = "--step", paramLabel = "N", required = true, description = "The number of the step.")
+        int step;
+
+        @Option(names = "--reason", required = true, description = REASON)
+        String reason = "";
+
+        public Settle(GlobalOptions options) {
+            super(options);
+        }
+
+        @Override
+        public Integer call() {
+            return send("settle", step, reason);
+        }
+    }
+
+    /** Implements {@code assent sagas close}. */
+    @Command(name = "close", description = "Close a saga that is held after a restore, which completes its steps.")
+    public static final class Close extends InterventionCommand {
+
+        @Option(names = "--reason", required = true, description = REASON)
+        String reason = "";
+
+        public Close(GlobalOptions options) {
+            super(options);
+        }
+
+        @Override
+        public Integer call() {
+            return send("close", null, reason);
+        }
+    }
+
+    /** Implements {@code assent sagas release}. */
+    @Command(name = "release", description = "Let the application continue a saga that is held after a restore.")
+    public static final class Release extends InterventionCommand {
+
+        @Option(names = "--reason", required = true, description = REASON)
+        String reason = "";
+
+        public Release(GlobalOptions options) {
+            super(options);
+        }
+
+        @Override
+        public Integer call() {
+            return send("release", null, reason);
+        }
+    }
+}

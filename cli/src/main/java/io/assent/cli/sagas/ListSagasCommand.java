@@ -1,0 +1,119 @@
+package io.assent.cli.sagas;
+
+import io.assent.cli.client.Query;
+import io.assent.cli.client.Request;
+import io.assent.cli.options.GlobalOptions;
+import io.assent.cli.output.Printer;
+import io.assent.cli.output.Table;
+import io.assent.protocol.api.SagaView;
+import io.assent.protocol.api.SagasView;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** Implements {@code assent sagas list}. The coordinator validates the values of the filters. */
+@Command(name = "list", description = "Search the sagas of the whole cluster, latest change of phase first.")
+public final class ListSagasCommand implements Callable<Integer> {
+
+    /** One request examines a limited number of sagas, so a page can be empty although older sagas match. */
+    private static final int MAX_REQUESTS = 100;
+
+    @Option(
+            names = "--attention",
+            arity = "0..1",
+            fallbackValue = "ANY",
+            paramLabel = "CODE",
+            description = "Only sagas that need an operator, optionally for one cause: FAILED, STUCK or HELD.")
+    @Nullable
+    String attention;
+
+    @Option(names = "--phase", description = "ACTIVE, ENDING, FAILED or FINISHED.")
+    @Nullable
+    String phase;
+
+    @Option(names = "--name", description = "The complete name of the saga.")
+    @Nullable
+    String name;
+
+    @Option(
+            names = "--older-than",
+            paramLabel = "DURATION",
+            description = "The minimum time in the current phase, such as 30s.")
+    @Nullable
+    String olderThan;
+
+    @Option(names = "--limit", paramLabel = "N", description = "The page size, from 1 to 500. Default: 50.")
+    int limit = 50;
+
+    @Option(names = "--cursor", description = "The position at which the previous page ended.")
+    @Nullable
+    String cursor;
+
+    private final GlobalOptions options;
+
+    public ListSagasCommand(GlobalOptions options) {
+        this.options = options;
+    }
+
+    @Override
+    public Integer call() {
+        SagasView found = fetch(cursor);
+        for (int requests = 1; requests < MAX_REQUESTS && isSkippable(found); requests++) {
+            found = fetch(found.next());
+        }
+        Printer printer = options.printer();
+        printer.result(found, lines(found));
+        if (found.next() != null) {
+            printer.progress("For the next page, add --cursor=" + found.next());
+        }
+        List<String> warnings = new ArrayList<>();
+        found.missingGroups()
+                .forEach(group ->
+                        warnings.add("The list may be incomplete. The leader of group " + group + " did not respond."));
+        if (isSkippable(found)) {
+            warnings.add("No sagas match so far, but older ones may.");
+        }
+        return printer.warn(warnings);
+    }
+
+    private static boolean isSkippable(SagasView page) {
+        return page.sagas().isEmpty() && page.missingGroups().isEmpty() && page.next() != null;
+    }
+
+    private SagasView fetch(@Nullable String position) {
+        Query query = new Query()
+                .add("limit", limit)
+                .add("attention", attention)
+                .add("phase", phase)
+                .add("name", name)
+                .add("olderThan", olderThan)
+                .add("cursor", position);
+        return options.client()
+                .send(Request.get("/v1/sagas?" + query.encoded()))
+                .as(SagasView.class);
+    }
+
+    private static List<String> lines(SagasView found) {
+        Table table = new Table("ID", "STATE", "PHASE", "SINCE", "ATTENTION", "STEPS", "NAME");
+        for (SagaView.Summary each : found.sagas()) {
+            table.row(
+                    each.id(),
+                    each.state(),
+                    each.phase(),
+                    each.since(),
+                    each.attention(),
+                    each.stepCount(),
+                    each.name());
+        }
+        List<String> lines = new ArrayList<>(table.lines());
+        found.sagas().stream()
+                .flatMap(each -> Stream.ofNullable(each.attention()))
+                .distinct()
+                .forEach(code -> lines.addAll(SagaReport.adviceOn(code)));
+        return lines;
+    }
+}
