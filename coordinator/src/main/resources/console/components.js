@@ -56,6 +56,46 @@ export function renderProperties(pairs) {
   );
 }
 
+/**
+ * Renders a table with one row for each record, which must have an ID.
+ *
+ * @param columns [title, renderCell] pairs
+ * @param renderButtons renders a record's buttons in a last column; omit it if there are none
+ */
+export function renderTable(columns, records, renderButtons) {
+  return h(
+    "table",
+    { class: "records" },
+    h(
+      "thead",
+      {},
+      h(
+        "tr",
+        {},
+        columns.map(([title]) => h("th", { scope: "col" }, title)),
+        renderButtons && h("th", { scope: "col" }, h("span", { class: "visually-hidden" }, "Actions")),
+      ),
+    ),
+    h(
+      "tbody",
+      {},
+      records.map(record =>
+        h(
+          "tr",
+          { "data-key": record.id },
+          columns.map(([title, renderCell]) => h("td", { "data-label": title }, h("div", {}, renderCell(record)))),
+          renderButtons && h("td", {}, renderButtons(record)),
+        ),
+      ),
+    ),
+  );
+}
+
+/** Links to a transaction or saga. Shows only the end of the ID, because the IDs of one cluster share a prefix. */
+export function renderRecordLink(page, id, name) {
+  return h("a", { href: `#/${page}/${id}` }, name, " ", h("span", { class: "id", title: id }, `…${id.slice(-8)}`));
+}
+
 /** Renders the cause and the remedy. Where the remedy names the resolution route, it names the button instead. */
 export function renderCauseAndRemedy({ message, remedy }) {
   return renderProperties([

@@ -7,19 +7,27 @@ import { h, patch } from "./dom.js";
 import * as overviewPage from "./overview.js";
 import * as participantsPage from "./participants.js";
 import { openResolutionDialog } from "./resolution.js";
+import { openInterventionDialog } from "./saga-intervention.js";
+import * as sagaPage from "./saga.js";
+import * as sagasPage from "./sagas.js";
 import { openSignInDialog } from "./secret.js";
 import { formatDuration, formatTime, now } from "./time.js";
 import * as transactionPage from "./transaction.js";
-import * as searchPage from "./transactions.js";
+import * as transactionsPage from "./transactions.js";
 import * as waitsPage from "./waits.js";
 
 const REFRESH_INTERVAL_MILLIS = 5_000;
 const PAGES = new Map([
-  ["transactions", searchPage],
+  ["transactions", transactionsPage],
+  ["sagas", sagasPage],
   ["participants", participantsPage],
   ["waits", waitsPage],
   ["actions", actionsPage],
   ["cluster", clusterPage],
+]);
+const DETAIL_PAGES = new Map([
+  ["transactions", transactionPage],
+  ["sagas", sagaPage],
 ]);
 
 const main = document.getElementById("main");
@@ -44,7 +52,7 @@ let latestRefreshId = 0;
 function parseRoute() {
   const [path, query = ""] = location.hash.replace(/^#\/?/, "").split("?");
   const [name, id] = path.split("/");
-  const page = name === "transactions" && id ? transactionPage : (PAGES.get(name) ?? overviewPage);
+  const page = (id ? DETAIL_PAGES.get(name) : null) ?? PAGES.get(name) ?? overviewPage;
   return { page, id, query: new URLSearchParams(query) };
 }
 
@@ -175,6 +183,7 @@ const ACTIONS = {
     const transaction = snapshot.data.transactions.find(({ id }) => id === dataset.transaction);
     openResolutionDialog(dialog, transaction, dataset.branch);
   },
+  intervene: ({ dataset }) => openInterventionDialog(dialog, snapshot.data, dataset.intervention, dataset.step),
 };
 
 document.addEventListener("click", event => {
@@ -190,7 +199,7 @@ document.addEventListener("click", event => {
 document.addEventListener("submit", event => {
   event.preventDefault();
   if (event.target.dataset.action === "search") {
-    location.hash = searchPage.buildSearchUrl(event.target);
+    location.hash = route.page.buildSearchUrl(event.target);
   }
 });
 

@@ -1,4 +1,4 @@
-/** The overview page: cluster health, transactions that need attention, and recent activity. */
+/** The overview page: cluster health, transactions and sagas that need attention, and recent activity. */
 
 import { renderActivity } from "./activity.js";
 import { request, requestOptional } from "./api.js";
@@ -9,15 +9,18 @@ import { renderTransactionTable } from "./transaction-table.js";
 
 const SEARCH_LIMIT = 500;
 const ROWS_PER_CAUSE = 3;
-const ACTIONS_TIMEOUT_MILLIS = 2_000;
+const SAGA_LIMIT = 50;
+const SAGA_CLUSTER_VERSION = 3;
+const LEADER_TIMEOUT_MILLIS = 2_000;
 const HEALTHY = "The cluster is healthy";
 
 export async function load() {
-  const [result, participants, activity, actions] = await Promise.all([
+  const [result, participants, activity, actions, sagas] = await Promise.all([
     search("ANY"),
     requestOptional("participants"),
     requestOptional("activity"),
-    loadActions(),
+    requestFromLeaders("actions"),
+    requestFromLeaders(`sagas?attention=ANY&limit=${SAGA_LIMIT}`),
   ]);
   const loadedIds = new Set(result.transactions.map(({ id }) => id));
   // Results are newest first. Many that wait for a failed participant must not hide the few that need an operator.
@@ -25,14 +28,14 @@ export async function load() {
     const { transactions } = await search(code);
     result.transactions.push(...transactions.filter(({ id }) => !loadedIds.has(id)));
   }
-  return { ...result, participants, activity, actions };
+  return { ...result, participants, activity, actions, sagas };
 }
 
-/** The request waits for a leader of group 0, whose absence must not hold back the rest of the page. */
-function loadActions() {
+/** Sends a request that waits for a leader, whose absence must not hold back the rest of the page. */
+function requestFromLeaders(path) {
   const timedOut = { failure: "The request timed out." };
-  const timeout = new Promise(resolve => setTimeout(() => resolve(timedOut), ACTIONS_TIMEOUT_MILLIS));
-  return Promise.race([requestOptional("actions"), timeout]);
+  const timeout = new Promise(resolve => setTimeout(() => resolve(timedOut), LEADER_TIMEOUT_MILLIS));
+  return Promise.race([requestOptional(path), timeout]);
 }
 
 function search(attention) {
@@ -82,6 +85,7 @@ export function render(data, cluster, route, staleSince) {
     ),
     renderMissingData(data),
     renderActionsNotice(data.actions),
+    renderSagasNotice(data.sagas, cluster),
     causes.map(cause => renderCause(cause, data.next)),
     renderActivity(data.activity),
   ];
@@ -95,7 +99,11 @@ export function getTitle(data, cluster) {
       ? `More than ${count} transactions need attention`
       : `${formatCount(count, "transaction")} ${count === 1 ? "needs" : "need"} attention`;
   }
-  if (data.missing.length > 0 || cluster.failure || data.participants.failure || data.actions.failure) {
+  if (hasTroubledSagas(data.sagas)) {
+    return formatTroubledSagas(data.sagas);
+  }
+  const hasFailure = cluster.failure || data.participants.failure || data.actions.failure;
+  if (data.missing.length > 0 || hasFailure || findSagasGap(data.sagas, cluster)) {
     return "No problems found, but the data may be incomplete";
   }
   const unhealthy = [
@@ -105,6 +113,27 @@ export function getTitle(data, cluster) {
     ...(data.actions.reports?.length > 0 ? ["the actions"] : []),
   ];
   return unhealthy.length > 0 ? `No transactions are stuck, but check ${unhealthy.join(", ")}` : HEALTHY;
+}
+
+/** A page that is not the last can be empty while sagas are held. */
+function hasTroubledSagas({ sagas = [], next }) {
+  return sagas.length > 0 || Boolean(next);
+}
+
+function formatTroubledSagas({ sagas, next }) {
+  if (sagas.length === 0) {
+    return "Some sagas need attention";
+  }
+  const text = `${formatCount(sagas.length, "saga")} ${sagas.length === 1 ? "needs" : "need"} attention`;
+  return next ? `At least ${text}` : text;
+}
+
+/** Returns why sagas may be missing, if they may. A cluster of an earlier version has none. */
+function findSagasGap({ failure, missingGroups = [] }, { version }) {
+  if ((version ?? SAGA_CLUSTER_VERSION) < SAGA_CLUSTER_VERSION) {
+    return null;
+  }
+  return missingGroups.length > 0 ? `No leader responded for group ${missingGroups.join(", ")}.` : (failure ?? null);
 }
 
 function findUnhealthyEndpoints({ participants = [] }) {
@@ -129,7 +158,7 @@ function renderSummary(data, causes, cluster, staleSince) {
   }
   return h(
     "div",
-    { class: `summary ${isHealthy ? "good" : causes.length > 0 ? "bad" : "warn"}` },
+    { class: `summary ${isHealthy ? "good" : causes.length > 0 || hasTroubledSagas(data.sagas) ? "bad" : "warn"}` },
     h("h1", { tabindex: -1 }, title),
     since && h("p", {}, `The longest wait is ${formatDuration(now() - Date.parse(since))}.`),
     isHealthy && h("p", {}, "No transactions need attention."),
@@ -151,6 +180,16 @@ function renderActionsNotice({ reports = [], failure }) {
       ` could not be confirmed or cancelled at ${reports.map(({ participant }) => participant).join(", ")}.`,
     )
   );
+}
+
+function renderSagasNotice(result, cluster) {
+  const gap = findSagasGap(result, cluster);
+  const link = h("a", { href: "#/sagas?attention=ANY" }, "Show the sagas");
+  return [
+    hasTroubledSagas(result) &&
+      h("p", { class: "notice bad", "data-key": "sagas" }, link, " that have failed, are stuck or are held."),
+    gap && h("p", { class: "notice warn", "data-key": "sagas gap" }, "The sagas could not all be checked. ", gap),
+  ];
 }
 
 function renderCause({ key, affected, attention, since }, truncated) {

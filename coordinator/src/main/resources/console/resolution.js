@@ -1,13 +1,10 @@
 /** The dialog in which an operator resolves a branch. */
 
-import { caller, request } from "./api.js";
+import { renderAuditFields, renderMessage, renderPendingConfirmation, submitChange } from "./dialog.js";
 import { h, patch } from "./dom.js";
 
 /** The attention codes of transactions that may never finish without an operator. */
 const RESOLVABLE_CODES = new Set(["HEURISTIC", "FORGOTTEN_BY_PARTICIPANT", "WAITS_FOR_ACK"]);
-
-/** Prefills the name field of the next resolution. */
-let lastOperatorName = "";
 
 export function isResolvable(transaction) {
   return RESOLVABLE_CODES.has(transaction.attention?.code) && findUnresolvedBranches(transaction).length > 0;
@@ -52,16 +49,7 @@ function renderForm(transaction, branch) {
       renderOutcomeOption("ABORTED", "it does not contain the changes"),
     ),
     h("div", { id: "consequences", class: "notice warn", "aria-live": "polite" }),
-    caller === null
-      ? h("label", {}, "Your name", h("input", { name: "by", required: true, maxlength: 64, value: lastOperatorName }))
-      : h("p", {}, "The audit log will record this resolution under your name, ", h("strong", {}, caller), "."),
-    h(
-      "label",
-      {},
-      "Reason (recorded in the audit log)",
-      h("textarea", { name: "reason", required: true, maxlength: 1024, rows: 2 }),
-    ),
-    h("div", { id: "dialog-error", role: "alert" }),
+    renderAuditFields("resolution", 1024),
     h(
       "div",
       { class: "buttons" },
@@ -103,67 +91,21 @@ function renderConsequences({ outcome, heuristics }, formData) {
   ];
 }
 
-async function submit(dialog, transaction, form) {
-  const button = form.querySelector("button.primary");
+function submit(dialog, transaction, form) {
   const resolution = Object.fromEntries(new FormData(form));
-  lastOperatorName = resolution.by ?? lastOperatorName;
-  button.disabled = true;
-  try {
-    const response = await request(`transactions/${transaction.id}/resolution`, resolution);
-    const renderResponse = response.confirmBefore ? renderPendingConfirmation : renderResult;
-    dialog.replaceChildren(renderResponse(resolution, response));
-    dialog.querySelector("button").focus();
-  } catch (error) {
-    const fieldErrors = error.problem?.errors ?? [];
-    dialog.querySelector("#dialog-error").replaceChildren(
-      h(
-        "div",
-        { class: "notice bad" },
-        h("p", {}, `The resolution was not confirmed. ${error.message}`),
-        fieldErrors.map(({ field, message }) => h("p", {}, `${field} ${message}`)),
-      ),
-    );
-    button.disabled = false;
-  }
-}
-
-/** Shown when the cluster requires two operators and the second has not confirmed yet. */
-function renderPendingConfirmation({ branch, outcome }, { by, confirmBefore }) {
-  return h(
-    "div",
-    {},
-    h("h2", { id: "dialog-title" }, "Another operator must confirm"),
-    h(
-      "p",
-      {},
-      `The branch is not resolved yet. An operator other than ${by} must also resolve ${branch} as ${outcome} before `,
-      h("time", { datetime: confirmBefore }, new Date(confirmBefore).toLocaleTimeString()),
-      ".",
-    ),
-    renderCloseButton(),
+  const { branch, outcome } = resolution;
+  return submitChange(dialog, "resolution", `transactions/${transaction.id}/resolution`, resolution, response =>
+    response.confirmBefore
+      ? renderPendingConfirmation("The branch is not resolved yet.", `resolve ${branch} as ${outcome}`, response)
+      : renderResult(resolution, response),
   );
 }
 
 function renderResult({ branch, outcome }, transaction) {
   const remaining = findUnresolvedBranches(transaction).filter(name => name !== branch);
-  return h(
-    "div",
-    {},
-    h("h2", { id: "dialog-title" }, "Resolved"),
-    h("p", {}, `${branch} is recorded as ${outcome}. The transaction is still ${transaction.outcome}.`),
-    h(
-      "p",
-      {},
-      remaining.length > 0 ? `Unresolved branches: ${remaining.join(", ")}.` : "No unresolved branches remain.",
-    ),
-    renderCloseButton(),
-  );
-}
-
-function renderCloseButton() {
-  return h(
-    "div",
-    { class: "buttons" },
-    h("button", { type: "button", class: "primary", "data-action": "close" }, "Close"),
+  return renderMessage(
+    "Resolved",
+    `${branch} is recorded as ${outcome}. The transaction is still ${transaction.outcome}.`,
+    remaining.length > 0 ? `Unresolved branches: ${remaining.join(", ")}.` : "No unresolved branches remain.",
   );
 }

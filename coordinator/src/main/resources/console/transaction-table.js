@@ -1,6 +1,13 @@
 /** The table of transactions on the overview and the search page. */
 
-import { formatAttention, formatLabels, renderActions, renderBadge } from "./components.js";
+import {
+  formatAttention,
+  formatLabels,
+  renderActions,
+  renderBadge,
+  renderRecordLink,
+  renderTable,
+} from "./components.js";
 import { h } from "./dom.js";
 import { formatDuration, formatPreciseDuration, now, renderInstant } from "./time.js";
 
@@ -15,45 +22,12 @@ export function renderTransactionTable(transactions, showAttention) {
     ["Started", ({ createdAt }) => (createdAt ? renderInstant(createdAt) : "unknown")],
     ["Duration", formatElapsed],
   ];
-  return h(
-    "table",
-    { class: "transactions" },
-    h(
-      "thead",
-      {},
-      h(
-        "tr",
-        {},
-        columns.map(([title]) => h("th", { scope: "col" }, title)),
-        h("th", { scope: "col" }, h("span", { class: "visually-hidden" }, "Actions")),
-      ),
-    ),
-    h(
-      "tbody",
-      {},
-      transactions.map(transaction =>
-        h(
-          "tr",
-          { "data-key": transaction.id },
-          columns.map(([title, renderCell]) => h("td", { "data-label": title }, h("div", {}, renderCell(transaction)))),
-          h("td", {}, renderActions(transaction)),
-        ),
-      ),
-    ),
-  );
+  return renderTable(columns, transactions, renderActions);
 }
 
-/** Shows only the end of the ID, because the IDs of one cluster share a prefix. */
 function renderName(transaction) {
-  const { id, name } = transaction;
   return [
-    h(
-      "a",
-      { href: `#/transactions/${id}` },
-      name ?? "Transaction",
-      " ",
-      h("span", { class: "id", title: id }, `…${id.slice(-8)}`),
-    ),
+    renderRecordLink("transactions", transaction.id, transaction.name ?? "Transaction"),
     h("div", { class: "secondary" }, formatLabels(transaction)),
   ];
 }

@@ -164,6 +164,11 @@ final class Chromium implements AutoCloseable {
         return read("document.body?.innerText");
     }
 
+    /** Returns the visible text of the first element that matches a selector without single quotes. */
+    String textOf(String selector) {
+        return read("document.querySelector('" + selector + "')?.innerText");
+    }
+
     /** Returns the name of the focused form field, or the text of any other focused element. */
     String focused() {
         return read("document.activeElement?.name || document.activeElement?.innerText");
@@ -196,7 +201,7 @@ final class Chromium implements AutoCloseable {
         for (int i = 0; i < 60; i++) {
             press("Tab");
             String focused = focused();
-            if (focused.startsWith(text)) {
+            if (focused.replaceAll("\\s+", " ").startsWith(text)) {
                 return;
             }
             passed.append(focused.lines().findFirst().orElse("")).append(" | ");
@@ -204,8 +209,30 @@ final class Chromium implements AutoCloseable {
         throw new AssertionError("The tab key does not lead to " + text + " but to " + passed);
     }
 
+    void assertFitsANarrowWindow() {
+        emulate(360, true);
+        await().atMost(TIMEOUT)
+                .untilAsserted(() ->
+                        assertThat(read("document.documentElement.scrollWidth")).isEqualTo("360"));
+        emulate(1100, false);
+    }
+
+    /** Saves screenshots at two widths in both colour schemes, if {@code assent.pictures} names a directory. */
+    void saveScreenshots(String name) throws IOException {
+        String folder = System.getProperty("assent.pictures");
+        if (folder != null) {
+            for (int width : new int[] {360, 1100}) {
+                for (boolean dark : new boolean[] {false, true}) {
+                    emulate(width, dark);
+                    saveScreenshot(Path.of(folder, name + "-" + width + (dark ? "-dark" : "") + ".png"));
+                }
+            }
+            emulate(1100, false);
+        }
+    }
+
     /** Removes the focus and saves a screenshot of the whole page. */
-    void saveScreenshot(Path file) throws IOException {
+    private void saveScreenshot(Path file) throws IOException {
         read("document.activeElement.blur()");
         JsonNode taken = call("Page.captureScreenshot", Map.of("captureBeyondViewport", true));
         Files.createDirectories(file.getParent());

@@ -115,7 +115,7 @@ class ConsoleIT {
             assertThat(browser.text())
                     .contains("bank-b has not acknowledged the commit", "returned HTTP 404", "What to do", "order:17");
             assertChartsShowTheLeadersActivity();
-            saveScreenshots("overview");
+            browser.saveScreenshots("overview");
 
             browser.tabTo("refund");
             browser.press("Enter");
@@ -123,9 +123,9 @@ class ConsoleIT {
             browser.awaitText("Heuristic ROLLBACK");
             assertThat(browser.text()).contains(heuristic, "<b>shop</b>");
             browser.awaitText("Timeline");
-            assertThat(textOf(".timeline"))
+            assertThat(browser.textOf(".timeline"))
                     .containsSubsequence("Started", "Voted", "YES", "Decided", "Heuristic outcome", "ROLLBACK");
-            saveScreenshots("transaction");
+            browser.saveScreenshots("transaction");
 
             browser.tabTo("Resolve…");
             browser.press("Enter");
@@ -174,10 +174,10 @@ class ConsoleIT {
             follower.post(
                     "/v1/waits", WaitReports.report("bank-a", WaitReports.lockWait(older, 9_000, victim)), BEARER);
             follower.post("/v1/waits", WaitReports.report("bank-b", WaitReports.lockWait(victim, 200, older)), BEARER);
-            assertThat(textOf(".waits")).contains(wait);
-            assertThat(textOf(".deadlocks")).containsSubsequence("Victim", victimLink, wait, "waits at bank-a");
+            assertThat(browser.textOf(".waits")).contains(wait);
+            assertThat(browser.textOf(".deadlocks")).containsSubsequence("Victim", victimLink, wait, "waits at bank-a");
         });
-        saveScreenshots("waits");
+        browser.saveScreenshots("waits");
 
         follower.post("/v1/transactions/" + victim + "/abort", "{'deadlock':true,'message':'<b>cycle</b>'}", BEARER)
                 .expect(200);
@@ -210,7 +210,7 @@ class ConsoleIT {
         browser.awaitText("<i>payment</i>: cancel");
         assertThat(browser.text())
                 .contains("1 failed permanently. Reported", "Showing the oldest 1.", "hold-7", "<b>gone</b>");
-        saveScreenshots("actions");
+        browser.saveScreenshots("actions");
         browser.tabTo("…" + id.substring(32));
         browser.press("Enter");
         browser.awaitText("sold out");
@@ -237,7 +237,7 @@ class ConsoleIT {
 
     private void assertChartsShowTheLeadersActivity() {
         await().atMost(TIMEOUT)
-                .untilAsserted(() -> assertThat(textOf(".activity"))
+                .untilAsserted(() -> assertThat(browser.textOf(".activity"))
                         .containsPattern("[1-9]\\d* commits?, 1 abort")
                         .containsSubsequence("Top abort reasons", "VOTE_NO", "A participant voted NO")
                         .containsSubsequence(
@@ -256,17 +256,18 @@ class ConsoleIT {
                         [...document.querySelectorAll('time-chart canvas')].map(canvas => canvas
                             .getContext('2d').getImageData(0, 0, canvas.width, canvas.height).data
                             .some((red, i, data) => i % 4 === 0 && data[i + 3] > 30 && Math.abs(data[i + 1] - red) > 60))""")).isEqualTo("true,true,true,true,true"));
-        assertFitsANarrowWindow();
+        browser.assertFitsANarrowWindow();
     }
 
     private void assertListLeadsToLanes() throws IOException {
         browser.tabTo("Transactions");
         browser.press("Enter");
         browser.awaitText("sold out");
-        assertThat(textOf("thead")).containsSubsequence("Transaction", "State", "Participants", "Started", "Duration");
-        assertThat(textOf("tbody")).containsPattern("(?s)billing, shipping.*?UTC\\)\\s+[\\d.]+ m?s\\s");
-        saveScreenshots("transactions");
-        assertFitsANarrowWindow();
+        assertThat(browser.textOf("thead"))
+                .containsSubsequence("Transaction", "State", "Participants", "Started", "Duration");
+        assertThat(browser.textOf("tbody")).containsPattern("(?s)billing, shipping.*?UTC\\)\\s+[\\d.]+ m?s\\s");
+        browser.saveScreenshots("transactions");
+        browser.assertFitsANarrowWindow();
 
         browser.tabTo("sold out");
         browser.press("Enter");
@@ -275,21 +276,9 @@ class ConsoleIT {
                 .isEqualTo("Coordinator,billing,depot");
         assertThat(browser.read("[...document.querySelectorAll('.lane:nth-child(3) .marker')].map(dot => dot.title)"))
                 .containsSubsequence("Enlisted", "Prepare sent", "Voted NO");
-        assertThat(textOf(".timeline")).contains("<i>empty</i>");
-        assertThat(textOf("h1")).startsWith("sold out");
-        assertFitsANarrowWindow();
-    }
-
-    private void assertFitsANarrowWindow() {
-        browser.emulate(360, true);
-        await().atMost(TIMEOUT)
-                .untilAsserted(() -> assertThat(browser.read("document.documentElement.scrollWidth"))
-                        .isEqualTo("360"));
-        browser.emulate(1100, false);
-    }
-
-    private String textOf(String selector) {
-        return browser.read("document.querySelector('" + selector + "')?.innerText");
+        assertThat(browser.textOf(".timeline")).contains("<i>empty</i>");
+        assertThat(browser.textOf("h1")).startsWith("sold out");
+        browser.assertFitsANarrowWindow();
     }
 
     @Test
@@ -326,7 +315,7 @@ class ConsoleIT {
         browser.tabTo("Cluster");
         browser.press("Enter");
         browser.awaitText("100% (16,384 slots)");
-        assertThat(textOf("[data-key=layout]")).contains("✓ settled", "3 nodes and 1 group");
+        assertThat(browser.textOf("[data-key=layout]")).contains("✓ settled", "3 nodes and 1 group");
 
         await().atMost(TIMEOUT).untilAsserted(() -> {
             nodes.api(1)
@@ -337,16 +326,16 @@ class ConsoleIT {
 
         awaitAfterRefresh("[data-key=layout]", "✓ settled", "2 groups");
         awaitAfterRefresh("[data-key=\"group 1\"]", "50% (8,192 slots)", "n1", "n2");
-        assertThat(textOf("[data-key=n3]")).containsSubsequence("DRAINED", "Hosts", "no group");
-        assertThat(textOf("[data-key=n1]")).containsSubsequence("ACTIVE", "Hosts", "groups 0, 1");
-        saveScreenshots("cluster");
-        assertFitsANarrowWindow();
+        assertThat(browser.textOf("[data-key=n3]")).containsSubsequence("DRAINED", "Hosts", "no group");
+        assertThat(browser.textOf("[data-key=n1]")).containsSubsequence("ACTIVE", "Hosts", "groups 0, 1");
+        browser.saveScreenshots("cluster");
+        browser.assertFitsANarrowWindow();
     }
 
     private void awaitAfterRefresh(String selector, String... texts) {
         await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(500)).untilAsserted(() -> {
             browser.read("document.dispatchEvent(new Event('visibilitychange'))");
-            assertThat(textOf(selector)).contains(texts);
+            assertThat(browser.textOf(selector)).contains(texts);
         });
     }
 
@@ -360,7 +349,7 @@ class ConsoleIT {
         browser.tabTo("Cluster");
         browser.press("Enter");
         browser.awaitText("no leader");
-        assertThat(textOf("[data-key=layout]")).contains("Loading…");
+        assertThat(browser.textOf("[data-key=layout]")).contains("Loading…");
 
         browser.read("""
                 sendLayout({
@@ -373,26 +362,12 @@ class ConsoleIT {
         assertThat(browser.text())
                 .containsSubsequence("2 left to add or remove", "Slots 10 to 19, from group 0 to group 1", "<i>a</i>")
                 .containsSubsequence("75%", "Joining replica", "n4", "Leaving replica", "n1", "Target nodes", "n2, n4");
-        saveScreenshots("cluster-waiting");
+        browser.saveScreenshots("cluster-waiting");
 
         browser.read("window.fetch = originalFetch");
         browser.tabTo("Overview");
         browser.press("Enter");
         browser.awaitText("No problems found");
-    }
-
-    /** Saves screenshots for visual inspection, if requested. */
-    private void saveScreenshots(String name) throws IOException {
-        String folder = System.getProperty("assent.pictures");
-        if (folder != null) {
-            for (int width : new int[] {360, 1100}) {
-                for (boolean dark : new boolean[] {false, true}) {
-                    browser.emulate(width, dark);
-                    browser.saveScreenshot(Path.of(folder, name + "-" + width + (dark ? "-dark" : "") + ".png"));
-                }
-            }
-            browser.emulate(1100, false);
-        }
     }
 
     @Test

@@ -1,0 +1,74 @@
+/** The form and the paging links of a search page. */
+
+import { h } from "./dom.js";
+
+const AGES = { PT30S: "30 seconds", PT5M: "5 minutes", PT1H: "1 hour", P1D: "1 day" };
+
+/** The form is keyed by the query, so that input survives a refresh and is reset by a different search. */
+export function renderSearchForm(query, ...fields) {
+  return h(
+    "form",
+    { class: "card search", role: "search", "data-action": "search", "data-key": `search ${removeCursor(query)}` },
+    fields,
+    h("button", { class: "primary" }, "Search"),
+  );
+}
+
+export function renderInput(query, name, label, placeholder) {
+  return h(
+    "label",
+    {},
+    label,
+    h("input", { name, value: query.get(name), placeholder, autocomplete: "off", spellcheck: "false" }),
+  );
+}
+
+export function renderSelect(query, name, label, values, valueLabels = {}) {
+  const selected = query.get(name);
+  const options = selected && !values.includes(selected) ? [selected, ...values] : values;
+  return h(
+    "label",
+    {},
+    label,
+    h(
+      "select",
+      { name },
+      h("option", { value: "" }, "No filter"),
+      options.map(value => h("option", { value, selected: value === selected }, valueLabels[value] ?? value)),
+    ),
+  );
+}
+
+export function renderAgeSelect(query, label) {
+  return renderSelect(query, "olderThan", label, Object.keys(AGES), AGES);
+}
+
+/** Returns the fields of a search form that have a value. */
+export function readFilters(form) {
+  const filters = [...new FormData(form)]
+    .map(([name, value]) => [name, value.trim()])
+    .filter(([, value]) => value !== "");
+  return new URLSearchParams(filters);
+}
+
+/** @param next the cursor of the next page, if there is one */
+export function renderPaging(page, query, next) {
+  return h(
+    "p",
+    { class: "buttons" },
+    query.has("cursor") && h("a", { href: `#/${page}?${removeCursor(query)}` }, "Newest"),
+    next && h("a", { href: `#/${page}?${withCursor(query, next)}` }, "Older"),
+  );
+}
+
+export function withCursor(query, cursor) {
+  const page = new URLSearchParams(query);
+  page.set("cursor", cursor);
+  return page;
+}
+
+function removeCursor(query) {
+  const firstPage = new URLSearchParams(query);
+  firstPage.delete("cursor");
+  return firstPage;
+}
