@@ -63,7 +63,8 @@ final class DatabaseSetup implements BeanPostProcessor {
                             dialect,
                             DatabaseTraits.of(dialect, connection),
                             database.resource(),
-                            beans.getBean(CoordinatorClient.class)));
+                            beans.getBean(CoordinatorClient.class)),
+                    database.sql());
         }
     }
 
