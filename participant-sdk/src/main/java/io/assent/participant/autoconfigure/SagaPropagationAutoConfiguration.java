@@ -4,6 +4,7 @@ import feign.RequestInterceptor;
 import io.assent.participant.internal.saga.http.SagaExchangeFilter;
 import io.assent.participant.internal.saga.http.SagaFilter;
 import io.assent.participant.internal.saga.http.SagaHeaderInterceptor;
+import io.assent.participant.internal.saga.http.SecondCallCapability;
 import io.assent.participant.saga.SagaContext;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -73,6 +74,11 @@ public final class SagaPropagationAutoConfiguration {
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(RequestInterceptor.class)
     static final class FeignClients {
+
+        @Bean
+        SecondCallCapability assentSagaFeignCapability() {
+            return new SecondCallCapability();
+        }
 
         @Bean
         RequestInterceptor assentSagaFeignInterceptor() {

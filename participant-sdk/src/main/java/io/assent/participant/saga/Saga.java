@@ -8,7 +8,7 @@ import java.lang.annotation.Target;
 
 /**
  * Runs a method in a new saga. The saga closes when the method returns, and is cancelled if the method throws any
- * exception, checked or not, or returns a {@code ProblemDetail} or a {@code ResponseEntity} with an error status.
+ * exception, checked or not, or responds with an error status through its result or the servlet response.
  * The coordinator then compensates its {@linkplain SagaStep steps}, latest first.
  *
  * <p>If the thread already has a saga, the new one is nested in it. A nested saga can be cancelled on its own, and is

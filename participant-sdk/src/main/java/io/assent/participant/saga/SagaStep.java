@@ -10,8 +10,8 @@ import java.lang.annotation.Target;
  * Runs a method as a step of the current saga. The method's changes commit at once, in one transaction with a record
  * of its argument and result. If the saga is cancelled, the {@link Compensate} method of the same name receives these.
  *
- * <p>The method has exactly one parameter. Its argument and result must survive a round trip through JSON. Any
- * exception, checked or not, rolls the step back.
+ * <p>The method has exactly one parameter. Its argument and result must survive a round trip through JSON, and the
+ * method must not change the argument. Any exception, checked or not, rolls the step back.
  *
  * <p>Add {@code @Transactional} to select a transaction manager, an isolation level or a timeout, or
  * {@code @DistributedTransactional} to make the step a distributed transaction. A step cannot join its caller's

@@ -3,6 +3,10 @@ package io.assent.participant.sagas;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import feign.Capability;
+import feign.Feign;
+import feign.FeignException;
+import feign.RequestLine;
 import io.assent.participant.saga.SagaCancelledException;
 import io.assent.participant.saga.SagaContext;
 import io.assent.participant.saga.SagaEndedException;
@@ -11,22 +15,39 @@ import io.assent.participant.saga.SagaStatus;
 import io.assent.participant.sagas.Hotel.Stay;
 import io.assent.participant.sagas.StubCoordinator.Lra;
 import io.micrometer.context.ContextSnapshotFactory;
+import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.restclient.RestTemplateBuilder;
 import org.springframework.boot.webclient.WebClientCustomizer;
+import org.springframework.http.HttpStatus;
+import org.springframework.http.client.ClientHttpResponse;
 import org.springframework.http.client.reactive.JdkClientHttpConnector;
+import org.springframework.mock.web.MockHttpServletRequest;
+import org.springframework.mock.web.MockHttpServletResponse;
+import org.springframework.transaction.ConfigurableTransactionManager;
 import org.springframework.transaction.IllegalTransactionStateException;
+import org.springframework.transaction.TransactionExecution;
+import org.springframework.transaction.TransactionExecutionListener;
 import org.springframework.transaction.UnexpectedRollbackException;
 import org.springframework.transaction.interceptor.TransactionAspectSupport;
+import org.springframework.web.ErrorResponse;
+import org.springframework.web.client.HttpServerErrorException;
 import org.springframework.web.client.RestClient;
+import org.springframework.web.context.request.RequestContextHolder;
+import org.springframework.web.context.request.ServletRequestAttributes;
 import org.springframework.web.reactive.function.client.WebClient;
+import org.springframework.web.servlet.ModelAndView;
 import reactor.core.publisher.Mono;
 
 /** Runs the {@link StepContract} on H2, and tests the behavior that does not depend on the database. */
@@ -38,8 +59,23 @@ class H2StepTest extends StepContract {
     }
 
     private String post(String path, String saga) {
-        String port = service.getEnvironment().getRequiredProperty("local.server.port");
-        return coordinator.send("POST", "http://127.0.0.1:" + port + path, SagaContext.HEADER, saga);
+        return coordinator.send("POST", url(path), SagaContext.HEADER, saga);
+    }
+
+    private String url(String path) {
+        return "http://127.0.0.1:" + service.getEnvironment().getRequiredProperty("local.server.port") + path;
+    }
+
+    private void postWithRestClient(String path) {
+        RestClient rest = service.getBean(RestClient.Builder.class).build();
+        rest.post().uri(url(path)).retrieve().toBodilessEntity();
+    }
+
+    /** The hotel's routes, for an OpenFeign client. */
+    interface Rooms {
+
+        @RequestLine("POST /rooms/ada")
+        String book();
     }
 
     @Test
@@ -59,6 +95,125 @@ class H2StepTest extends StepContract {
         work.respond(201, () -> steps.room(BOB));
 
         assertThat(guests(hotel)).containsExactly("bob");
+    }
+
+    @Test
+    void errorResponseOrViewWithAnErrorStatusCancelsTheSaga() throws Exception {
+        ErrorResponse error = ErrorResponse.create(new IllegalStateException(), HttpStatus.CONFLICT, "full");
+
+        work.respondWith(error, () -> steps.room(ADA));
+        work.respondWith(new ModelAndView("full", HttpStatus.CONFLICT), () -> steps.room(ADA));
+        work.respondWith(new ModelAndView("booked"), () -> steps.room(BOB));
+
+        assertThat(guests(hotel)).containsExactly("bob");
+    }
+
+    @Test
+    void errorStatusOnTheServletResponseCancelsOnlyTheSagaThatSetIt() throws Exception {
+        MockHttpServletResponse response = new MockHttpServletResponse();
+        RequestContextHolder.setRequestAttributes(new ServletRequestAttributes(new MockHttpServletRequest(), response));
+        try {
+            work.saga(() -> {
+                steps.room(ADA);
+                response.sendError(409);
+            });
+            work.saga(() -> steps.room(BOB));
+        } finally {
+            RequestContextHolder.resetRequestAttributes();
+        }
+
+        assertThat(guests(hotel)).containsExactly("bob");
+    }
+
+    @Test
+    void stepThatChangesItsArgumentThrowsAndRollsBack() {
+        assertThatThrownBy(() -> work.saga(() -> steps.group(new ArrayList<>(List.of("ada", "bob")))))
+                .hasMessageContaining("changed its argument");
+
+        assertThat(guests(hotel)).isEmpty();
+        assertThat(steps.compensated()).isEmpty();
+    }
+
+    @Test
+    void compensationInAnotherSchemaThanItsStepFailsAndKeepsTheRecord() throws Exception {
+        hotel.execute("CREATE SCHEMA north; CREATE TABLE north.booking (guest VARCHAR(40))");
+        hotel.update("INSERT INTO booking VALUES ('ada')");
+        Lra saga = startSaga();
+        TransactionExecutionListener tenantSelector = new TransactionExecutionListener() {
+            @Override
+            public void afterBegin(TransactionExecution transaction, @Nullable Throwable failure) {
+                hotel.execute("SET SCHEMA north");
+            }
+        };
+        ConfigurableTransactionManager manager =
+                service.getBean("transactionManager", ConfigurableTransactionManager.class);
+        manager.addListener(tenantSelector);
+        steps.next(() -> hotel.execute("SET SCHEMA public"));
+        try {
+            in(saga, () -> steps.room(ADA));
+        } finally {
+            manager.setTransactionExecutionListeners(manager.getTransactionExecutionListeners().stream()
+                    .filter(listener -> !listener.equals(tenantSelector))
+                    .collect(Collectors.toCollection(ArrayList::new)));
+        }
+
+        assertThat(coordinator.call(saga, "compensate")).startsWith("409").contains("NORTH", "ActionContext");
+
+        assertThat(guests(hotel)).containsExactly("ada");
+        assertThat(records(hotel)).containsExactly("room");
+    }
+
+    @Test
+    void secondEqualRequestToAStepWithoutAKeyFailsEvenThroughAnotherService() {
+        for (String path : List.of("/rooms/ada", "/relay/ada")) {
+            assertThatThrownBy(() -> work.saga(() -> {
+                        postWithRestClient(path);
+                        assertThat(guests(hotel)).containsExactly("ada");
+                        postWithRestClient(path);
+                    }))
+                    .isInstanceOf(HttpServerErrorException.class);
+        }
+
+        assertThat(steps.compensated()).containsExactly("booking-ada", "booking-ada");
+    }
+
+    @Test
+    void secondEqualFeignRequestToAStepWithoutAKeyFails() {
+        Feign.Builder builder = Feign.builder().requestInterceptor(service.getBean(feign.RequestInterceptor.class));
+        service.getBeanProvider(Capability.class).orderedStream().forEach(builder::addCapability);
+        Rooms rooms = builder.target(Rooms.class, url(""));
+
+        assertThatThrownBy(() -> work.saga(() -> {
+                    assertThat(rooms.book()).isEqualTo("booking-ada");
+                    rooms.book();
+                }))
+                .isInstanceOf(FeignException.InternalServerError.class);
+
+        assertThat(steps.compensated()).containsExactly("booking-ada");
+    }
+
+    @Test
+    void retryOfARequestWhoseResponseWasLostReturnsTheStoredResult() throws Exception {
+        AtomicBoolean lose = new AtomicBoolean(true);
+        RestClient rest = service.getBean(RestClient.Builder.class)
+                .requestInterceptor((request, body, execution) -> {
+                    ClientHttpResponse response = execution.execute(request, body);
+                    if (lose.getAndSet(false)) {
+                        response.close();
+                        throw new IOException("lost");
+                    }
+                    return response;
+                })
+                .build();
+        Callable<String> call =
+                () -> rest.post().uri(url("/rooms/ada")).retrieve().body(String.class);
+
+        work.saga(() -> {
+            assertThatThrownBy(call::call).hasMessageContaining("lost");
+            assertThat(call.call()).isEqualTo("booking-ada");
+        });
+
+        assertThat(guests(hotel)).containsExactly("ada");
     }
 
     @Test

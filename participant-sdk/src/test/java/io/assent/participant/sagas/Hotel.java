@@ -8,6 +8,7 @@ import io.assent.participant.saga.Compensate;
 import io.assent.participant.saga.Saga;
 import io.assent.participant.saga.SagaStep;
 import io.assent.participant.server.DatabaseServer;
+import jakarta.servlet.http.HttpServletRequest;
 import java.io.IOException;
 import java.util.List;
 import java.util.Queue;
@@ -37,6 +38,7 @@ import org.springframework.transaction.annotation.Transactional;
 import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RestController;
+import org.springframework.web.client.RestClient;
 
 /** A service with the databases "hotel" and "spa". Its steps insert into the table {@code booking}. */
 @EnableAutoConfiguration
@@ -111,6 +113,16 @@ class Hotel {
             compensated.add(booking + (TENANT.get() == null ? "" : " of " + TENANT.get()));
         }
 
+        @SagaStep("group")
+        public void group(List<String> guests) {
+            hotel.update("INSERT INTO booking VALUES (?)", guests.removeFirst());
+        }
+
+        @Compensate("group")
+        public void releaseGroup(List<String> guests) {
+            hotel.update("DELETE FROM booking WHERE guest = ?", guests.getFirst());
+        }
+
         @SagaStep("sauna")
         @Transactional("spaManager")
         public void sauna(Stay stay) throws Exception {
@@ -149,6 +161,12 @@ class Hotel {
         public ResponseEntity<Void> respond(int status, Script work) throws Exception {
             work.run();
             return ResponseEntity.status(status).build();
+        }
+
+        @Saga
+        public Object respondWith(Object response, Script work) throws Exception {
+            work.run();
+            return response;
         }
 
         @Transactional
@@ -207,14 +225,22 @@ class Hotel {
     static class Routes {
 
         private final Steps steps;
+        private final RestClient http;
 
-        Routes(Steps steps) {
+        Routes(Steps steps, RestClient.Builder http) {
             this.steps = steps;
+            this.http = http.build();
         }
 
         @PostMapping("/rooms/{guest}")
         String room(@PathVariable("guest") String guest) throws Exception {
             return steps.room(new Stay(guest));
+        }
+
+        @PostMapping("/relay/{guest}")
+        String relay(@PathVariable("guest") String guest, HttpServletRequest request) {
+            String url = "http://127.0.0.1:" + request.getLocalPort() + "/rooms/" + guest;
+            return String.valueOf(http.post().uri(url).retrieve().body(String.class));
         }
     }
 

@@ -1,7 +1,11 @@
 package io.assent.participant.sagas;
 
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import io.assent.participant.server.DatabaseServer;
 import io.assent.protocol.SystemTest;
+import org.junit.jupiter.api.Test;
+import org.springframework.transaction.UnexpectedRollbackException;
 
 /** Runs the {@link StepContract} on PostgreSQL. */
 @SystemTest
@@ -10,5 +14,15 @@ class PostgresStepTest extends StepContract {
     @Override
     String newDatabase() {
         return DatabaseServer.postgres().newDatabase();
+    }
+
+    @Test
+    void stepThatCatchesAFailedStatementThrows() {
+        steps.next(() ->
+                assertThatThrownBy(() -> steps.spa().execute("SELECT 1 / 0")).hasMessageContaining("zero"));
+
+        assertThatThrownBy(() -> work.saga(() -> steps.sauna(ADA)))
+                .isInstanceOf(UnexpectedRollbackException.class)
+                .hasMessageContaining("Let the exception propagate");
     }
 }

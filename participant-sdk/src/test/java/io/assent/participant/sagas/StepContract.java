@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.transaction.UnexpectedRollbackException;
 
 /**
  * Tests that steps and compensations take effect exactly once, on each database engine. The {@link Hotel} runs with a
@@ -217,6 +218,17 @@ abstract class StepContract {
         assertThat(coordinator.call(saga, "compensate")).isEqualTo("200");
 
         assertThat(guests(hotel)).isEmpty();
+    }
+
+    @Test
+    void stepWhoseTransactionWasRolledBackByTheDatabaseThrows() {
+        steps.next(() -> steps.spa().execute("ROLLBACK"));
+
+        assertThatThrownBy(() -> work.saga(() -> steps.sauna(ADA)))
+                .isInstanceOf(UnexpectedRollbackException.class)
+                .hasMessageContaining("Let the exception propagate");
+
+        assertThat(guests(steps.spa())).isEmpty();
     }
 
     @Test

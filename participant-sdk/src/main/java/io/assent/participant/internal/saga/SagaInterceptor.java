@@ -16,8 +16,6 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.boot.convert.DurationStyle;
-import org.springframework.http.ProblemDetail;
-import org.springframework.http.ResponseEntity;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.StringValueResolver;
@@ -68,6 +66,7 @@ public final class SagaInterceptor implements MethodInterceptor {
                     + " transaction, which could roll back after the saga has closed. Remove @Transactional and"
                     + " @DistributedTransactional from its callers, and make their changes a step.");
         }
+        boolean failedBefore = ErrorResponses.hasErrorStatus();
         String saga = sagas.get().start(method.name(), method.timeout());
         Object result;
         SagaContext.Scope bound = SagaContext.of(saga).bind();
@@ -78,19 +77,13 @@ public final class SagaInterceptor implements MethodInterceptor {
             cancel(saga, method.name(), failure);
             throw failure;
         }
-        if (isErrorResponse(result)) {
+        // A controller that tells its client of a failure must not keep the steps. MicroProfile LRA has the same rule.
+        if (ErrorResponses.isError(result) || (!failedBefore && ErrorResponses.hasErrorStatus())) {
             sagas.get().cancel(saga);
         } else {
             sagas.get().close(saga);
         }
         return result;
-    }
-
-    /** A controller that tells its client of a failure must not keep the steps. MicroProfile LRA has the same rule. */
-    private static boolean isErrorResponse(@Nullable Object result) {
-        return result instanceof ProblemDetail
-                || (result instanceof ResponseEntity<?> response
-                        && response.getStatusCode().isError());
     }
 
     private void cancel(String saga, String name, Throwable failure) {

@@ -1,5 +1,6 @@
 package io.assent.participant.internal.saga;
 
+import io.assent.participant.action.PermanentActionException;
 import io.assent.participant.internal.action.CallerContext;
 import io.assent.participant.internal.action.JsonCodec;
 import io.assent.participant.internal.advice.SpringTransactions;
@@ -56,7 +57,7 @@ public final class StepCallbacks {
     /**
      * Calls the step's compensation, and deletes its record in the same transaction.
      *
-     * @throws io.assent.participant.action.PermanentActionException if the compensation has failed permanently. Any other exception needs a retry
+     * @throws PermanentActionException if the compensation has failed permanently. Any other exception needs a retry
      */
     public void compensate(Target target) {
         StepRecord step = find(target).orElse(null);
@@ -120,10 +121,30 @@ public final class StepCallbacks {
         }
         PENDING.remove();
         try {
-            return transaction.run(
-                    invocation, () -> pending.table().claim(pending.step().id()) ? invocation.proceed() : null);
+            return transaction.run(invocation, () -> {
+                if (pending.table().claim(pending.step().id())) {
+                    proceedInSchema(invocation, pending.table(), pending.step());
+                }
+                return null;
+            });
         } finally {
             PENDING.set(pending); // Retry advice calls the method again.
         }
+    }
+
+    /** Calls the compensation, and rolls it back unless it had its step's schema or selected that schema itself. */
+    private static void proceedInSchema(MethodInvocation invocation, StepTable table, StepRecord step)
+            throws Throwable {
+        String schema = table.currentSchema();
+        invocation.proceed();
+        if (!schema.equals(step.schema()) && !table.currentSchema().equals(step.schema())) {
+            throw new PermanentActionException("The step \"" + step.step() + "\" ran in " + describe(step.schema())
+                    + ", but its compensation ran in " + describe(schema) + " and was rolled back. Undo and settle this"
+                    + " step manually, and declare an ActionContext bean that carries the tenant of later steps.");
+        }
+    }
+
+    private static String describe(String schema) {
+        return schema.isEmpty() ? "the default schema" : "the schema \"" + schema + "\"";
     }
 }

@@ -2,6 +2,7 @@ package io.assent.participant.internal.saga;
 
 import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.action.CallerContext;
+import io.assent.participant.internal.action.JsonCodec;
 import io.assent.participant.internal.advice.AnnotationPointcuts;
 import io.assent.participant.internal.advice.IdempotencyKeyExpression;
 import io.assent.participant.internal.advice.MethodCache;
@@ -26,6 +27,7 @@ import org.slf4j.LoggerFactory;
 import org.springframework.aop.ProxyMethodInvocation;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.UnexpectedRollbackException;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
@@ -180,7 +182,7 @@ public final class StepRunner {
             StepTable table = tableInTransaction(call.step);
             WriteConfinement confinement = WriteConfinement.begin(dataSource -> rejectWrite(call.step, dataSource));
             try (confinement) {
-                if (!table.insert(call.row)) {
+                if (!table.insert(call.row.inSchema(table.currentSchema()))) {
                     throw new Repeated(table);
                 }
                 call.ran = true;
@@ -189,13 +191,25 @@ public final class StepRunner {
                 }
                 coordinators.join(call.saga, call.step.name(), table.linkOf(call.row));
                 Object result = invocation.proceed();
-                String stored = call.step.result().write(result);
-                if (!stored.equals(StepRecord.NO_RESULT)) {
-                    table.setResult(call.row.id(), stored);
+                requireUnchanged(call, invocation.getArguments()[0]);
+                if (!table.setResult(call.row.id(), call.step.result().write(result))) {
+                    throw new UnexpectedRollbackException("The step \"" + call.step.name() + "\" returned normally,"
+                            + " but the database has rolled back its transaction, for example after a failed statement."
+                            + " Let the exception propagate.");
                 }
                 return result;
             }
         });
+    }
+
+    /** The compensation receives the argument as it was before the step, and a repeated call would not change it. */
+    private static void requireUnchanged(Call call, @Nullable Object argument) {
+        JsonCodec codec = call.step.argument();
+        if (!codec.isSame(CallerContext.argumentOf(call.row.argument()), codec.write(argument))) {
+            throw new IllegalStateException("The step \"" + call.step.name() + "\" changed its argument, and its"
+                    + " compensation would not see the change. Work on a copy, and return values such as a generated"
+                    + " ID as the result.");
+        }
     }
 
     private StepTable tableInTransaction(Step step) {
@@ -229,7 +243,9 @@ public final class StepRunner {
                 .orElseThrow(() -> new SagaEndedException("The saga of the step \"" + step.name() + "\" has ended."));
         boolean same = step.argument()
                 .isSame(CallerContext.argumentOf(stored.argument()), CallerContext.argumentOf(call.row.argument()));
-        if (!same || unkeyedStepsOf(call.saga).contains(step.name())) {
+        boolean secondCall = unkeyedStepsOf(call.saga).contains(step.name())
+                || (step.key() == null && SentRequests.of(call.saga).isSecondCall());
+        if (!same || secondCall) {
             throw new IllegalStateException("The step \"" + step.name() + "\" has already run in this saga"
                     + (same ? "" : ", with a different argument") + ". To run it several times, give @SagaStep a key"
                     + " that differs for each call.");

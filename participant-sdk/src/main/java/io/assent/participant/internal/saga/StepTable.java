@@ -8,6 +8,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Supplier;
 import org.springframework.dao.CannotAcquireLockException;
@@ -31,6 +32,9 @@ public final class StepTable {
     /** How long a callback waits for a running step before it asks the coordinator to retry. */
     private static final Duration LOCK_TIMEOUT = Duration.ofSeconds(2);
 
+    /** PostgreSQL's SQL state for a statement that follows a failed one in its transaction. */
+    private static final String IN_FAILED_TRANSACTION = "25P02";
+
     private final String participant;
     private final Supplier<String> endpoint;
     private final SqlAccess database;
@@ -48,8 +52,8 @@ public final class StepTable {
         this.endpoint = endpoint;
         this.database = database;
         this.table = database.tablePrefix() + "assent_saga_step";
-        this.insert = "INSERT INTO " + table + " (step_id, saga_id, step_name, argument_json, result_json, created_at)"
-                + " VALUES (?, ?, ?, ?, ?, CAST(? AS DECIMAL(19)))";
+        this.insert = "INSERT INTO " + table + " (step_id, saga_id, step_name, schema_name, argument_json,"
+                + " result_json, created_at) VALUES (?, ?, ?, ?, ?, ?, CAST(? AS DECIMAL(19)))";
         this.delete = "DELETE FROM " + table + " WHERE step_id = ?";
     }
 
@@ -81,9 +85,33 @@ public final class StepTable {
         }
     }
 
-    /** Stores the result in the thread's transaction. */
-    void setResult(String id, String result) {
-        update("UPDATE " + table + " SET result_json = ? WHERE step_id = ?", result, id);
+    /** Stores the result in the thread's transaction. Returns false if the database has rolled that back. */
+    boolean setResult(String id, String result) {
+        try {
+            return Sql.execute(connection(), "UPDATE " + table + " SET result_json = ? WHERE step_id = ?", result, id)
+                    > 0;
+        } catch (SQLException e) {
+            if (IN_FAILED_TRANSACTION.equals(e.getSQLState())) {
+                return false;
+            }
+            throw translate(e);
+        }
+    }
+
+    /**
+     * Returns the schema, or on MySQL the database, that the thread's transaction has selected. The table's own schema
+     * is the empty string, so that records stay valid in a database that is restored under another name.
+     */
+    String currentSchema() {
+        try {
+            Connection connection = connection();
+            String schema = connection.getSchema();
+            String name = Objects.toString(schema == null ? connection.getCatalog() : schema, "");
+            String quote = connection.getMetaData().getIdentifierQuoteString().strip();
+            return database.tablePrefix().equals(quote + name + quote + ".") ? "" : name;
+        } catch (SQLException e) {
+            throw translate(e);
+        }
     }
 
     /** Deletes the row in the thread's transaction, and returns whether it existed. */
@@ -93,9 +121,10 @@ public final class StepTable {
 
     /** Returns the committed row. */
     Optional<StepRecord> find(String id) {
-        String query = "SELECT saga_id, step_name, argument_json, result_json FROM " + table + " WHERE step_id = ?";
-        Sql.RowReader<StepRecord> reader =
-                row -> new StepRecord(id, row.getString(1), row.getString(2), row.getString(3), row.getString(4));
+        String query = "SELECT saga_id, step_name, schema_name, argument_json, result_json FROM " + table
+                + " WHERE step_id = ?";
+        Sql.RowReader<StepRecord> reader = row -> new StepRecord(
+                id, row.getString(1), row.getString(2), row.getString(3), row.getString(4), row.getString(5));
         try {
             return database.transactions().read(connection -> Sql.rows(connection, 1, reader, query, id)).stream()
                     .findFirst();
@@ -116,7 +145,8 @@ public final class StepTable {
     private boolean isTaken(String id) {
         try {
             return database.transactions().run(connection -> {
-                database.dialect().insert(connection, LOCK_TIMEOUT, insert, values(new StepRecord(id, "", "", "", "")));
+                database.dialect()
+                        .insert(connection, LOCK_TIMEOUT, insert, values(new StepRecord(id, "", "", "", "", "")));
                 connection.rollback();
                 return false;
             });
@@ -157,7 +187,7 @@ public final class StepTable {
 
     private static String[] values(StepRecord step) {
         String now = Long.toString(Instant.now().toEpochMilli());
-        return new String[] {step.id(), step.saga(), step.step(), step.argument(), step.result(), now};
+        return new String[] {step.id(), step.saga(), step.step(), step.schema(), step.argument(), step.result(), now};
     }
 
     private static DataAccessException translate(SQLException failure) {

@@ -1,6 +1,7 @@
 package io.assent.participant.internal.saga.http;
 
 import io.assent.participant.internal.http.ProblemResponse;
+import io.assent.participant.internal.saga.SentRequests;
 import io.assent.participant.saga.SagaContext;
 import io.assent.protocol.api.ProblemType;
 import jakarta.servlet.Filter;
@@ -33,6 +34,9 @@ public final class SagaFilter implements Filter {
             String detail = "The header " + SagaContext.HEADER + " is invalid. " + e.getMessage();
             new ProblemResponse(ProblemType.INVALID_REQUEST, detail, null).write(http, (HttpServletResponse) response);
             return;
+        }
+        if (http.getHeader(SentRequests.HEADER) != null) {
+            SentRequests.of(saga).markSecondCall();
         }
         SagaContext.Scope bound = saga.bind();
         try (bound) {

@@ -1,5 +1,6 @@
 package io.assent.participant.internal.saga.http;
 
+import io.assent.participant.internal.saga.SentRequests;
 import io.assent.participant.saga.SagaContext;
 import java.io.IOException;
 import org.springframework.core.Ordered;
@@ -23,9 +24,23 @@ public final class SagaHeaderInterceptor implements ClientHttpRequestInterceptor
     public ClientHttpResponse intercept(HttpRequest request, byte[] body, ClientHttpRequestExecution execution)
             throws IOException {
         SagaContext saga = SagaContext.current();
-        if (saga != null) {
-            request.getHeaders().set(SagaContext.HEADER, saga.url());
+        if (saga == null) {
+            return execution.execute(request, body);
         }
-        return execution.execute(request, body);
+        request.getHeaders().set(SagaContext.HEADER, saga.url());
+        try (SentRequests.Attempt attempt = SentRequests.of(saga)
+                .start(request.getMethod().name(), request.getURI().toString(), body)) {
+            if (attempt.isSecondCall()) {
+                request.getHeaders().set(SentRequests.HEADER, "?1");
+            }
+            ClientHttpResponse response = execution.execute(request, body);
+            try {
+                attempt.onResponse(response.getStatusCode().value());
+            } catch (IOException e) {
+                response.close();
+                throw e;
+            }
+            return response;
+        }
     }
 }

@@ -1,0 +1,61 @@
+package io.assent.participant.internal.saga;
+
+import jakarta.servlet.http.HttpServletResponse;
+import org.jspecify.annotations.Nullable;
+import org.springframework.http.HttpStatusCode;
+import org.springframework.http.ProblemDetail;
+import org.springframework.http.ResponseEntity;
+import org.springframework.util.ClassUtils;
+import org.springframework.web.ErrorResponse;
+import org.springframework.web.context.request.RequestContextHolder;
+import org.springframework.web.context.request.ServletRequestAttributes;
+import org.springframework.web.servlet.ModelAndView;
+
+/** Recognizes the ways in which a controller responds with status 4xx or 5xx without throwing. */
+final class ErrorResponses {
+
+    private static final boolean MVC = isPresent("org.springframework.web.servlet.ModelAndView")
+            && isPresent("jakarta.servlet.http.HttpServletResponse");
+
+    private ErrorResponses() {}
+
+    private static boolean isPresent(String type) {
+        return ClassUtils.isPresent(type, ErrorResponses.class.getClassLoader());
+    }
+
+    /** Returns whether a method's result stands for an error response. */
+    static boolean isError(@Nullable Object result) {
+        return result instanceof ProblemDetail
+                || (result instanceof ResponseEntity<?> entity
+                        && entity.getStatusCode().isError())
+                || (result instanceof ErrorResponse error
+                        && error.getStatusCode().isError())
+                || (MVC && Mvc.isErrorView(result));
+    }
+
+    /** Returns whether the servlet response of this thread has an error status. */
+    static boolean hasErrorStatus() {
+        return MVC && Mvc.hasErrorStatus();
+    }
+
+    /** Loaded only if Spring MVC is present. */
+    private static final class Mvc {
+
+        static boolean isErrorView(@Nullable Object result) {
+            HttpStatusCode status = result instanceof ModelAndView view ? view.getStatus() : null;
+            return status != null && status.isError();
+        }
+
+        static boolean hasErrorStatus() {
+            HttpServletResponse response =
+                    RequestContextHolder.getRequestAttributes() instanceof ServletRequestAttributes request
+                            ? request.getResponse()
+                            : null;
+            try {
+                return response != null && response.getStatus() >= 400;
+            } catch (IllegalStateException e) {
+                return false; // The request has ended, and had passed its attributes to this thread.
+            }
+        }
+    }
+}
