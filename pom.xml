@@ -116,7 +116,9 @@
         <test.jvm>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xms384m -XX:MetaspaceSize=256m</test.jvm>
         <!-- Saves page faults, which are expensive in virtual machines. The option exists only on Linux. -->
         <test.hugePages>-XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages</test.hugePages>
-        <test.argLine>-Xmx1500m ${test.jvm} ${test.hugePages} --enable-native-access=ALL-UNNAMED ${test.agent}</test.argLine>
+        <!-- Loading classes dominates many tests. The servers that tests start as processes still verify theirs. -->
+        <test.classes>-XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</test.classes>
+        <test.argLine>-Xmx1500m ${test.jvm} ${test.classes} ${test.hugePages} --enable-native-access=ALL-UNNAMED ${test.agent}</test.argLine>
         <test.forks>1</test.forks>
         <test.timeoutSeconds>1800</test.timeoutSeconds>
 

@@ -16,6 +16,8 @@
     <properties>
         <!-- The simulation and the exhaustive searches compute for long enough to benefit from the optimising compiler. -->
         <test.jvm>-XX:+UseParallelGC</test.jvm>
+        <!-- Most other modules wait for this one. -->
+        <test.forks>2</test.forks>
     </properties>
 
     <dependencies>

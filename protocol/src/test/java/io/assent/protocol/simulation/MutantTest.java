@@ -3,6 +3,7 @@ package io.assent.protocol.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.assent.protocol.Rotating;
 import io.assent.protocol.SystemTest;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -14,6 +15,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * violations in that many seeds. {@code -Dassent.sim.mutant=M7.} selects mutants by a regular expression.
  */
 @SystemTest
+@Rotating(turn = 4)
 class MutantTest {
 
     private static final int BATCH_SIZE = 50;

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.assent.launcher.Jvm;
 import io.assent.launcher.Server;
 import io.assent.protocol.FullTierTest;
+import io.assent.protocol.Rotating;
 import io.assent.protocol.SystemTest;
 import io.assent.protocol.state.ClusterVersion;
-import io.assent.system.Rotating;
 import io.assent.system.TestJars;
 import io.assent.system.Timeouts;
 import java.io.IOException;
@@ -28,7 +28,7 @@ import org.springframework.util.FileSystemUtils;
  * upgrades again and raises the cluster version.
  */
 @SystemTest
-@Rotating
+@Rotating(turn = 4)
 class RollingUpgradeIT {
 
     private static final String INSTALLED_BY_CURRENT = "Installed the leader's snapshot";

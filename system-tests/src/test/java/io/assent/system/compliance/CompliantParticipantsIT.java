@@ -11,6 +11,7 @@ import io.assent.launcher.BankDatabase;
 import io.assent.launcher.ClientLibrary;
 import io.assent.launcher.Command;
 import io.assent.launcher.Jvm;
+import io.assent.protocol.Rotating;
 import io.assent.protocol.Sampled;
 import io.assent.protocol.SystemTest;
 import io.assent.system.ExtractedJar;
@@ -34,6 +35,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tests that the SDK, both clients and the manual's example pass every scenario of the compliance kit. */
 @SystemTest
+@Rotating(turn = 3)
 class CompliantParticipantsIT {
 
     private static final Path KIT = Path.of("..", "compliance-kit", "target", "assent-compliance.jar");

@@ -8,9 +8,9 @@ import io.assent.launcher.Jvm;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Ports;
 import io.assent.launcher.Server;
+import io.assent.protocol.Rotating;
 import io.assent.protocol.SystemTest;
 import io.assent.system.PlainHttp;
-import io.assent.system.Rotating;
 import io.assent.system.ServerGroup;
 import io.assent.system.TestJars;
 import io.assent.system.Timeouts;
@@ -34,7 +34,7 @@ import tools.jackson.databind.json.JsonMapper;
  * endpoint.
  */
 @SystemTest
-@Rotating
+@Rotating(turn = 4)
 class OperatorToolIT {
 
     private static final String SECRET = "0123456789abcdef0123456789abcdef";

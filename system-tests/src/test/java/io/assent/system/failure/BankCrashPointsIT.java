@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.assent.demo.cluster.LocalCluster;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Server;
+import io.assent.protocol.Rotating;
 import io.assent.protocol.Sampled;
 import io.assent.protocol.SystemTest;
-import io.assent.system.Rotating;
 import io.assent.system.Sample;
 import io.assent.system.TestDatabases;
 import io.assent.system.TestJars;
@@ -33,8 +33,8 @@ import org.junit.jupiter.params.provider.MethodSource;
  * locked.
  */
 @SystemTest
+@Rotating(turn = 2)
 @Sampled
-@Rotating
 class BankCrashPointsIT {
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.assent.demo.cluster.LocalCluster;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Server;
+import io.assent.protocol.Rotating;
 import io.assent.protocol.Sampled;
 import io.assent.protocol.SystemTest;
-import io.assent.system.Rotating;
 import io.assent.system.Sample;
 import io.assent.system.Timeouts;
 import java.nio.file.Path;
@@ -24,8 +24,8 @@ import org.junit.jupiter.api.io.TempDir;
  * row may stay locked.
  */
 @SystemTest
+@Rotating(turn = 3)
 @Sampled
-@Rotating
 class CoordinatorCrashPointsIT {
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)

@@ -9,6 +9,7 @@ import io.assent.demo.cluster.ScriptedTransfers;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Server;
 import io.assent.participant.TransactionAbortedException;
+import io.assent.protocol.Rotating;
 import io.assent.protocol.SystemTest;
 import io.assent.system.PlainHttp;
 import io.assent.system.Timeouts;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
  * guarantee, so the class does not take turns in CI as other long tests do.
  */
 @SystemTest
+@Rotating(turn = 4)
 class FailoverIT {
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)

@@ -9,9 +9,9 @@ import io.assent.demo.cluster.LocalCluster;
 import io.assent.demo.cluster.ScriptedTransfers;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Server;
+import io.assent.protocol.Rotating;
 import io.assent.protocol.Sampled;
 import io.assent.protocol.SystemTest;
-import io.assent.system.Rotating;
 import io.assent.system.Sample;
 import io.assent.system.TestJars;
 import io.assent.system.Timeouts;
@@ -33,8 +33,8 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("U5")
 @SystemTest
+@Rotating(turn = 4)
 @Sampled
-@Rotating
 class NetworkPartitionIT {
 
     /** The number of lookups that must leave an in-doubt branch unresolved. */

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.assent.demo.cluster.LocalCluster;
 import io.assent.launcher.Server;
 import io.assent.protocol.FullTierTest;
+import io.assent.protocol.Rotating;
 import io.assent.protocol.Sampled;
 import io.assent.protocol.SystemTest;
 import io.assent.protocol.api.LayoutView;
-import io.assent.system.Rotating;
 import io.assent.system.Sample;
 import io.assent.system.TestJars;
 import java.io.IOException;
@@ -32,8 +32,8 @@ import org.junit.jupiter.api.io.TempDir;
  * coordinators are killed after the durable steps of each change.
  */
 @SystemTest
+@Rotating(turn = 1)
 @Sampled
-@Rotating
 class ScalingIT {
 
     /** Not a crash point in the process: the test kills the node that logs a committed change of the voters. */

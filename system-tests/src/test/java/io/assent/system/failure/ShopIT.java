@@ -9,6 +9,7 @@ import io.assent.demo.cluster.Databases;
 import io.assent.demo.cluster.PaymentProvider;
 import io.assent.demo.cluster.ShopClient;
 import io.assent.protocol.Protocol;
+import io.assent.protocol.Rotating;
 import io.assent.protocol.SystemTest;
 import io.assent.system.ExtractedJar;
 import io.assent.system.TestJars;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
  * crashes.
  */
 @SystemTest
+@Rotating(turn = 1)
 class ShopIT {
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)

@@ -2,6 +2,7 @@ package io.assent.system.report;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.assent.protocol.Rotation;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,6 +41,14 @@ class TestReportTest {
         assertThat(report.problems(List.of())).containsExactly("SKIPPED: a.OneTest#needsRoot: not root");
         assertThat(report.problems(List.of("a.OneTest#needsRoot"))).isEmpty();
         assertThat(report.totals()).isEqualTo("1 passed, 0 failed, 1 skipped");
+    }
+
+    @Test
+    void aTestOfAnotherTurnIsNotAProblem() throws IOException {
+        String skipped = "<testcase name='waits'><skipped message='" + Rotation.OUT_OF_TURN + "'/></testcase>";
+        report("", "a.OneTest", 1, PASSING + skipped);
+
+        assertThat(new TestReport(root).problems(List.of())).isEmpty();
     }
 
     @Test

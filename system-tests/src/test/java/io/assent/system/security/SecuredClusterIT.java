@@ -12,12 +12,12 @@ import io.assent.participant.internal.http.ClientSecurity;
 import io.assent.participant.internal.http.coordinator.RestCoordinatorClient;
 import io.assent.protocol.Member;
 import io.assent.protocol.Protocol;
+import io.assent.protocol.Rotating;
 import io.assent.protocol.SystemTest;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.BeginRequest;
 import io.assent.protocol.api.Headers;
 import io.assent.protocol.api.LookupRequest;
-import io.assent.system.Rotating;
 import io.assent.system.Timeouts;
 import io.assent.transport.BearerToken;
 import io.assent.transport.RotatingSecret;
@@ -59,7 +59,7 @@ import tools.jackson.databind.json.JsonMapper;
  * while its certificates and secrets are replaced. {@link SecuredCluster} describes the setup.
  */
 @SystemTest
-@Rotating
+@Rotating(turn = 2)
 class SecuredClusterIT {
 
     private static final List<String> ACCOUNTS = List.of("ann", "bob");
