@@ -1,11 +1,15 @@
 package io.assent.participant.autoconfigure;
 
 import feign.RequestInterceptor;
+import io.assent.participant.internal.saga.StepCatalog;
 import io.assent.participant.internal.saga.http.SagaExchangeFilter;
 import io.assent.participant.internal.saga.http.SagaFilter;
 import io.assent.participant.internal.saga.http.SagaHeaderInterceptor;
+import io.assent.participant.internal.saga.http.SagaHeaderOwnership;
 import io.assent.participant.internal.saga.http.SecondCallCapability;
 import io.assent.participant.saga.SagaContext;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
@@ -24,13 +28,19 @@ import org.springframework.web.reactive.function.client.WebClient;
 @ConditionalOnSdkMode(SdkMode.ACTIVE)
 public final class SagaPropagationAutoConfiguration {
 
+    @Bean
+    SagaHeaderOwnership assentSagaHeaderOwnership(
+            ObjectProvider<StepCatalog> catalog, ConfigurableListableBeanFactory beans) {
+        return () -> catalog.getObject().anyUser().isPresent() || beans.getDependentBeans("assentSagas").length > 0;
+    }
+
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
     static final class Requests {
 
         @Bean
-        FilterRegistrationBean<SagaFilter> assentSagaFilter() {
-            FilterRegistrationBean<SagaFilter> registration = new FilterRegistrationBean<>(new SagaFilter());
+        FilterRegistrationBean<SagaFilter> assentSagaFilter(SagaHeaderOwnership ownership) {
+            FilterRegistrationBean<SagaFilter> registration = new FilterRegistrationBean<>(new SagaFilter(ownership));
             registration.setName("assentSagaFilter");
             registration.setOrder(InitiatorAutoConfiguration.FILTER_ORDER - 1);
             return registration;
@@ -43,14 +53,14 @@ public final class SagaPropagationAutoConfiguration {
 
         @Bean
         @Order(SagaHeaderInterceptor.ORDER)
-        RestClientCustomizer assentSagaRestClients() {
-            return builder -> builder.requestInterceptor(new SagaHeaderInterceptor());
+        RestClientCustomizer assentSagaRestClients(SagaHeaderOwnership ownership) {
+            return builder -> builder.requestInterceptor(new SagaHeaderInterceptor(ownership));
         }
 
         @Bean
         @Order(SagaHeaderInterceptor.ORDER)
-        RestTemplateCustomizer assentSagaRestTemplates() {
-            return template -> template.getInterceptors().add(new SagaHeaderInterceptor());
+        RestTemplateCustomizer assentSagaRestTemplates(SagaHeaderOwnership ownership) {
+            return template -> template.getInterceptors().add(new SagaHeaderInterceptor(ownership));
         }
     }
 
@@ -60,8 +70,8 @@ public final class SagaPropagationAutoConfiguration {
 
         @Bean
         @Lazy(false)
-        SagaExchangeFilter assentSagaWebClientFilter() {
-            return new SagaExchangeFilter();
+        SagaExchangeFilter assentSagaWebClientFilter(SagaHeaderOwnership ownership) {
+            return new SagaExchangeFilter(ownership);
         }
 
         @Bean
@@ -81,10 +91,10 @@ public final class SagaPropagationAutoConfiguration {
         }
 
         @Bean
-        RequestInterceptor assentSagaFeignInterceptor() {
+        RequestInterceptor assentSagaFeignInterceptor(SagaHeaderOwnership ownership) {
             return request -> {
                 SagaContext saga = SagaContext.current();
-                if (saga != null) {
+                if (saga != null && ownership.setsHeader(request.headers().containsKey(SagaContext.HEADER))) {
                     request.removeHeader(SagaContext.HEADER).header(SagaContext.HEADER, saga.url());
                 }
             };

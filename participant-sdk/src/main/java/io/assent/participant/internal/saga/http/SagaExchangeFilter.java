@@ -19,9 +19,11 @@ import reactor.util.context.Context;
 public final class SagaExchangeFilter implements ExchangeFilterFunction, AutoCloseable {
 
     private final String hook = "assent-saga-" + UUID.randomUUID();
+    private final SagaHeaderOwnership ownership;
 
     /** Creates the filter and installs the hook. */
-    public SagaExchangeFilter() {
+    public SagaExchangeFilter(SagaHeaderOwnership ownership) {
+        this.ownership = ownership;
         Hooks.onLastOperator(hook, SagaExchangeFilter::withCurrentSaga);
     }
 
@@ -43,7 +45,7 @@ public final class SagaExchangeFilter implements ExchangeFilterFunction, AutoClo
         return Mono.deferContextual(reactor -> {
             SagaContext saga = reactor.getOrDefault(SagaContext.class, SagaContext.current());
             return next.exchange(
-                    saga == null
+                    saga == null || !ownership.setsHeader(request.headers().getFirst(SagaContext.HEADER) != null)
                             ? request
                             : ClientRequest.from(request)
                                     .headers(headers -> headers.set(SagaContext.HEADER, saga.url()))

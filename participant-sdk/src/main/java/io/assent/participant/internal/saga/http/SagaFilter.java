@@ -17,6 +17,13 @@ import java.util.Collections;
 /** Binds the saga of an incoming request to the thread that handles it. */
 public final class SagaFilter implements Filter {
 
+    private final SagaHeaderOwnership ownership;
+
+    /** Creates the filter. */
+    public SagaFilter(SagaHeaderOwnership ownership) {
+        this.ownership = ownership;
+    }
+
     @Override
     public void doFilter(ServletRequest request, ServletResponse response, FilterChain chain)
             throws IOException, ServletException {
@@ -31,6 +38,10 @@ public final class SagaFilter implements Filter {
             saga = SagaContext.of(
                     Collections.list(http.getHeaders(SagaContext.HEADER)).getLast());
         } catch (IllegalArgumentException e) {
+            if (!ownership.usesSagas()) {
+                chain.doFilter(request, response);
+                return;
+            }
             String detail = "The header " + SagaContext.HEADER + " is invalid. " + e.getMessage();
             new ProblemResponse(ProblemType.INVALID_REQUEST, detail, null).write(http, (HttpServletResponse) response);
             return;

@@ -15,6 +15,13 @@ public final class SagaHeaderInterceptor implements ClientHttpRequestInterceptor
     /** Before the interceptor for transactions, which must be the last. */
     public static final int ORDER = Ordered.LOWEST_PRECEDENCE - 1;
 
+    private final SagaHeaderOwnership ownership;
+
+    /** Creates the interceptor. */
+    public SagaHeaderInterceptor(SagaHeaderOwnership ownership) {
+        this.ownership = ownership;
+    }
+
     @Override
     public int getOrder() {
         return ORDER;
@@ -24,7 +31,7 @@ public final class SagaHeaderInterceptor implements ClientHttpRequestInterceptor
     public ClientHttpResponse intercept(HttpRequest request, byte[] body, ClientHttpRequestExecution execution)
             throws IOException {
         SagaContext saga = SagaContext.current();
-        if (saga == null) {
+        if (saga == null || !ownership.setsHeader(request.getHeaders().getFirst(SagaContext.HEADER) != null)) {
             return execution.execute(request, body);
         }
         request.getHeaders().set(SagaContext.HEADER, saga.url());
