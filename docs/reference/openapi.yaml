@@ -4382,6 +4382,10 @@ components:
           format: int32
           description: "the number of a step; required to settle, optional to retry,\
             \ and otherwise not allowed"
+        result:
+          type: string
+          description: "COMPENSATED or COMPLETED, whichever the operator has done;\
+            \ only to settle, and required for a step of a nested saga"
         by:
           type: string
           description: "the operator's name; optional for a retry, and for callers\

@@ -44,13 +44,18 @@ const INTERVENTIONS = {
   settle: { title: "Settle this step", subject: "settlement", describe: describeSettlement },
 };
 
-function describeSettlement({ saga, nested }, step) {
+function settledResult({ saga, nested }, step) {
+  const { state } = nested.find(({ number }) => number === step.nested) ?? saga;
+  return state.includes("CANCEL") ? "COMPENSATED" : "COMPLETED";
+}
+
+function describeSettlement(view, step) {
   const hasFailed = step.state.startsWith("FAILED");
   if (!hasFailed && (step.callback === "FORGET" || step.callback === "AFTER")) {
     return ["The step has finished. The coordinator stops trying to notify its participant."];
   }
-  const { state } = nested.find(({ number }) => number === step.nested) ?? saga;
-  const [result, work] = state.includes("CANCEL") ? ["COMPENSATED", "undo"] : ["COMPLETED", "complete"];
+  const result = settledResult(view, step);
+  const work = result === "COMPENSATED" ? "undo" : "complete";
   return [
     `The step will be recorded as ${result}. Settling changes no data, so ${work} the step's work yourself first.`,
     !hasFailed &&
@@ -65,7 +70,8 @@ export function openInterventionDialog(dialog, view, name, stepNumber) {
   const form = renderForm(intervention, view, step, name !== "retry");
   form.addEventListener("submit", event => {
     event.preventDefault();
-    const body = { ...Object.fromEntries(new FormData(form)), step: step?.number };
+    const result = name === "settle" ? settledResult(view, step) : undefined;
+    const body = { ...Object.fromEntries(new FormData(form)), step: step?.number, result };
     void submitChange(dialog, intervention.subject, `sagas/${view.saga.id}/${name}`, body, response =>
       response.confirmBefore
         ? renderPendingConfirmation("The step is not settled yet.", `settle step ${step.number}`, response)

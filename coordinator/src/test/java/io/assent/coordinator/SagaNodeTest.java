@@ -284,6 +284,25 @@ class SagaNodeTest {
     }
 
     @Test
+    void completionIsNotSettledAsACompensationAfterTheParentWasCancelled() {
+        shop.respond("/room/complete", 409, "");
+        shop.respond("/room/compensate", 500, "");
+        String saga = startWith("");
+        String nested = lra.nest(saga);
+        lra.join(nested, shop.links("room", "compensate", "complete")).expect(200);
+        lra.put(nested, "close").expect(200);
+        lra.awaitView(saga, "/steps/0/state", "FAILED_TO_COMPLETE");
+        act(saga, "cancel", "{" + BY + "}").expect(200);
+
+        act(saga, "settle", "{'step':1," + BY + "}").expect(ProblemType.INVALID_REQUEST);
+        act(saga, "settle", "{'step':1,'result':'done'," + BY + "}").expect(ProblemType.INVALID_REQUEST);
+        act(saga, "settle", "{'step':1,'result':'completed'," + BY + "}").expect(ProblemType.SAGA_CONFLICT);
+        act(saga, "settle", "{'step':1,'result':'compensated'," + BY + "}").expect(200);
+
+        lra.awaitFinished(saga, "Cancelled");
+    }
+
+    @Test
     void failedStepDoesNotStopEarlierOnesAndSucceedsAtAnOperatorsRetry() {
         double failedBefore = gauge("failed");
         shop.respond("/car/compensate", 409, "");

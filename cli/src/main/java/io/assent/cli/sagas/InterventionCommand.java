@@ -38,10 +38,12 @@ public abstract class InterventionCommand implements Callable<Integer> {
     }
 
     final int send(String action, @Nullable Integer step, @Nullable String reason) {
+        return send(action, new SagaActionRequest(step, null, by, reason));
+    }
+
+    final int send(String action, SagaActionRequest body) {
         Printer printer = options.printer();
-        Response response = options.client()
-                .send(Request.change(
-                        "POST", "/v1/sagas/" + id + "/" + action, new SagaActionRequest(step, by, reason)));
+        Response response = options.client().send(Request.change("POST", "/v1/sagas/" + id + "/" + action, body));
         if (response.status() == AWAITS_CONFIRMATION) {
             ConfirmationView pending = response.as(ConfirmationView.class);
             printer.result(
@@ -109,6 +111,13 @@ public abstract class InterventionCommand implements Callable<Integer> {
         @Option(names = "--step", paramLabel = "N", required = true, description = "The number of the step.")
         int step;
 
+        @Option(
+                names = "--result",
+                paramLabel = "RESULT",
+                description = "What you have done: compensated or completed. Required for a step of a nested saga.")
+        @Nullable
+        String result;
+
         @Option(names = "--reason", required = true, description = REASON)
         String reason = "";
 
@@ -118,7 +127,7 @@ public abstract class InterventionCommand implements Callable<Integer> {
 
         @Override
         public Integer call() {
-            return send("settle", step, reason);
+            return send("settle", new SagaActionRequest(step, result, by, reason));
         }
     }
 

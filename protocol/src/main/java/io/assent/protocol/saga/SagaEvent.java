@@ -60,6 +60,10 @@ public sealed interface SagaEvent {
     /** An operator has a failed participant called again. */
     record Retry(int participant) implements SagaEvent {}
 
-    /** An operator states that the data of a failed or unresponsive participant reflects the outcome. */
-    record Settle(int participant, OperatorAction action) implements SagaEvent {}
+    /**
+     * An operator states that the data of a failed or unresponsive participant reflects the outcome.
+     *
+     * @param compensated whether the operator has undone the participant's work, as opposed to completing it
+     */
+    record Settle(int participant, boolean compensated, OperatorAction action) implements SagaEvent {}
 }

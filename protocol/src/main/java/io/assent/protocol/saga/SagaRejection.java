@@ -16,6 +16,8 @@ public enum SagaRejection {
     NOTHING_TO_RESOLVE,
     /** The failed participant is told to forget the saga, so it would report success to another request. */
     FORGOTTEN,
+    /** The operator has completed a participant whose scope is cancelled, or the reverse. */
+    OTHER_OUTCOME,
     /** See {@link SagaLimits#PARTICIPANTS}. */
     TOO_MANY_PARTICIPANTS,
     /** See {@link SagaLimits#NESTED}. */

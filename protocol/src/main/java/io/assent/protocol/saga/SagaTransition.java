@@ -296,15 +296,19 @@ public final class SagaTransition {
         Progress progress = participant.progress();
         boolean failed = progress.result().isFailure();
         Progress.Settlement earlier = progress.settlement();
-        if (earlier != null && earlier.action().isRepeatedBy(settle.action())) {
-            return null;
-        }
-        if (!failed && !isDue(participant)) {
+        boolean repeated = earlier != null && earlier.action().isRepeatedBy(settle.action());
+        if (!repeated && !failed && !isDue(participant)) {
             return SagaRejection.NOTHING_TO_RESOLVE;
         }
+        // The parent of a closed scope may have been cancelled while the operator was completing the work (S11).
+        if (settle.compensated() != saga.scope(participant.scope()).isCancelled()) {
+            return SagaRejection.OTHER_OUTCOME;
+        }
+        if (repeated) {
+            return null;
+        }
         // A completion that failed before its scope was cancelled is settled as compensated, like any other step.
-        Progress.Result result =
-                saga.scope(participant.scope()).isCancelled() ? Progress.Result.COMPENSATED : Progress.Result.COMPLETED;
+        Progress.Result result = settle.compensated() ? Progress.Result.COMPENSATED : Progress.Result.COMPLETED;
         saga = saga.with(participant.with(
                 progress.with(result).withSettlement(new Progress.Settlement(settle.action(), !failed))));
         return null;

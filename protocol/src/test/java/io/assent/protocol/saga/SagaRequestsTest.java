@@ -134,7 +134,7 @@ class SagaRequestsTest {
         assertThat(first().data()).isEmpty();
         assertThat(first().links().urls()).containsExactly(Map.entry(Relation.COMPENSATE, "http://p/room"));
         assertThat(on(new SagaEvent.Relink(1, links("room"))).rejection()).isEqualTo(SagaRejection.WRONG_STATE);
-        assertThat(on(new SagaEvent.Settle(1, ACTION)).rejection()).isEqualTo(SagaRejection.NOTHING_TO_RESOLVE);
+        assertThat(on(new SagaEvent.Settle(1, true, ACTION)).rejection()).isEqualTo(SagaRejection.NOTHING_TO_RESOLVE);
     }
 
     @Test
@@ -167,9 +167,9 @@ class SagaRequestsTest {
         join(links("room", Relation.FORGET), "");
         cancel();
         respond(CallbackResult.FAILED, null);
-        on(new SagaEvent.Settle(1, ACTION));
+        on(new SagaEvent.Settle(1, true, ACTION));
 
-        assertThat(on(new SagaEvent.Settle(1, ACTION)).isChanged()).isFalse();
+        assertThat(on(new SagaEvent.Settle(1, true, ACTION)).isChanged()).isFalse();
         assertThat(Callbacks.due(saga)).containsExactly(new Callback(1, Relation.FORGET, null));
     }
 

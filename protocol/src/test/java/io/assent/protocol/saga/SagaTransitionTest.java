@@ -180,7 +180,8 @@ class SagaTransitionTest {
         assertThat(saga().status(0)).isEqualTo(SagaStatus.FAILED_TO_CANCEL);
 
         assertThat(on(new SagaEvent.Retry(second)).rejection()).isEqualTo(SagaRejection.FORGOTTEN);
-        assertThat(on(new SagaEvent.Settle(second, ACTION)).rejection()).isNull();
+        assertThat(on(new SagaEvent.Settle(second, false, ACTION)).rejection()).isEqualTo(SagaRejection.OTHER_OUTCOME);
+        assertThat(on(new SagaEvent.Settle(second, true, ACTION)).rejection()).isNull();
         assertThat(saga().status(0)).isEqualTo(SagaStatus.CANCELLED);
     }
 

@@ -24,6 +24,7 @@ import io.assent.transport.RemoteText;
 import jakarta.servlet.http.HttpServletRequest;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BiFunction;
@@ -43,6 +44,7 @@ import org.springframework.web.bind.annotation.RestController;
 final class SagaController {
 
     private static final String PATH = "/v1/sagas";
+    private static final String COMPENSATED = "COMPENSATED";
     private static final Logger AUDIT = LoggerFactory.getLogger("assent.audit");
 
     /** How long an action waits for the callbacks that it has caused, so that its response can show their results. */
@@ -52,7 +54,7 @@ final class SagaController {
     private final Confirmations confirmations;
 
     /** An operator's validated request. */
-    private record Order(String action, @Nullable Integer step, String by, String reason, Caller caller) {
+    private record Order(String action, @Nullable Integer step, @Nullable String result, String by, String reason, Caller caller) {
 
         OperatorAction at(long now) {
             return new OperatorAction(by, reason, now);
@@ -117,19 +119,28 @@ final class SagaController {
         Order order = read("settle", body, request);
         int step = Objects.requireNonNull(order.step());
         return atLeader(id, request, (leader, saga) -> {
-            // Both operators must mean the same callback, which changes if a closed nested saga is cancelled.
-            boolean cancelled = saga.participant(step)
-                    .filter(known -> saga.scope(known.scope()).isCancelled())
-                    .isPresent();
+            boolean cancelled = isCompensated(saga, step, order.result());
             String subject = "saga=" + saga.id() + " step=" + step + " cancelled=" + cancelled;
             Optional<ConfirmationView> pending = confirmations.findOrRecordPending("Settlement", subject, order.by());
             if (pending.isPresent()) {
                 return ResponseEntity.accepted().body(pending.get());
             }
-            Saga settled = execute(leader, saga.id(), order, new SagaEvent.Settle(step, order.at(leader.now())));
+            Saga settled = execute(leader, saga.id(), order, new SagaEvent.Settle(step, cancelled, order.at(leader.now())));
             confirmations.remove(subject);
             return respond(leader, settled);
         });
+    }
+
+    /** Only the operator knows what was done to a nested step, whose outcome changes if its parent is cancelled. */
+    private static boolean isCompensated(Saga saga, int step, @Nullable String result) {
+        if (result != null) {
+            return result.equals(COMPENSATED);
+        }
+        if (saga.participant(step).filter(known -> known.scope() != Scope.ROOT).isPresent()) {
+            throw RefusedRequestException.ofField(
+                    "result", "is required for a step of a nested saga, and must be COMPENSATED or COMPLETED");
+        }
+        return saga.root().isCancelled();
     }
 
     @PostMapping(PATH + "/{id}/retry")
@@ -205,7 +216,7 @@ final class SagaController {
     }
 
     private static Order read(String action, @Nullable SagaActionRequest body, HttpServletRequest request) {
-        SagaActionRequest given = body == null ? new SagaActionRequest(null, null, null) : body;
+        SagaActionRequest given = body == null ? new SagaActionRequest(null, null, null, null) : body;
         Caller caller = Caller.of(request);
         String name = caller.name();
         String stated = Objects.requireNonNullElse(given.by(), "");
@@ -226,8 +237,14 @@ final class SagaController {
             errors.require(!reason.isBlank(), "reason", "is missing");
             errors.require(ofStep == (given.step() != null), "step", ofStep ? "is missing" : "must be omitted");
         }
+        String result = given.result() == null ? null : given.result().toUpperCase(Locale.ROOT);
+        if (result != null) {
+            boolean known = result.equals(COMPENSATED) || result.equals("COMPLETED");
+            errors.require(action.equals("settle"), "result", "must be omitted");
+            errors.require(known, "result", "must be COMPENSATED or COMPLETED");
+        }
         errors.throwIfAny();
-        return new Order(action, given.step(), recorded, reason, caller);
+        return new Order(action, given.step(), result, recorded, reason, caller);
     }
 
     private static RefusedRequestException notFound(SagaId id) {
@@ -247,6 +264,9 @@ final class SagaController {
             case FORGOTTEN ->
                 "The failed participant is told to forget the saga, so its response to a retry would prove"
                         + " nothing. Correct its data, and then settle the step.";
+            case OTHER_OUTCOME ->
+                "The step needs the opposite result. A completed step must be compensated once an enclosing saga is"
+                        + " cancelled. Read the saga again, and correct the step's data.";
             default -> "The saga is already " + saga.status(Scope.ROOT) + ", and its outcome cannot change.";
         };
         return RefusedRequestException.of(ProblemType.SAGA_CONFLICT, detail);

@@ -93,7 +93,7 @@ final class SagaHistory {
         if (event instanceof SagaEvent.Settle settle) {
             saga.participant(settle.participant())
                     .filter(participant -> isSettledBy(participant, settle))
-                    .ifPresent(participant -> onSettled(saga, participant));
+                    .ifPresent(participant -> onSettled(settle, participant));
         }
         decision = decision == null ? saga.root().end() : decision;
         last = saga;
@@ -104,9 +104,9 @@ final class SagaHistory {
         return settlement != null && settlement.action().equals(settle.action());
     }
 
-    private void onSettled(Saga saga, Participant participant) {
+    private void onSettled(SagaEvent.Settle settle, Participant participant) {
         Step step = simulation.step(participant.links().identity());
-        step.settled.add(saga.scope(participant.scope()).isCancelled() ? Relation.COMPENSATE : Relation.COMPLETE);
+        step.settled.add(settle.compensated() ? Relation.COMPENSATE : Relation.COMPLETE);
         if (Objects.requireNonNull(participant.progress().settlement()).abandoned()) {
             simulation.reach("an unresponsive step was settled");
             step.settled.addAll(List.of(Relation.FORGET, Relation.AFTER));

@@ -43,7 +43,7 @@ final class SagaOperator {
         for (Callback callback : Callbacks.due(saga)) {
             Step step = stepOf(saga.participant(callback.participant()).orElseThrow());
             if (step.gone || simulation.fault()) {
-                send(saga, new SagaEvent.Settle(callback.participant(), action()));
+                settle(saga, saga.participant(callback.participant()).orElseThrow());
             }
         }
     }
@@ -63,7 +63,7 @@ final class SagaOperator {
 
     private void resolveFailure(Saga saga, Participant participant) {
         if (random.chance(0.4)) {
-            send(saga, new SagaEvent.Settle(participant.number(), action()));
+            settle(saga, participant);
             return;
         }
         if (random.chance(0.2)) {
@@ -76,6 +76,11 @@ final class SagaOperator {
             stepOf(participant).repair();
         }
         send(saga, new SagaEvent.Retry(participant.number()));
+    }
+
+    private void settle(Saga saga, Participant participant) {
+        boolean compensated = saga.scope(participant.scope()).isCancelled();
+        send(saga, new SagaEvent.Settle(participant.number(), compensated, action()));
     }
 
     private Step stepOf(Participant participant) {
