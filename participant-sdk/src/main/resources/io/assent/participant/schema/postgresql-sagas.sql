@@ -1,11 +1,10 @@
 -- The saga steps that may still be compensated. A row commits with its step, and is deleted with its compensation or
 -- when its saga has closed. The ID is a hash of the saga, the step's name and its key. The time is in milliseconds since
--- the epoch. The schema is the one in which the step ran, and is empty if that is the schema of this table.
+-- the epoch.
 CREATE TABLE IF NOT EXISTS assent_saga_step (
     step_id VARCHAR(64) NOT NULL,
     saga_id VARCHAR(200) NOT NULL,
     step_name VARCHAR(64) NOT NULL,
-    schema_name VARCHAR(256) NOT NULL,
     argument_json TEXT NOT NULL,
     result_json TEXT NOT NULL,
     created_at BIGINT NOT NULL,

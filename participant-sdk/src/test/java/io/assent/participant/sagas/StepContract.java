@@ -221,6 +221,14 @@ abstract class StepContract {
     }
 
     @Test
+    void recordOfAStepInTheDefaultSchemaDoesNotNameThatSchema() throws Exception {
+        in(startSaga(), () -> steps.room(ADA));
+
+        assertThat(hotel.queryForObject("SELECT argument_json FROM assent_saga_step", String.class))
+                .startsWith("#\n{");
+    }
+
+    @Test
     void stepWhoseTransactionWasRolledBackByTheDatabaseThrows() {
         steps.next(() -> steps.spa().execute("ROLLBACK"));
 

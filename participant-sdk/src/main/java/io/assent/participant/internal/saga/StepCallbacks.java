@@ -135,10 +135,11 @@ public final class StepCallbacks {
     /** Calls the compensation, and rolls it back unless it had its step's schema or selected that schema itself. */
     private static void proceedInSchema(MethodInvocation invocation, StepTable table, StepRecord step)
             throws Throwable {
+        String expected = step.schema();
         String schema = table.currentSchema();
         invocation.proceed();
-        if (!schema.equals(step.schema()) && !table.currentSchema().equals(step.schema())) {
-            throw new PermanentActionException("The step \"" + step.step() + "\" ran in " + describe(step.schema())
+        if (expected != null && !schema.equals(expected) && !table.currentSchema().equals(expected)) {
+            throw new PermanentActionException("The step \"" + step.step() + "\" ran in " + describe(expected)
                     + ", but its compensation ran in " + describe(schema) + " and was rolled back. Undo and settle this"
                     + " step manually, and declare an ActionContext bean that carries the tenant of later steps.");
         }

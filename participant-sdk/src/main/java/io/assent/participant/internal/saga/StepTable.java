@@ -52,8 +52,8 @@ public final class StepTable {
         this.endpoint = endpoint;
         this.database = database;
         this.table = database.tablePrefix() + "assent_saga_step";
-        this.insert = "INSERT INTO " + table + " (step_id, saga_id, step_name, schema_name, argument_json,"
-                + " result_json, created_at) VALUES (?, ?, ?, ?, ?, ?, CAST(? AS DECIMAL(19)))";
+        this.insert = "INSERT INTO " + table + " (step_id, saga_id, step_name, argument_json, result_json,"
+                + " created_at) VALUES (?, ?, ?, ?, ?, CAST(? AS DECIMAL(19)))";
         this.delete = "DELETE FROM " + table + " WHERE step_id = ?";
     }
 
@@ -108,7 +108,7 @@ public final class StepTable {
             String schema = connection.getSchema();
             String name = Objects.toString(schema == null ? connection.getCatalog() : schema, "");
             String quote = connection.getMetaData().getIdentifierQuoteString().strip();
-            return database.tablePrefix().equals(quote + name + quote + ".") ? "" : name;
+            return List.of(name + ".", quote + name + quote + ".").contains(database.tablePrefix()) ? "" : name;
         } catch (SQLException e) {
             throw translate(e);
         }
@@ -121,10 +121,9 @@ public final class StepTable {
 
     /** Returns the committed row. */
     Optional<StepRecord> find(String id) {
-        String query = "SELECT saga_id, step_name, schema_name, argument_json, result_json FROM " + table
-                + " WHERE step_id = ?";
-        Sql.RowReader<StepRecord> reader = row -> new StepRecord(
-                id, row.getString(1), row.getString(2), row.getString(3), row.getString(4), row.getString(5));
+        String query = "SELECT saga_id, step_name, argument_json, result_json FROM " + table + " WHERE step_id = ?";
+        Sql.RowReader<StepRecord> reader = 
+                row -> StepRecord.read(id, row.getString(1), row.getString(2), row.getString(3), row.getString(4));
         try {
             return database.transactions().read(connection -> Sql.rows(connection, 1, reader, query, id)).stream()
                     .findFirst();
@@ -146,7 +145,7 @@ public final class StepTable {
         try {
             return database.transactions().run(connection -> {
                 database.dialect()
-                        .insert(connection, LOCK_TIMEOUT, insert, values(new StepRecord(id, "", "", "", "", "")));
+                        .insert(connection, LOCK_TIMEOUT, insert, values(new StepRecord(id, "", "", null, "", "")));
                 connection.rollback();
                 return false;
             });
@@ -187,7 +186,7 @@ public final class StepTable {
 
     private static String[] values(StepRecord step) {
         String now = Long.toString(Instant.now().toEpochMilli());
-        return new String[] {step.id(), step.saga(), step.step(), step.schema(), step.argument(), step.result(), now};
+        return new String[] {step.id(), step.saga(), step.step(), step.storedArgument(), step.result(), now};
     }
 
     private static DataAccessException translate(SQLException failure) {
