@@ -6,7 +6,7 @@ import io.assent.participant.internal.saga.http.SagaExchangeFilter;
 import io.assent.participant.internal.saga.http.SagaFilter;
 import io.assent.participant.internal.saga.http.SagaHeaderInterceptor;
 import io.assent.participant.internal.saga.http.SagaHeaderOwnership;
-import io.assent.participant.internal.saga.http.SecondCallCapability;
+import io.assent.participant.internal.saga.http.SentRequestsCapability;
 import io.assent.participant.saga.SagaContext;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -86,8 +86,8 @@ public final class SagaPropagationAutoConfiguration {
     static final class FeignClients {
 
         @Bean
-        SecondCallCapability assentSagaFeignCapability() {
-            return new SecondCallCapability();
+        SentRequestsCapability assentSagaFeignCapability() {
+            return new SentRequestsCapability();
         }
 
         @Bean

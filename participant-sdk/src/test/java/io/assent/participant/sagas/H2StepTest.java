@@ -216,6 +216,66 @@ class H2StepTest extends StepContract {
         assertThat(guests(hotel)).containsExactly("ada");
     }
 
+    private void postAndLoseTheResponse(String path) {
+        service.getBean(RestClient.Builder.class)
+                .requestInterceptor((request, body, execution) -> {
+                    execution.execute(request, body).close();
+                    throw new IOException("lost");
+                })
+                .build()
+                .post()
+                .uri(url(path))
+                .retrieve()
+                .toBodilessEntity();
+    }
+
+    @Test
+    void sagaThatIgnoresARequestWithoutAResponseIsCancelled() {
+        assertThatThrownBy(() -> work.saga(() -> assertThatThrownBy(() -> postAndLoseTheResponse("/rooms/ada?pin=7"))
+                        .hasMessageContaining("lost")))
+                .isInstanceOf(SagaCancelledException.class)
+                .hasMessageContaining("/rooms/ada has no response");
+
+        assertThat(guests(hotel)).isEmpty();
+    }
+
+    @Test
+    void nestedSagaLetsItsParentContinueAfterARequestWithoutAResponse() throws Exception {
+        work.saga(() -> {
+            assertThatThrownBy(() -> work.saga(() -> postAndLoseTheResponse("/rooms/ada")))
+                    .hasMessageContaining("lost");
+            postWithRestClient("/rooms/bob");
+        });
+
+        assertThat(guests(hotel)).containsExactly("bob");
+    }
+
+    @Test
+    void sagaMayContinueAfterARequestThatWasRejectedOrNeverSent() throws Exception {
+        RestClient.RequestHeadersSpec<?> refused =
+                service.getBean(RestClient.Builder.class).build().post().uri("http://127.0.0.1:1/rooms");
+
+        work.saga(() -> {
+            assertThatThrownBy(() -> refused.retrieve().toBodilessEntity()).hasMessageContaining("I/O error");
+            assertThatThrownBy(() -> postWithRestClient("/missing")).hasMessageContaining("404");
+            postWithRestClient("/rooms/bob");
+        });
+
+        assertThat(guests(hotel)).containsExactly("bob");
+    }
+
+    @Test
+    void secondEqualWebClientRequestToAStepWithoutAKeyFails() {
+        WebClient.Builder builder = WebClient.builder().clientConnector(new JdkClientHttpConnector());
+        service.getBeanProvider(WebClientCustomizer.class).forEach(customizer -> customizer.customize(builder));
+        Mono<String> call =
+                builder.build().post().uri(url("/rooms/ada")).retrieve().bodyToMono(String.class);
+
+        assertThatThrownBy(() -> work.saga(() -> call.then(call).block())).hasMessageContaining("500");
+
+        assertThat(steps.compensated()).containsExactly("booking-ada");
+    }
+
     @Test
     void cancellingAClosedSagaThrows() {
         String saga = startSaga().url;

@@ -5,6 +5,7 @@ import io.assent.participant.internal.advice.AnnotationPointcuts;
 import io.assent.participant.internal.advice.MethodCache;
 import io.assent.participant.internal.advice.SpringTransactions;
 import io.assent.participant.saga.Saga;
+import io.assent.participant.saga.SagaCancelledException;
 import io.assent.participant.saga.SagaContext;
 import io.assent.participant.saga.Sagas;
 import java.lang.reflect.Method;
@@ -69,27 +70,54 @@ public final class SagaInterceptor implements MethodInterceptor {
         boolean failedBefore = ErrorResponses.hasErrorStatus();
         String saga = sagas.get().start(method.name(), method.timeout());
         Object result;
-        SagaContext.Scope bound = SagaContext.of(saga).bind();
+        boolean failed;
+        SagaContext context = SagaContext.of(saga);
+        SagaContext.Scope bound = context.bind();
         try (bound) {
             result = invocation.proceed();
             SagaMethods.requireFinished(result, "The saga \"" + method.name() + "\"");
+            // A controller that reports a failure must not keep the steps. MicroProfile LRA has the same rule.
+            failed = ErrorResponses.isError(result) || (!failedBefore && ErrorResponses.hasErrorStatus());
+            if (!failed) {
+                requireKnownSteps(context, method.name());
+            }
         } catch (Throwable failure) {
             cancel(saga, method.name(), failure);
             throw failure;
         }
-        // A controller that tells its client of a failure must not keep the steps. MicroProfile LRA has the same rule.
-        if (ErrorResponses.isError(result) || (!failedBefore && ErrorResponses.hasErrorStatus())) {
-            sagas.get().cancel(saga);
+        if (failed) {
+            cancel(saga, method.name());
         } else {
             sagas.get().close(saga);
         }
         return result;
     }
 
+    private static void requireKnownSteps(SagaContext saga, String name) {
+        SentRequests.of(saga).uncertainWork().ifPresent(cause -> {
+            throw new SagaCancelledException("The saga \"" + name + "\" is cancelled, because " + cause + ". Closing it"
+                    + " could keep a step that the method considers failed. Repeat such a call until it succeeds, or"
+                    + " make it in a nested @Saga method and catch the exception outside that. If the call is not a"
+                    + " step, wrap it in SagaContext.suspend().");
+        });
+    }
+
+    private void cancel(String saga, String name) {
+        try {
+            sagas.get().cancel(saga);
+        } catch (RuntimeException e) {
+            SagaContext parent = SagaContext.current();
+            if (parent != null) {
+                SentRequests.of(parent).onUncancelled(name);
+            }
+            throw e;
+        }
+    }
+
     private void cancel(String saga, String name, Throwable failure) {
         boolean interrupted = Thread.interrupted();
         try {
-            sagas.get().cancel(saga);
+            cancel(saga, name);
         } catch (RuntimeException e) {
             LOG.warn("Failed to cancel a saga. If it is still active, its timeout will cancel it: name={}", name, e);
             failure.addSuppressed(e);

@@ -1,5 +1,6 @@
 package io.assent.participant.internal.saga.http;
 
+import io.assent.participant.internal.saga.SentRequests;
 import io.assent.participant.saga.SagaContext;
 import java.util.UUID;
 import org.reactivestreams.Publisher;
@@ -44,13 +45,35 @@ public final class SagaExchangeFilter implements ExchangeFilterFunction, AutoClo
     public Mono<ClientResponse> filter(ClientRequest request, ExchangeFunction next) {
         return Mono.deferContextual(reactor -> {
             SagaContext saga = reactor.getOrDefault(SagaContext.class, SagaContext.current());
-            return next.exchange(
-                    saga == null || !ownership.setsHeader(request.headers().getFirst(SagaContext.HEADER) != null)
-                            ? request
-                            : ClientRequest.from(request)
-                                    .headers(headers -> headers.set(SagaContext.HEADER, saga.url()))
-                                    .build());
+            return saga == null || !ownership.setsHeader(request.headers().getFirst(SagaContext.HEADER) != null)
+                    ? next.exchange(request)
+                    : exchange(saga, request, next);
         });
+    }
+
+    /** The body is a stream, so the requests with one method and URL count as equal. */
+    private static Mono<ClientResponse> exchange(SagaContext saga, ClientRequest request, ExchangeFunction next) {
+        SentRequests.Attempt attempt =
+                SentRequests.of(saga).start(request.method().name(), request.url().toString(), null);
+        ClientRequest marked = ClientRequest.from(request)
+                .headers(headers -> {
+                    headers.set(SagaContext.HEADER, saga.url());
+                    if (attempt.isSecondCall()) {
+                        headers.set(SentRequests.HEADER, "?1");
+                    }
+                })
+                .build();
+        // These run before the signal goes downstream, where it may start a retry.
+        return next.exchange(marked)
+                .doOnNext(response -> {
+                    attempt.onResponse(response.statusCode().value());
+                    attempt.close();
+                })
+                .doOnError(failure -> {
+                    attempt.onFailure(failure);
+                    attempt.close();
+                })
+                .doOnCancel(attempt::close);
     }
 
     /** Removes the hook. */

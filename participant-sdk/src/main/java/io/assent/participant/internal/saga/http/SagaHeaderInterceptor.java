@@ -40,14 +40,18 @@ public final class SagaHeaderInterceptor implements ClientHttpRequestInterceptor
             if (attempt.isSecondCall()) {
                 request.getHeaders().set(SentRequests.HEADER, "?1");
             }
-            ClientHttpResponse response = execution.execute(request, body);
+            ClientHttpResponse response = null;
             try {
+                response = execution.execute(request, body);
                 attempt.onResponse(response.getStatusCode().value());
-            } catch (IOException e) {
-                response.close();
+                return response;
+            } catch (IOException | RuntimeException e) {
+                attempt.onFailure(e);
+                if (response != null) {
+                    response.close();
+                }
                 throw e;
             }
-            return response;
         }
     }
 }

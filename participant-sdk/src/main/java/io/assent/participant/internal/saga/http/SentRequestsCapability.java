@@ -6,13 +6,14 @@ import feign.Request;
 import feign.Response;
 import io.assent.participant.internal.saga.SentRequests;
 import io.assent.participant.saga.SagaContext;
+import java.io.IOException;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Adds the header of {@link SentRequests} to the calls of an OpenFeign client. */
-public final class SecondCallCapability implements Capability {
+/** Records the calls of an OpenFeign client in {@link SentRequests}. */
+public final class SentRequestsCapability implements Capability {
 
     @Override
     public Client enrich(Client client) {
@@ -23,9 +24,14 @@ public final class SecondCallCapability implements Capability {
             }
             try (SentRequests.Attempt attempt =
                     SentRequests.of(saga).start(request.httpMethod().name(), request.url(), request.body())) {
-                Response response = client.execute(attempt.isSecondCall() ? mark(request) : request, options);
-                attempt.onResponse(response.status());
-                return response;
+                try {
+                    Response response = client.execute(attempt.isSecondCall() ? mark(request) : request, options);
+                    attempt.onResponse(response.status());
+                    return response;
+                } catch (IOException | RuntimeException e) {
+                    attempt.onFailure(e);
+                    throw e;
+                }
             }
         };
     }
