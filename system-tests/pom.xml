@@ -34,10 +34,58 @@
                     <runOrder>reversealphabetical</runOrder>
                 </configuration>
             </plugin>
+            <plugin>
+                <groupId>com.diffplug.spotless</groupId>
+                <artifactId>spotless-maven-plugin</artifactId>
+                <configuration>
+                    <java>
+                        <!-- The separate project in lra has no static checks of its own. -->
+                        <includes>
+                            <include>src/*/java/**/*.java</include>
+                            <include>lra/*/src/*/java/**/*.java</include>
+                        </includes>
+                    </java>
+                </configuration>
+            </plugin>
         </plugins>
     </build>
 
     <profiles>
+        <profile>
+            <!-- Extends the parent's Checkstyle run to the separate project in lra. -->
+            <id>lint</id>
+            <activation>
+                <property>
+                    <name>lint</name>
+                </property>
+            </activation>
+            <build>
+                <plugins>
+                    <plugin>
+                        <groupId>org.apache.maven.plugins</groupId>
+                        <artifactId>maven-checkstyle-plugin</artifactId>
+                        <executions>
+                            <execution>
+                                <id>sizes-of-main-code</id>
+                                <configuration>
+                                    <sourceDirectories combine.children="append">
+                                        <sourceDirectory>${project.basedir}/lra/tck/src/main/java</sourceDirectory>
+                                    </sourceDirectories>
+                                </configuration>
+                            </execution>
+                            <execution>
+                                <id>sizes-of-tests</id>
+                                <configuration>
+                                    <sourceDirectories combine.children="append">
+                                        <sourceDirectory>${project.basedir}/lra/camel/src/test/java</sourceDirectory>
+                                    </sourceDirectories>
+                                </configuration>
+                            </execution>
+                        </executions>
+                    </plugin>
+                </plugins>
+            </build>
+        </profile>
         <profile>
             <!-- A build with -Dmaven.test.skip, such as that of ./demo, downloads none of this. -->
             <id>tests</id>

@@ -33,7 +33,7 @@ import org.springframework.http.MediaType;
  * Routes requests round-robin to the instances of a service that passed their latest readiness check. It never retries
  * a request.
  */
-final class LoadBalancer implements AutoCloseable {
+public final class LoadBalancer implements AutoCloseable {
 
     private static final Duration CHECK_INTERVAL = Duration.ofMillis(100);
     private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(40);
@@ -56,7 +56,7 @@ final class LoadBalancer implements AutoCloseable {
     private volatile List<Server> ready = List.of();
 
     /** Starts a load balancer that listens at the URL. */
-    LoadBalancer(URI url) throws IOException {
+    public LoadBalancer(URI url) throws IOException {
         server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), url.getPort()), 0);
         server.createContext("/", this::forward);
         server.setExecutor(threads);
@@ -66,12 +66,12 @@ final class LoadBalancer implements AutoCloseable {
     }
 
     /** Adds an instance, which receives requests whenever it is ready. */
-    void add(Server instance) {
+    public void add(Server instance) {
         instances.add(instance);
     }
 
     /** Returns whether the instance currently receives requests. */
-    boolean routesTo(Server instance) {
+    public boolean routesTo(Server instance) {
         return ready.contains(instance);
     }
 
