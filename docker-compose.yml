@@ -49,6 +49,10 @@ x-nodes: &nodes
   ASSENT_DELIVERY_ALLOWED_HOSTS: bank-a,bank-b,wallet-resolver
   # Replicates without TLS, because the Raft port is not published. Elsewhere, set assent.raft.ssl-bundle.
   ASSENT_RAFT_OPEN: "true"
+  # Sagas are off unless these come from the shell. See docs/operating/sagas.md.
+  ASSENT_LRA_URL:
+  ASSENT_LRA_ALLOWED_URLS:
+  ASSENT_LRA_ANONYMOUS:
   SERVER_ADDRESS: 0.0.0.0
 
 x-participant: &participant

@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.assent.protocol.SystemTest;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -80,6 +83,25 @@ class HelmValuesTest {
                         "--spring.ssl.bundle.pem.nodes.reload-on-update=false")
                 .extracting(argument -> argument.replaceFirst("=.*", ""))
                 .doesNotHaveDuplicates();
+    }
+
+    @Test
+    void theManualsSagaSettingsNameTheChartsServiceAndBecomeArguments() throws IOException {
+        String page = Files.readString(Path.of("..", "docs", "operating", "sagas.md"));
+        int start = page.indexOf("settings:\n");
+        // The page calls the release "assent".
+        String settings = page.substring(start, page.indexOf("```", start)).replace("//assent.", "//tx.");
+
+        RenderedChart chart = RenderedChart.withValuesFile(SHARED_SECRET + settings);
+
+        JsonNode service = chart.ofKind("Service").getFirst();
+        String address = service.at("/metadata/name").asString() + ".shop.svc.cluster.local:"
+                + service.at("/spec/ports/0/port").asInt();
+        assertThat(chart.arguments())
+                .filteredOn(argument -> argument.startsWith("--assent.lra."))
+                .containsExactlyInAnyOrder(
+                        "--assent.lra.url=http://" + address + "/lra-coordinator",
+                        "--assent.lra.allowed-urls[0]=http://*.shop.svc.cluster.local:8080");
     }
 
     @Test
