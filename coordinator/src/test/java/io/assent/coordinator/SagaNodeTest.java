@@ -152,6 +152,38 @@ class SagaNodeTest {
     }
 
     @Test
+    void routeAndTimeLimitMayBeAppendedToTheQueryOfANestedSaga() {
+        String saga = lra.start("");
+        String cancelled = lra.nest(saga).substring(api.url().length());
+        String overdue = lra.nest(saga).substring(api.url().length());
+        api.put(cancelled, shop.links("room", "compensate")).expect(200);
+        api.put(cancelled, shop.links("gone", "compensate")).expect(200);
+        api.put(overdue + "?TimeLimit=3600000", shop.links("car", "compensate", "complete"))
+                .expect(200);
+
+        api.put(cancelled + "/remove", shop.links("gone", "compensate")).expect(200);
+        api.put(cancelled + "/cancel", "").expect(200);
+        TIME.advance(Duration.ofHours(1));
+        lra.put(saga, "close").expect(200);
+
+        lra.awaitFinished(saga, "Closed");
+        assertThat(shop.lines()).containsExactlyInAnyOrder("PUT /room/compensate", "PUT /car/compensate");
+    }
+
+    @Test
+    void linkMayHaveSeveralRelationsAndAParticipantLinkAQuery() {
+        String saga = lra.start("");
+        lra.join(saga, "<" + shop.url("/room") + ">; rel=\"compensate complete\"")
+                .expect(200);
+        lra.join(saga, "<" + shop.url("/car?order=1") + ">; rel=participant").expect(200);
+
+        lra.put(saga, "close").expect(200);
+
+        lra.awaitFinished(saga, "Closed");
+        assertThat(shop.lines()).containsExactlyInAnyOrder("PUT /room", "PUT /car/complete");
+    }
+
+    @Test
     void timeLimitCancelsASagaUnlessItWasRenewed() {
         String saga = startWith("TimeLimit=3600000", "room");
         String renewed = startWith("TimeLimit=3600000", "car");
@@ -197,10 +229,11 @@ class SagaNodeTest {
         assertThat(shop.lines()).containsExactly("PUT /room/compensate", "GET /progress", "DELETE /room/forget");
     }
 
-    @Test
-    void statusThatDoesNotKnowTheSagaDoesNotReplaceAnUnacceptedCompensation() {
+    @ParameterizedTest
+    @ValueSource(ints = {404, 410})
+    void statusThatDoesNotKnowTheSagaDoesNotReplaceAnUnacceptedCompensation(int status) {
         shop.respond("/room/compensate", 503, "");
-        shop.respond("/room/status", 410, "");
+        shop.respond("/room/status", status, "");
         String saga = lra.start("");
         lra.join(saga, shop.links("room", "compensate", "status")).expect(200);
         lra.put(saga, "cancel").expect(200);
@@ -374,6 +407,7 @@ class SagaNodeTest {
         assertInvalid(api.post(Lra.BASE + "/start?TimeLimit=-1", ""), "TimeLimit");
         assertInvalid(api.post(Lra.BASE + "/start?ClientID=" + "x".repeat(257), ""), "ClientID");
         assertInvalid(lra.join(saga, shop.links("room", "complete")), "Link");
+        assertInvalid(lra.join(saga, valid + "," + shop.links("car", "compensate")), "Link.compensate");
         assertInvalid(lra.join(saga, shop.links("a|b", "compensate")), "Link.compensate");
         assertInvalid(lra.join(saga, shop.links("x".repeat(2_048), "compensate")), "Link.compensate");
         assertInvalid(

@@ -117,7 +117,7 @@ final class CallbackClient implements AutoCloseable {
         // In a nested saga, the request that it accepted may have been the completion before this compensation.
         boolean nested = participant.scope() != Scope.ROOT;
         boolean proven = accepted && !(nested && callback.relation() == Relation.COMPENSATE);
-        return status == 410 && !proven
+        return (status == 404 || status == 410) && !proven
                 ? CallbackResult.NOT_RECEIVED
                 : CallbackResult.ofStatus(callback.relation(), nested, status, body);
     }
@@ -154,7 +154,11 @@ final class CallbackClient implements AutoCloseable {
         try {
             return reader.apply(exchange.get(timeout.toNanos(), TimeUnit.NANOSECONDS));
         } catch (TimeoutException e) {
-            return unknown(true, link, "did not send a complete response within " + timeout.toMillis() / 1000.0 + " s");
+            return unknown(
+                    true,
+                    link,
+                    "did not send a complete response within " + timeout.toMillis() / 1000.0
+                            + " s; if it needs longer, let it return 202 or raise assent.delivery.request-timeout");
         } catch (ExecutionException e) {
             tls.logIfHandshakeFailed(request.uri(), e);
             if (e.getCause() instanceof ConnectException || e.getCause() instanceof HttpConnectTimeoutException) {
@@ -182,6 +186,9 @@ final class CallbackClient implements AutoCloseable {
 
     /** Returns the detail of a problem, or else the body, as the end of a sentence. */
     private static String detailOf(String body) {
+        if (CallbackResult.isWebPage(body)) {
+            return " with an HTML page, which is no confirmation; check for a proxy or a login: " + body;
+        }
         try {
             return body.isEmpty()
                     ? ""

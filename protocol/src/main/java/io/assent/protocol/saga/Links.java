@@ -63,6 +63,18 @@ public record Links(SortedMap<Relation, String> urls) {
         return new Links(next);
     }
 
+    /** Returns these links, together with those of the given ones whose relation is missing. */
+    Links plus(Links others) {
+        SortedMap<Relation, String> next = new TreeMap<>(others.urls);
+        next.putAll(urls);
+        return new Links(next);
+    }
+
+    /** Returns whether these links include all the given ones, with the same URLs. */
+    boolean includes(Links others) {
+        return urls.entrySet().containsAll(others.urls.entrySet());
+    }
+
     /** Returns only what an operator sees of a finished participant. */
     Links shrink() {
         return of(Map.of(identifyingRelation(), withoutQuery(identity())));

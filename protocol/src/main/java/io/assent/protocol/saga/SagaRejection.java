@@ -12,6 +12,8 @@ public enum SagaRejection {
     UNKNOWN_PARTICIPANT,
     /** Another participant of the scope has the same identity. */
     DUPLICATE_PARTICIPANT,
+    /** The participant has already joined with another URL for one of the relations. */
+    OTHER_LINK,
     /** The participant has neither failed nor a callback that is due. */
     NOTHING_TO_RESOLVE,
     /** The failed participant is told to forget the saga, so it would report success to another request. */

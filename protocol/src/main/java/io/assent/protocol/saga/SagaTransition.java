@@ -103,8 +103,12 @@ public final class SagaTransition {
             return SagaRejection.WRONG_STATE;
         }
         if (known != null) {
+            Links links = scope.isActive() ? known.links().plus(join.links()) : known.links();
+            if (!links.includes(join.links())) {
+                return scope.isActive() ? SagaRejection.OTHER_LINK : SagaRejection.WRONG_STATE;
+            }
             number = known.number();
-            saga = saga.with(known.with(known.links(), join.data().isEmpty() ? known.data() : join.data()));
+            saga = saga.with(known.with(links, join.data().isEmpty() ? known.data() : join.data()));
         } else if (saga.participants().size() >= SagaLimits.PARTICIPANTS) {
             return SagaRejection.TOO_MANY_PARTICIPANTS;
         } else {

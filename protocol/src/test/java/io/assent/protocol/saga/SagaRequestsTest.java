@@ -56,12 +56,36 @@ class SagaRequestsTest {
     @Test
     @Tag("S4")
     void repeatedJoinKeepsTheLinksAndThePositionAndReplacesOnlyNonEmptyData() {
-        join(links("room"), "old");
+        join(links("room", Relation.COMPLETE), "old");
         join(links("flight"), "");
 
-        assertThat(join(links("room", Relation.COMPLETE), "").isChanged()).isFalse();
+        assertThat(join(links("room"), "").isChanged()).isFalse();
         assertThat(join(links("room"), "new").number()).isOne();
         assertThat(saga.participants()).extracting(Participant::data).containsExactly("new", "");
+    }
+
+    @Test
+    @Tag("S4")
+    void repeatedJoinAddsMissingLinksButCannotReplaceOne() {
+        join(links("room", Relation.FORGET), "");
+
+        assertThat(join(links("room", Relation.COMPLETE), "").rejection()).isNull();
+        assertThat(join(links("room").with(Relation.COMPLETE, "http://p/other"), "")
+                        .rejection())
+                .isNotNull();
+        assertThat(first().links()).isEqualTo(links("room", Relation.COMPLETE, Relation.FORGET));
+    }
+
+    @Test
+    @Tag("S4")
+    void repeatedJoinCannotAddALinkToAClosedNestedSaga() {
+        int nested = on(new SagaEvent.Nest(Scope.ROOT, "", Scope.NO_DEADLINE)).number();
+        on(new SagaEvent.Join(nested, links("room"), "", Scope.NO_DEADLINE));
+        on(new SagaEvent.End(nested, false));
+
+        assertThat(on(new SagaEvent.Join(nested, links("room", Relation.COMPLETE), "", Scope.NO_DEADLINE))
+                        .rejection())
+                .isEqualTo(SagaRejection.WRONG_STATE);
     }
 
     @Test

@@ -16,7 +16,9 @@ import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.Collections;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -32,7 +34,7 @@ final class LinkReader {
     /** A URL in angle brackets, and its parameters up to the next comma outside quotes. */
     private static final Pattern LINK = Pattern.compile("<([^<>]*+)>((?:\"[^\"]*+\"|[^,<\"]++)*+)");
 
-    private static final Pattern RELATION = Pattern.compile("(?i);\\s*+rel\\s*+=\\s*+\"?([\\w-]++)");
+    private static final Pattern RELATION = Pattern.compile("(?i);\\s*+rel\\s*+=\\s*+\"?([\\w -]++)");
     private static final Pattern PRINTABLE = Pattern.compile("[ -~]*");
     private static final int MAX_HEADER_LENGTH = 16 * 1024;
     private static final String FIELD = HttpHeaders.LINK;
@@ -88,12 +90,20 @@ final class LinkReader {
                     FIELD, "has " + text.length() + " characters, but the maximum is " + MAX_HEADER_LENGTH);
         }
         Map<Relation, String> urls = new EnumMap<>(Relation.class);
+        Map<String, String> named = new HashMap<>();
         Matcher link = LINK.matcher(text);
         while (link.find()) {
             Matcher relation = RELATION.matcher(link.group(2));
             if (relation.find()) {
                 // Camel does not encode the values of its options.
-                add(urls, relation.group(1), link.group(1).strip().replace(" ", "%20"));
+                String url = link.group(1).strip().replace(" ", "%20");
+                for (String name : relation.group(1).toLowerCase(Locale.ROOT).split(" ", -1)) {
+                    String earlier = named.put(name, url);
+                    if (add(urls, name, url) && earlier != null && !earlier.equals(url)) {
+                        throw RefusedRequestException.ofField(
+                                FIELD + "." + name, "has two URLs; join once for each participant");
+                    }
+                }
             }
         }
         return urls.containsKey(Relation.COMPENSATE) || urls.containsKey(Relation.AFTER)
@@ -101,15 +111,20 @@ final class LinkReader {
                 : Optional.empty();
     }
 
-    private static void add(Map<Relation, String> urls, String relation, String url) {
-        if (relation.equalsIgnoreCase("participant")) {
-            urls.put(Relation.COMPENSATE, url + "/compensate");
-            urls.put(Relation.COMPLETE, url + "/complete");
+    /** Adds the links that a relation stands for, and returns whether it is known. */
+    private static boolean add(Map<Relation, String> urls, String relation, String url) {
+        if (relation.equals("participant")) {
+            String path = Links.withoutQuery(url);
+            String query = url.substring(path.length());
+            urls.put(Relation.COMPENSATE, path + "/compensate" + query);
+            urls.put(Relation.COMPLETE, path + "/complete" + query);
             urls.put(Relation.STATUS, url);
             urls.put(Relation.FORGET, url);
-        } else {
-            InputFormats.parseConstant(relation, Relation.values()).ifPresent(known -> urls.put(known, url));
+            return true;
         }
+        Optional<Relation> known = InputFormats.parseConstant(relation, Relation.values());
+        known.ifPresent(found -> urls.put(found, url));
+        return known.isPresent();
     }
 
     /** Returns links in the syntax of the {@code Link} header. */

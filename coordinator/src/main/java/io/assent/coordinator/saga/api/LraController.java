@@ -24,6 +24,8 @@ import java.net.URI;
 import java.util.Collections;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.ResponseEntity;
@@ -42,6 +44,11 @@ import org.springframework.web.util.UriComponentsBuilder;
 final class LraController {
 
     private static final String TIME_LIMIT = "TimeLimit";
+    private static final String PARENT = "ParentLRA";
+
+    // The URL of a nested saga ends with the parameter ParentLRA, which receives whatever a client appends to it.
+    private static final Pattern APPENDED_ROUTE = Pattern.compile("[0-9a-f]{32}/([a-z]+)(?:\\?|$)");
+    private static final Pattern APPENDED_TIME_LIMIT = Pattern.compile("\\?TimeLimit=([^&]*)");
 
     private final LraProperties properties;
     private final SagaRouting routing;
@@ -72,7 +79,7 @@ final class LraController {
         errors.requireLength(name, SagaLimits.NAME, "ClientID");
         errors.throwIfAny();
         long limit = timeLimitOf(request);
-        String parent = request.getParameter("ParentLRA");
+        String parent = request.getParameter(PARENT);
         if (parent != null && !parent.isEmpty()) {
             return requests.execute(
                     SagaHandle.findIn(parent),
@@ -109,7 +116,23 @@ final class LraController {
     }
 
     @PutMapping("/{id}")
-    ResponseEntity<?> join(@PathVariable String id, HttpServletRequest request) {
+    ResponseEntity<?> put(@PathVariable String id, HttpServletRequest request) {
+        return switch (appended(APPENDED_ROUTE, request)) {
+            case "remove" -> leave(id, request);
+            case "renew" -> renew(id, request);
+            case "close" -> close(id, request);
+            case "cancel" -> cancel(id, request);
+            default -> join(id, request);
+        };
+    }
+
+    /** Returns a part of what the client has appended to the URL of a nested saga, or the empty string. */
+    private static String appended(Pattern part, HttpServletRequest request) {
+        Matcher matcher = part.matcher(Objects.requireNonNullElse(request.getParameter(PARENT), ""));
+        return matcher.find() ? matcher.group(1) : "";
+    }
+
+    private ResponseEntity<?> join(String id, HttpServletRequest request) {
         String header = String.join(",", Collections.list(request.getHeaders(HttpHeaders.LINK)));
         Links joining = links.read(header.isBlank() ? LraRequests.bodyOf(request) : header, Caller.of(request));
         String data = LinkReader.dataOf(request);
@@ -227,8 +250,9 @@ final class LraController {
 
     /** Returns the time limit in milliseconds, or 0 if the request has none. */
     private static long timeLimitOf(HttpServletRequest request) {
-        String text = request.getParameter(TIME_LIMIT);
-        if (text == null || text.isEmpty()) {
+        String text =
+                Objects.requireNonNullElse(request.getParameter(TIME_LIMIT), appended(APPENDED_TIME_LIMIT, request));
+        if (text.isEmpty()) {
             return 0;
         }
         long max = LraProperties.MAX_TIME_LIMIT.toMillis();

@@ -62,6 +62,11 @@ final class LraResponses {
             case UNKNOWN_PARTICIPANT -> text(HttpStatus.NOT_FOUND, "The saga has no such participant.");
             case DUPLICATE_PARTICIPANT ->
                 throw RefusedRequestException.ofField(HttpHeaders.LINK, "names another participant of the saga");
+            case OTHER_LINK ->
+                throw RefusedRequestException.ofField(
+                        HttpHeaders.LINK,
+                        "differs from the links with which this participant has joined; give each step its own"
+                                + " compensate URL, or replace the links at the recovery URL");
             case TOO_MANY_PARTICIPANTS -> throw tooLarge(SagaLimits.PARTICIPANTS + " participants");
             case TOO_MANY_NESTED -> throw tooLarge(SagaLimits.NESTED + " nested sagas");
             case TOO_DEEP -> throw tooLarge(SagaLimits.DEPTH + " levels of nested sagas");
