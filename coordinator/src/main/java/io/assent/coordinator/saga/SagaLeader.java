@@ -57,7 +57,7 @@ public final class SagaLeader {
     SagaLeader(Group group, long term, Context context) {
         this.group = group.number();
         this.context = context;
-        log = new SagaLog(group, term, context.clock(), this::onChanged);
+        log = new SagaLog(group, term, context.clock(), this::onDeadline, this::onChanged);
         dispatcher = new CallbackDispatcher(log, context.client(), context.clock(), context.threads());
         timers = new SagaTimers(log, context.clock(), context.retention(), context.threads());
     }
@@ -135,8 +135,11 @@ public final class SagaLeader {
                 .filter(retry -> retry.callback().equals(callback));
     }
 
+    private void onDeadline(long deadline) {
+        timers.schedule(deadline);
+    }
+
     private void onChanged(@Nullable Saga before, Saga after) {
-        timers.schedule(after.nextDeadline());
         if (before != null) {
             dispatcher.onChanged(before, after);
         }

@@ -23,6 +23,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -42,6 +43,7 @@ final class SagaLog {
     private final long incarnation;
     private final SteadyClock clock;
     private final long retentionOffset;
+    private final LongConsumer onDeadline;
     private final BiConsumer<@Nullable Saga, Saga> onChanged;
     private final Map<SagaId, Turn> turns = new ConcurrentHashMap<>();
     private volatile boolean closed;
@@ -52,14 +54,21 @@ final class SagaLog {
     /**
      * Creates the log.
      *
+     * @param onDeadline receives the next deadline of each change that may have been applied; must not block
      * @param onChanged receives the previous and the applied state of each change, in order; must not block
      */
-    SagaLog(Group group, long term, SteadyClock clock, BiConsumer<@Nullable Saga, Saga> onChanged) {
+    SagaLog(
+            Group group,
+            long term,
+            SteadyClock clock,
+            LongConsumer onDeadline,
+            BiConsumer<@Nullable Saga, Saga> onChanged) {
         this.group = group;
         this.term = term;
         this.incarnation = Objects.requireNonNull(group.state().founded()).incarnation();
         this.clock = clock;
         this.retentionOffset = new SagaRows(group.state().rows()).retentionTime() - clock.millis();
+        this.onDeadline = onDeadline;
         this.onChanged = onChanged;
     }
 
@@ -94,8 +103,7 @@ final class SagaLog {
 
     void create(Saga saga) {
         boolean unused = inTurn(saga.id(), () -> {
-            write(SagaRows.change(null, saga), true);
-            onChanged.accept(null, saga);
+            write(null, saga, SagaRows.change(null, saga));
             return true;
         });
     }
@@ -116,8 +124,7 @@ final class SagaLog {
     private SagaChange apply(Saga saga, SagaEvent event) {
         SagaChange change = SagaTransition.on(saga, event, incarnation, clock.millis());
         if (change.isChanged()) {
-            write(SagaRows.change(saga, change.after(), retentionTime()), false);
-            onChanged.accept(saga, change.after());
+            write(saga, change.after(), SagaRows.change(saga, change.after(), retentionTime()));
         }
         return change;
     }
@@ -146,6 +153,16 @@ final class SagaLog {
                 .map(record -> group.write(record, term, false))
                 .toList()
                 .forEach(this::await);
+    }
+
+    private void write(@Nullable Saga before, Saga after, LogRecord.RowsChanged record) {
+        try {
+            write(record, before == null);
+        } finally {
+            // The record may have been applied despite a failure, and the timers never scan backwards by themselves.
+            onDeadline.accept(after.nextDeadline());
+        }
+        onChanged.accept(before, after);
     }
 
     private void write(LogRecord.RowsChanged record, boolean newWork) {

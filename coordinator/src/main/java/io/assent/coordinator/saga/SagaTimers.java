@@ -48,7 +48,7 @@ final class SagaTimers {
         this.threads = threads;
     }
 
-    /** Notes a deadline that has been applied. Any thread may call this method. */
+    /** Notes a deadline that may have been applied. Any thread may call this method. */
     void schedule(long deadline) {
         earliest.accumulateAndGet(deadline, Math::min);
     }
