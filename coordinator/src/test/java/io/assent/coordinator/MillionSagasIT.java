@@ -3,112 +3,133 @@ package io.assent.coordinator;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.assent.coordinator.leader.Group;
-import io.assent.coordinator.leader.LeaderAnswer;
-import io.assent.coordinator.routing.HostedGroups;
+import io.assent.launcher.ChildProcess;
+import io.assent.launcher.Jvm;
 import io.assent.launcher.Ports;
 import io.assent.protocol.FullTierTest;
-import io.assent.protocol.saga.Links;
-import io.assent.protocol.saga.Relation;
-import io.assent.protocol.saga.Saga;
-import io.assent.protocol.saga.SagaEvent;
-import io.assent.protocol.saga.SagaId;
-import io.assent.protocol.saga.SagaRows;
-import io.assent.protocol.saga.SagaTransition;
-import io.assent.protocol.saga.Scope;
-import io.micrometer.core.instrument.MeterRegistry;
-import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
-import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
-import java.util.stream.IntStream;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.springframework.boot.builder.SpringApplicationBuilder;
-import org.springframework.context.ConfigurableApplicationContext;
 
 /**
- * Tests that open sagas need no heap. It writes a million sagas with three steps to the log of one real node. Every
- * second one is being cancelled, and its participant does not respond.
+ * Tests that a node with a heap of 512 MB holds a million open sagas, before and after {@code kill -9}. The node is a
+ * process of its own, which exits if it runs out of heap.
+ *
+ * <p>Half of the sagas wait for a participant that accepts requests and never responds. Each request lasts five minutes,
+ * so another saga that had to queue behind them would not finish.
  */
 @FullTierTest
 class MillionSagasIT {
 
     private static final int SAGAS = 1_000_000;
-    private static final int IN_FLIGHT = 1_000;
-    private static final long MAX_HEAP_GROWTH = 128L * 1024 * 1024;
+    private static final Duration TIMEOUT = Duration.ofMinutes(25);
 
     @TempDir
     private Path directory;
 
-    private static long usedHeap() {
-        ManagementFactory.getMemoryMXBean().gc();
-        return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
+    private final LraParticipant silent = new LraParticipant();
+    private final LraParticipant shop = new LraParticipant();
+    private final int port = Ports.free();
+    private final Lra lra = new Lra(new Api(port));
+
+    @AfterEach
+    void stopParticipants() {
+        silent.close();
+        shop.close();
     }
 
-    private static Saga saga(int number, long incarnation, LraParticipant participant) {
-        long now = System.currentTimeMillis();
-        String secret = UUID.randomUUID().toString().replace("-", "");
-        Saga.Origin origin =
-                new Saga.Origin(SagaId.of(0, incarnation, now, number), secret, "http://127.0.0.1/lra-coordinator");
-        Saga saga = Saga.start(origin, "trip", now, now + Duration.ofDays(1).toMillis());
-        for (String step : List.of("/flights/", "/rooms/", "/cars/")) {
-            String url = participant.url(step + number);
-            Links links = Links.of(Map.of(Relation.COMPENSATE, url + "/undo", Relation.COMPLETE, url + "/done"));
-            saga = SagaTransition.on(saga, new SagaEvent.Join(0, links, "", Scope.NO_DEADLINE), incarnation, now)
-                    .after();
-        }
-        return number % 2 == 0
-                ? saga
-                : SagaTransition.on(saga, new SagaEvent.End(0, true), incarnation, now)
-                        .after();
+    private ChildProcess node(Class<?> main, String... ownArguments) {
+        List<String> command = Stream.of(
+                        List.of(Jvm.tool("java"), "-Xmx512m", "-XX:+UseG1GC", "-XX:+ExitOnOutOfMemoryError"),
+                        Jvm.mainClass(main),
+                        List.of(ownArguments),
+                        List.of(
+                                "--server.port=" + port,
+                                "--assent.node.data-dir=" + directory.resolve("data"),
+                                "--assent.raft.election.step-down-wait=1h",
+                                "--assent.delivery.request-timeout=5m",
+                                "--assent.lra.url=http://127.0.0.1:0/lra-coordinator"))
+                .flatMap(List::stream)
+                .toList();
+        return new ChildProcess(main.getSimpleName(), command, directory);
     }
 
-    private static void fill(Group group, LraParticipant participant) {
-        long incarnation = Objects.requireNonNull(group.state().founded()).incarnation();
-        for (int first = 0; first < SAGAS; first += IN_FLIGHT) {
-            List<CompletableFuture<LeaderAnswer>> writes = IntStream.range(first, first + IN_FLIGHT)
-                    .mapToObj(number -> SagaRows.change(null, saga(number, incarnation, participant)))
-                    .map(record -> group.write(record, group.leadership().term(), false))
-                    .toList();
-            assertThat(writes).map(CompletableFuture::join).hasOnlyElementsOfType(LeaderAnswer.Barrier.class);
-        }
+    private static void awaitNode(ChildProcess node, BooleanSupplier condition) {
+        await().atMost(TIMEOUT)
+                .pollInterval(Duration.ofSeconds(1))
+                .failFast(() -> assertThat(node.isAlive()).as(node::exitReport).isTrue())
+                .until(condition::getAsBoolean);
+    }
+
+    private long openSagas() {
+        return lra.api()
+                .get("/actuator/prometheus")
+                .response()
+                .body()
+                .lines()
+                .filter(line -> line.startsWith("assent_sagas_open{"))
+                .mapToLong(line -> (long) Double.parseDouble(line.substring(line.lastIndexOf(' '))))
+                .sum();
+    }
+
+    /** Waits until the node leads all sagas, and has called the silent participant more often than the given count. */
+    private void awaitBacklog(ChildProcess node, int open, int earlierCalls) {
+        awaitNode(node, () -> Ports.isOpen("127.0.0.1", port) && openSagas() == open);
+        awaitNode(node, () -> silent.calls().size() > earlierCalls);
+    }
+
+    private String startWith(String step) {
+        String saga = lra.start("");
+        lra.join(saga, shop.links(step, "compensate", "complete")).expect(200);
+        return saga;
+    }
+
+    /** Cancels a saga whose compensation is rejected, so that the leader must find it again in the store. */
+    private String cancelWithRejectedCompensation(String step) {
+        shop.respond("/" + step + "/compensate", 503, "");
+        String saga = startWith(step);
+        lra.put(saga, "cancel").expect(200);
+        await().atMost(Lra.TIMEOUT).until(() -> shop.lines().contains("PUT /" + step + "/compensate"));
+        return saga;
+    }
+
+    private void assertThatOtherSagasFinish(String step) {
+        String closed = startWith(step);
+        lra.put(closed, "close").expect(200);
+        lra.awaitFinished(closed, "Closed");
+        String retried = cancelWithRejectedCompensation(step);
+        shop.respond("/" + step + "/compensate", 200, "");
+        lra.awaitFinished(retried, "Cancelled");
     }
 
     @Test
-    void millionOpenSagasNeitherFillTheHeapNorBlockANewSaga() {
-        int port = Ports.free(1).getFirst();
-        try (LraParticipant silent = new LraParticipant();
-                LraParticipant shop = new LraParticipant();
-                ConfigurableApplicationContext node = new SpringApplicationBuilder(CoordinatorApplication.class)
-                        .run(
-                                "--server.port=" + port,
-                                "--assent.node.data-dir=" + directory,
-                                "--assent.raft.election.step-down-wait=1h",
-                                "--assent.lra.url=http://127.0.0.1:0/lra-coordinator")) {
-            Lra lra = new Lra(new Api(port));
-            await().atMost(Lra.TIMEOUT)
-                    .until(() -> lra.api().post(Lra.BASE + "/start", "").status() == 201);
-            silent.hang();
-            long before = usedHeap();
+    void millionOpenSagasFitInTheHeapAndTheirSilentParticipantBlocksNoOtherSaga() {
+        silent.hang();
+        String inherited;
+        try (ChildProcess node = node(SagaFiller.class, Integer.toString(SAGAS), silent.url(""))) {
+            node.start();
+            awaitBacklog(node, SAGAS, 0);
+            assertThatOtherSagasFinish("room");
+            inherited = cancelWithRejectedCompensation("tour");
+            node.kill();
+        }
+        shop.respond("/tour/compensate", 200, "");
+        int earlierCalls = silent.calls().size();
 
-            fill(node.getBean(HostedGroups.class).group(0).orElseThrow(), silent);
+        try (ChildProcess node = node(CoordinatorApplication.class)) {
+            node.start();
+            awaitBacklog(node, SAGAS, earlierCalls);
+            lra.awaitFinished(inherited, "Cancelled");
+            assertThatOtherSagasFinish("car");
 
-            await().atMost(Lra.TIMEOUT).until(() -> !silent.calls().isEmpty());
-            String saga = lra.start("");
-            lra.join(saga, shop.links("room", "compensate")).expect(200);
-            lra.put(saga, "cancel").expect(200);
-            lra.awaitFinished(saga, "Cancelled");
-            assertThat(node.getBean(MeterRegistry.class)
-                            .get("assent.sagas.open")
-                            .gauge()
-                            .value())
-                    .isEqualTo(SAGAS + 1);
-            assertThat(usedHeap() - before).isLessThan(MAX_HEAP_GROWTH);
+            silent.resume();
+            awaitNode(node, () -> openSagas() < SAGAS - 1_000);
+            node.kill();
         }
     }
 }
