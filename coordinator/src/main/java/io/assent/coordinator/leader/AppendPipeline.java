@@ -20,6 +20,9 @@ import org.jspecify.annotations.Nullable;
  * <p>A record that a caller is waiting for is appended immediately if no batch is in flight, and otherwise after a
  * short collection delay. Any other record joins the next batch, or is appended after a linger time.
  *
+ * <p>Changes of rows are small and numerous, so they are collected for longer. They wait for the batches in flight, and
+ * for a delay that grows with the number of changes in the previous batch. A single caller is therefore not delayed.
+ *
  * <p>Confined to the group's event loop.
  */
 final class AppendPipeline {
@@ -34,6 +37,9 @@ final class AppendPipeline {
 
     /** The time for which a record without a waiting caller is held back, so that other records can join it. */
     private static final long LINGER_MILLIS = 20;
+
+    /** The maximum time after the previous batch for which changes of rows are collected while none is in flight. */
+    private static final long MAX_ROWS_DELAY_MILLIS = 10;
 
     private static final long UNSET = -1;
     private static final long REJECTED_BACKOFF_MILLIS = 10;
@@ -54,6 +60,12 @@ final class AppendPipeline {
     /** Whether a caller is waiting for one of the pending records. */
     private boolean awaited;
 
+    /** The number of pending records that change rows. */
+    private int pendingRows;
+
+    /** The number of records in the previous batch that change rows. */
+    private int previousRows;
+
     /** The start of the linger time of the pending records, or {@link #UNSET} until the next flush sets it. */
     private long pendingSince;
 
@@ -70,7 +82,11 @@ final class AppendPipeline {
             pendingSince = UNSET;
         }
         pending.add(record);
-        awaited |= !(record instanceof LogRecord.OfTransaction transactionRecord && transactionRecord.mayWait());
+        if (record instanceof LogRecord.RowsChanged) {
+            pendingRows++;
+        } else {
+            awaited |= !(record instanceof LogRecord.OfTransaction transactionRecord && transactionRecord.mayWait());
+        }
     }
 
     /** Adds a record, and the response that {@link #completeWrite} completes once it has been applied. */
@@ -123,9 +139,15 @@ final class AppendPipeline {
     /** Returns the time at which the pending records should be submitted. */
     private long nextFlushAt() {
         boolean urgent = awaited || !barriers.isEmpty();
-        long readyAt = 0;
-        if (pending.size() < MAX_RECORDS) {
-            readyAt = urgent ? inFlight.isEmpty() ? 0 : lastFlush + BATCH_DELAY_MILLIS : pendingSince + LINGER_MILLIS;
+        long readyAt;
+        if (pending.size() >= MAX_RECORDS) {
+            readyAt = 0;
+        } else if (urgent) {
+            readyAt = inFlight.isEmpty() ? 0 : lastFlush + BATCH_DELAY_MILLIS;
+        } else if (pendingRows > 0 && inFlight.isEmpty()) {
+            readyAt = lastFlush + Math.clamp(previousRows - 1L, 0, MAX_ROWS_DELAY_MILLIS);
+        } else {
+            readyAt = pendingSince + LINGER_MILLIS;
         }
         return Math.max(readyAt, pausedUntil);
     }
@@ -142,19 +164,23 @@ final class AppendPipeline {
     private void submitBatch(long now) {
         List<LogRecord> records = new ArrayList<>();
         int bytes = 0;
+        previousRows = 0;
         while (!pending.isEmpty()
                 && records.size() < MAX_RECORDS
                 && (records.isEmpty() || bytes + sizeOf(pending.peek()) <= MAX_BYTES)) {
             LogRecord record = pending.remove();
             bytes += sizeOf(record);
             records.add(record);
+            previousRows += record instanceof LogRecord.RowsChanged ? 1 : 0;
         }
+        pendingRows -= previousRows;
         Log.BatchId id = new Log.BatchId(BATCH_IDS.incrementAndGet());
         inFlight.put(id, new Batch(records, barriers));
         barriers = new ArrayList<>();
         lastFlush = now;
         pendingSince = now;
-        awaited &= !pending.isEmpty();
+        // Changes of rows that did not fit follow without a further collection.
+        awaited = (awaited || pendingRows > 0) && !pending.isEmpty();
         log.append(id, term, records);
     }
 
@@ -171,6 +197,7 @@ final class AppendPipeline {
     void requeue(Batch batch, boolean unknown, long now) {
         for (int i = batch.records().size() - 1; i >= 0; i--) {
             pending.addFirst(batch.records().get(i));
+            pendingRows += pending.peekFirst() instanceof LogRecord.RowsChanged ? 1 : 0;
         }
         barriers.addAll(batch.barriers());
         awaited = true;

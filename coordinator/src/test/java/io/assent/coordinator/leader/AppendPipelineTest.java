@@ -8,9 +8,11 @@ import io.assent.protocol.Outcome;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.Vote;
+import io.assent.protocol.saga.SagaRows;
 import io.assent.protocol.state.LogRecord;
 import io.assent.protocol.state.LogRecordCodec;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -69,6 +71,55 @@ class AppendPipelineTest {
         pipeline.finish(log.pending.remove().id());
         pipeline.flush(2);
         assertThat(log.pending.getLast().records()).containsExactly(aborted(4));
+    }
+
+    private void addRows(int count) {
+        for (int i = 0; i < count; i++) {
+            pipeline.add(SagaRows.advanceRetentionTime(i, i + 1L), new CompletableFuture<>());
+        }
+    }
+
+    @Test
+    void doesNotDelayTheChangesOfRowsOfASingleCaller() {
+        for (int i = 0; i < 3; i++) {
+            addRows(1);
+            pipeline.flush(0);
+            assertThat(pipeline.finish(log.pending.remove().id())).isNotNull();
+        }
+    }
+
+    @Test
+    void collectsChangesOfRowsForLongerAfterALargerBatch() {
+        addRows(5);
+        pipeline.flush(0);
+        addRows(50);
+        pipeline.flush(1);
+        assertThat(pipeline.millisUntilFlush(1))
+                .as("limit while a batch is in flight")
+                .isEqualTo(20);
+        pipeline.finish(log.pending.remove().id());
+        assertThat(pipeline.millisUntilFlush(1)).isEqualTo(3);
+
+        pipeline.flush(4);
+        assertThat(log.pending.getFirst().records()).hasSize(50);
+        pipeline.finish(log.pending.remove().id());
+        addRows(1);
+        pipeline.flush(4);
+
+        assertThat(pipeline.millisUntilFlush(4)).isEqualTo(10);
+    }
+
+    @Test
+    void collectedChangesOfRowsDoNotDelayATransaction() {
+        addRows(50);
+        pipeline.flush(0);
+        pipeline.finish(log.pending.remove().id());
+        addRows(1);
+        pipeline.add(aborted(1));
+
+        pipeline.flush(0);
+
+        assertThat(log.pending.getFirst().records()).hasSize(2);
     }
 
     @Test
