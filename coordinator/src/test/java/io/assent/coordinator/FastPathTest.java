@@ -98,7 +98,8 @@ class FastPathTest {
         assertThat(fast.response().body()).isEqualTo(slow.response().body());
     }
 
-    private static Map<String, List<String>> headers(Api.Reply reply) {
+    /** Returns the headers that do not vary between equal responses. */
+    static Map<String, List<String>> headers(Api.Reply reply) {
         Map<String, List<String>> headers =
                 new TreeMap<>(reply.response().headers().map());
         VARYING_HEADERS.forEach(headers::remove);

@@ -84,6 +84,36 @@ class SagaNodeTest {
         shop.close();
     }
 
+    /** A request with a form bypasses the fast path. */
+    private void assertSameResponseFromSpringMvc(String path, String... headers) {
+        Api.Reply fast = api.put(path, "", headers);
+        String[] withForm = Stream.concat(
+                        Stream.of(headers), Stream.of("Content-Type", "application/x-www-form-urlencoded"))
+                .toArray(String[]::new);
+        Api.Reply slow = api.put(path, "", withForm);
+        assertThat(fast.status()).as(path).isEqualTo(slow.status());
+        assertThat(FastPathTest.headers(fast)).as(path).isEqualTo(FastPathTest.headers(slow));
+        assertThat(fast.response().body()).isEqualTo(slow.response().body());
+    }
+
+    @Test
+    void responseNamesTheLeader() {
+        assertThat(lra.put(lra.start(""), "close").expect(200).header("Assent-Leader"))
+                .hasValueSatisfying(leader -> assertThat(leader)
+                        .endsWith(api.url().substring(api.url().lastIndexOf(':'))));
+    }
+
+    @Test
+    void fastPathAndSpringMvcRespondAlike() {
+        for (String accepted : List.of("*/*", "text/plain", "application/json")) {
+            String saga = Lra.pathOf(lra.start(""));
+            assertSameResponseFromSpringMvc(saga, "Accept", accepted, "Link", shop.links("room", "compensate"));
+            for (String path : List.of(saga, saga + "/close", saga + "/cancel", Lra.BASE + "/0/close")) {
+                assertSameResponseFromSpringMvc(path, "Accept", accepted);
+            }
+        }
+    }
+
     private String startWith(String query, String... steps) {
         String saga = lra.start(query);
         Stream.of(steps)

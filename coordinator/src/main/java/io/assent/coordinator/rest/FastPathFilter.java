@@ -9,8 +9,10 @@ import jakarta.servlet.ServletException;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -32,8 +34,11 @@ import org.springframework.web.filter.ServerHttpObservationFilter;
  * the same result. This filter runs after authentication and {@link BodyFilter}.
  */
 @Component
-@Order(Ordered.HIGHEST_PRECEDENCE + 30)
-final class FastPathFilter extends OncePerRequestFilter {
+@Order(FastPathFilter.ORDER)
+public final class FastPathFilter extends OncePerRequestFilter {
+
+    /** The position of a filter that dispatches requests directly. */
+    public static final int ORDER = Ordered.HIGHEST_PRECEDENCE + 30;
 
     private static final String BEGIN = "/v1/transactions";
     private static final String BATCH = "/v1/batch";
@@ -69,6 +74,27 @@ final class FastPathFilter extends OncePerRequestFilter {
         } else {
             chain.doFilter(request, response);
         }
+    }
+
+    /**
+     * Calls a controller and writes its response or its failure, without Spring MVC.
+     *
+     * @param pattern the path pattern of the controller's method
+     */
+    public static void respond(
+            String pattern,
+            Supplier<ResponseEntity<?>> handler,
+            HttpServletRequest request,
+            HttpServletResponse response)
+            throws IOException {
+        setPathPattern(pattern, request);
+        ResponseEntity<?> entity;
+        try {
+            entity = handler.get();
+        } catch (RuntimeException e) {
+            entity = ProblemResponses.of(e, request.getMethod(), request.getRequestURI());
+        }
+        write(entity, response);
     }
 
     /** Sets the path pattern for metrics and traces, as Spring MVC would. */
@@ -134,7 +160,11 @@ final class FastPathFilter extends OncePerRequestFilter {
     /** Writes a response without Spring MVC. */
     static void write(ResponseEntity<?> entity, HttpServletResponse response) throws IOException {
         Object body = entity.getBody();
-        byte[] bytes = body instanceof byte[] written ? written : RestJson.STRICT.writeValueAsBytes(body);
+        byte[] bytes = switch (body) {
+            case byte[] written -> written;
+            case String text -> text.getBytes(StandardCharsets.UTF_8);
+            case null, default -> RestJson.STRICT.writeValueAsBytes(body);
+        };
         response.setStatus(entity.getStatusCode().value());
         entity.getHeaders().forEach((name, values) -> values.forEach(value -> response.addHeader(name, value)));
         if (!entity.getHeaders().containsHeader(HttpHeaders.CONTENT_TYPE)) {

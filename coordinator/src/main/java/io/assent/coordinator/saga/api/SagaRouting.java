@@ -98,9 +98,10 @@ final class SagaRouting {
 
     private ResponseEntity<?> hold(int group, HttpServletRequest servletRequest, LeaderRouting.Here here) {
         IncomingRequest request = IncomingRequest.of(servletRequest).withHeaders(servletRequest, LRA_HEADERS);
+        LeaderRouting.Here named = led -> here.answer(led).map(response -> namingLeader(led, response));
         for (long remaining = request.forwarded() ? 1 : lraHolds; ; remaining--) {
             try {
-                ResponseEntity<?> response = routing.atLeader(group, request, CALLBACK_WAIT, here);
+                ResponseEntity<?> response = routing.atLeader(group, request, CALLBACK_WAIT, named);
                 if (remaining == 1 || !response.getStatusCode().isSameCodeAs(HttpStatus.SERVICE_UNAVAILABLE)) {
                     return response;
                 }
@@ -110,6 +111,14 @@ final class SagaRouting {
                 }
             }
         }
+    }
+
+    /** Adds the header from which the SDK learns the leader, so that its next request need not be forwarded. */
+    private ResponseEntity<?> namingLeader(Group group, ResponseEntity<?> response) {
+        ResponseEntity.BodyBuilder named =
+                ResponseEntity.status(response.getStatusCode()).headers(response.getHeaders());
+        routing.leaderUrl(group.number()).ifPresent(url -> named.header(Headers.LEADER, url));
+        return named.body(response.getBody());
     }
 
     private Optional<ResponseEntity<?>> handle(Group group, Function<SagaLeader, ResponseEntity<?>> handler) {
