@@ -13,6 +13,7 @@ import io.assent.benchmarks.stage.FailoverStage;
 import io.assent.benchmarks.stage.OverloadStage;
 import io.assent.benchmarks.stage.PeerStage;
 import io.assent.benchmarks.stage.ProtocolStage;
+import io.assent.benchmarks.stage.SagaStage;
 import io.assent.benchmarks.stage.Settings;
 import io.assent.benchmarks.stage.StartupStage;
 import io.assent.benchmarks.stage.TransferStage;
@@ -105,6 +106,7 @@ public final class LoadGenerator {
     private void measure(Stage stage, Settings settings, Path directory, Report report) throws IOException {
         switch (stage) {
             case PEERS -> new PeerStage(settings, pinning, directory).run(report);
+            case SAGAS -> new SagaStage(settings, pinning, directory).run(report);
             case TRANSFERS -> new TransferStage(settings, pinning, directory).compareTransfers(report);
             case ACTIONS -> new TransferStage(settings, pinning, directory).measureAction(report);
             case OVERLOAD -> new OverloadStage(settings, pinning, directory).run(report);

@@ -13,6 +13,7 @@ enum Stage {
     OVERLOAD,
     FAILOVER,
     STARTUP,
+    SAGAS,
     PROTOCOLS,
     ACTIONS,
     CLIENTS,
@@ -70,6 +71,18 @@ enum Stage {
         return switch (this) {
             // Code that runs once per batch takes minutes to reach the optimizing compiler.
             case PEERS -> Map.of("warm-up", "100s", "ramp", "1s", "window", "4s");
+            case SAGAS ->
+                Map.of(
+                        "peers",
+                        "benchmarks/target/lra-peer",
+                        "callers",
+                        "64,1",
+                        "warm-up",
+                        "200s",
+                        "ramp",
+                        "1s",
+                        "window",
+                        "4s");
             // The JIT compilers of two banks and a coordinator compete with the load.
             case TRANSFERS, ACTIONS -> Map.of("nodes", "1", "warm-up", "150s", "ramp", "1s", "window", "6s");
             case CLIENTS -> Map.of("nodes", "1", "warm-up", "60s", "ramp", "1s", "window", "6s");

@@ -11,9 +11,10 @@ import org.jspecify.annotations.Nullable;
  * An HTTP request as parsed by the minimal participant server.
  *
  * @param method the HTTP method
+ * @param target the path and query
  * @param body the complete body
  */
-record HttpRequest(String method, String body) {
+record HttpRequest(String method, String target, String body) {
 
     private static final String LENGTH = "content-length:";
 
@@ -37,8 +38,8 @@ record HttpRequest(String method, String body) {
         if (body.length < length) {
             throw new EOFException("The body ends after " + body.length + " of " + length + " bytes");
         }
-        return new HttpRequest(
-                first.substring(0, Math.max(0, first.indexOf(' '))), new String(body, StandardCharsets.UTF_8));
+        String[] parts = first.split(" ", 3);
+        return new HttpRequest(parts[0], parts.length > 1 ? parts[1] : "", new String(body, StandardCharsets.UTF_8));
     }
 
     private static @Nullable String line(InputStream input) throws IOException {

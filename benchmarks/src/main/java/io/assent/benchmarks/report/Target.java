@@ -6,6 +6,7 @@ public enum Target {
     LATENCY_OF_1("peers", "Median latency of one caller through the SDK, relative to plain REST"),
     THROUGHPUT_OF_64("peers", "SDK throughput relative to Narayana, 64 callers"),
     THROUGHPUT_OF_256("peers", "SDK throughput relative to Narayana, 256 callers"),
+    SAGA_THROUGHPUT("sagas", "Saga throughput of three nodes relative to Narayana, 64 callers"),
     GOODPUT("overload", "Goodput with plain REST at twice the best rate"),
     REJECTION("overload", "p99 latency of a rejection at twice the best rate"),
     FAILOVER("failover", "Median time without commits after `kill -9` of the leader"),
@@ -33,6 +34,7 @@ public enum Target {
             case LATENCY_OF_1 -> Limit.atMost(1, " x");
             case THROUGHPUT_OF_64 -> Limit.atLeast(5, " x");
             case THROUGHPUT_OF_256 -> Limit.atLeast(8, " x");
+            case SAGA_THROUGHPUT -> Limit.atLeast(1, " x");
             case GOODPUT -> Limit.atLeast(80, "%");
             case REJECTION -> Limit.atMost(100, " ms");
             case FAILOVER -> Limit.atMost(1, " s");

@@ -8,7 +8,7 @@ import io.assent.benchmarks.load.RestTransaction;
 import io.assent.benchmarks.load.Workload;
 import io.assent.benchmarks.participant.Participants.Participant;
 import io.assent.benchmarks.peer.InProcessParticipants;
-import io.assent.benchmarks.peer.RestAtServer;
+import io.assent.benchmarks.peer.NarayanaServer;
 import io.assent.benchmarks.peer.RestAtTransaction;
 import io.assent.benchmarks.peer.SdkTransaction;
 import io.assent.benchmarks.process.CoordinatorCluster;
@@ -29,7 +29,7 @@ final class PeerFixture implements AutoCloseable {
 
     private final CoordinatorCluster ours;
     private final @Nullable CoordinatorCluster baseline;
-    private final RestAtServer theirs;
+    private final NarayanaServer theirs;
     private final InProcessParticipants participants = new InProcessParticipants();
     private final HttpCalls http = new HttpCalls(Settings.MAX_CALLERS);
     private final Map<Approach, Workload> workloads = new EnumMap<>(Approach.class);
@@ -54,7 +54,7 @@ final class PeerFixture implements AutoCloseable {
     }
 
     /** Creates a fixture for coordinators that are already running. The caller stops them. */
-    PeerFixture(CoordinatorCluster ours, @Nullable CoordinatorCluster baseline, RestAtServer theirs)
+    PeerFixture(CoordinatorCluster ours, @Nullable CoordinatorCluster baseline, NarayanaServer theirs)
             throws IOException {
         this.baseline = baseline;
         this.ours = ours;

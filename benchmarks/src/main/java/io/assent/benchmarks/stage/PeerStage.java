@@ -1,7 +1,7 @@
 package io.assent.benchmarks.stage;
 
 import io.assent.benchmarks.load.Measured;
-import io.assent.benchmarks.peer.RestAtServer;
+import io.assent.benchmarks.peer.NarayanaServer;
 import io.assent.benchmarks.process.ClusterSettings;
 import io.assent.benchmarks.process.Control;
 import io.assent.benchmarks.process.CoordinatorCluster;
@@ -46,14 +46,11 @@ public final class PeerStage {
     /** Runs the measurements and adds them to the report. */
     public void run(Report report) throws IOException {
         PeerProgram program = new PeerProgram(settings.peers());
-        if (!program.exists()) {
-            throw new IllegalStateException("Narayana's coordinator was not found in " + settings.peers()
-                    + ". Run 'benchmarks/run peers' to build it, which requires access to Maven Central.");
-        }
         report.progress("starting " + settings.nodes() + " coordinators, and Narayana's");
-        try (CoordinatorCluster ours = CoordinatorCluster.start(settings.cluster(pinning), new Control(), directory);
+        try (NarayanaServer theirs = NarayanaServer.startRestAt(program, pinning, directory);
+                CoordinatorCluster ours =
+                        CoordinatorCluster.start(settings.cluster(pinning), new Control(), directory);
                 CoordinatorCluster baseline = startBaseline();
-                RestAtServer theirs = RestAtServer.start(program, pinning, directory);
                 PeerFixture fixture = new PeerFixture(ours, baseline, theirs)) {
             Cell busiest = new Cell(Approach.SDK, Collections.max(settings.callers()));
             List<Measured> firstLoad = warmUp(fixture, busiest, report);

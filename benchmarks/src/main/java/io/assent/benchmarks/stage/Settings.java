@@ -24,7 +24,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param clients the clients that overload the cluster
  * @param peers the directory in which benchmarks/run builds the other coordinators
  * @param nodes the number of coordinators
- * @param callers the caller counts of the comparison with peers
+ * @param callers the caller counts of the comparisons with Narayana
  * @param warmUp the duration of the initial unmeasured load
  * @param ramp how long each load runs before its window
  * @param window the duration of each measurement window

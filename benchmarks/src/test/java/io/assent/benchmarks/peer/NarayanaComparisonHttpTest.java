@@ -13,7 +13,7 @@ import org.apache.hc.core5.http.ContentType;
 import org.apache.hc.core5.http.io.support.ClassicRequestBuilder;
 import org.junit.jupiter.api.Test;
 
-/** Tests the HTTP code of the benchmark that compares Assent with Narayana's REST-AT coordinator. */
+/** Tests the HTTP code of the benchmarks that compare Assent with Narayana's coordinators. */
 class NarayanaComparisonHttpTest {
 
     @Test
@@ -33,6 +33,26 @@ class NarayanaComparisonHttpTest {
 
             assertThat(prepared.status()).isEqualTo(200);
             assertThat(prepared.body()).isEqualTo("txstatus=TransactionPrepared");
+        }
+    }
+
+    @Test
+    void sagaStepIsCompletedOnlyByARequestToItsOwnCompleteLink() throws IOException {
+        try (InProcessParticipants participants = new InProcessParticipants();
+                HttpCalls http = new HttpCalls(1);
+                Completions.Step completed = participants.completions().expect();
+                Completions.Step compensated = participants.completions().expect()) {
+            URI complete = RestAtTransaction.link(List.of(completed.links(participants.base())), "complete");
+            URI compensate = RestAtTransaction.link(List.of(compensated.links(participants.base())), "compensate");
+            assertThat(completed.isCompleted()).isFalse();
+
+            for (URI link : List.of(complete, compensate)) {
+                assertThat(http.send(ClassicRequestBuilder.put(link).build()).status())
+                        .isEqualTo(200);
+            }
+
+            assertThat(completed.isCompleted()).isTrue();
+            assertThat(compensated.isCompleted()).isFalse();
         }
     }
 
