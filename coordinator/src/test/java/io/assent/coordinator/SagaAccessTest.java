@@ -3,15 +3,24 @@ package io.assent.coordinator;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.assent.coordinator.routing.ClusterLayout;
 import io.assent.protocol.api.Headers;
 import io.assent.protocol.api.ProblemType;
+import io.assent.protocol.cluster.Placement;
+import io.assent.protocol.state.Catalog;
+import io.assent.protocol.state.ClusterNode;
 import io.assent.protocol.state.ClusterVersion;
 import io.assent.protocol.state.LogRecord;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.test.context.TestPropertySource;
 
-/** Tests the cluster version and the permissions that sagas require, with anonymous LRA clients and two operators. */
+/**
+ * Tests the cluster version, the view of the cluster and the permissions that sagas require, with anonymous LRA clients
+ * and two operators.
+ */
 @ApiTest
 @TestPropertySource(
         properties = {
@@ -72,6 +81,24 @@ class SagaAccessTest {
                         .expect(ProblemType.CLUSTER_CONFLICT)
                         .text("/detail"))
                 .contains("sagas require version 3", "PATCH /v1/cluster");
+    }
+
+    @Test
+    void nodeThatHasNotJoinedYetDoesNotDenyASagaOfAnUnknownGroup(@Autowired ClusterLayout layout) {
+        String saga = Lra.BASE + "/0001" + "0".repeat(40) + "-0-" + "0".repeat(32);
+        Catalog joined = layout.catalog();
+        ClusterNode other = new ClusterNode("n2", "n2", null, null, null, ClusterNode.State.ACTIVE);
+
+        layout.adopt(Placement.initial(List.of(other), 1, 1));
+        try {
+            lra.put(saga, "close").expect(ProblemType.NOT_READY);
+            api.get(Lra.viewPathOf(saga), as("anna")).expect(ProblemType.NOT_READY);
+        } finally {
+            layout.adopt(joined);
+        }
+
+        lra.put(saga, "close").expect(412);
+        api.get(Lra.viewPathOf(saga), as("anna")).expect(ProblemType.SAGA_NOT_FOUND);
     }
 
     @Test

@@ -63,9 +63,21 @@ final class SagaRouting {
                 Math.clamp(LRA_HOLD.toMillis() / Math.max(1, wait.longest().toMillis()), 1, MAX_HOLDS);
     }
 
-    /** Returns whether this node knows the group that an ID names. */
+    /**
+     * Returns whether the cluster has the group that an ID names.
+     *
+     * @throws RefusedRequestException if this node cannot tell, for example because it is still joining (E2)
+     */
     boolean hasGroupOf(SagaId id) {
-        return layout.group(id.group()).isPresent();
+        boolean current = layout.isCurrent(); // Read first, because the node may join between the two reads.
+        boolean known = layout.group(id.group()).isPresent();
+        if (!known && !current) {
+            throw RefusedRequestException.of(
+                    ProblemType.NOT_READY,
+                    "This node does not know the saga's group, and its view of the cluster may be outdated. Retry the"
+                            + " same request on another node.");
+        }
+        return known;
     }
 
     /** Executes an operator's request at the leader of a group. */
