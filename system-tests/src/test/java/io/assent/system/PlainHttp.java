@@ -47,8 +47,13 @@ public final class PlainHttp {
     }
 
     private static HttpResponse<String> send(HttpRequest.Builder request) throws IOException {
+        return send(request, Duration.ofSeconds(70));
+    }
+
+    /** Sends any request, and fails if the response does not begin within the timeout. */
+    public static HttpResponse<String> send(HttpRequest.Builder request, Duration timeout) throws IOException {
         try {
-            return CLIENT.send(request.timeout(Duration.ofSeconds(70)).build(), HttpResponse.BodyHandlers.ofString());
+            return CLIENT.send(request.timeout(timeout).build(), HttpResponse.BodyHandlers.ofString());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IOException("Interrupted", e);

@@ -29,8 +29,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.convert.DurationStyle;
 
 /**
- * Transfers money under all protocols while {@link RandomFaults} are combined, and then leaves the cluster idle for the
- * last third of the run, in which its use of resources must stay level. By default, there is one round of faults.
+ * Transfers money under all protocols and runs sagas while {@link RandomFaults} are combined. It then leaves the
+ * cluster idle for the last third of the run, in which its use of resources must stay level. By default, there is one
+ * round of faults.
  */
 @SystemTest
 class CombinedFaultsIT {
@@ -73,22 +74,32 @@ class CombinedFaultsIT {
     private void run(FaultyHosts hosts, ChangingCluster nodes, RunHistory history) throws IOException {
         try (LocalCluster cluster = new LocalCluster(
                         nodes.members(), bank(hosts.network()), Databases.EMBEDDED, directory, hosts.network()::host);
-                KeyedTransfers transfers = new KeyedTransfers(cluster, history, RETENTION)) {
+                KeyedTransfers transfers = new KeyedTransfers(cluster, history, RETENTION);
+                SagaWorkload sagas = new SagaWorkload(
+                        cluster, history, RETENTION, hosts.network().localAddress())) {
             cluster.start();
             cluster.all().forEach(new ClusterClient(Timeouts.REQUEST)::awaitReady);
-            transfers.start();
-            transfers.awaitRecovery();
             RandomFaults faults = new RandomFaults(SEED, hosts, nodes, cluster, history);
+            transfers.start();
+            sagas.start(SEED, faults::clockWasWrong);
+            transfers.awaitRecovery();
             long end = System.nanoTime() + DURATION.minus(IDLE).toNanos();
-            for (boolean more = IDLE.compareTo(DURATION) < 0; more; more = System.nanoTime() - end < 0) {
+            boolean more = IDLE.compareTo(DURATION) < 0;
+            while (more) {
                 faults.inject();
                 faults.repair();
                 if (faults.promoteCorrectedNode()) {
                     Polling.pause(CALM);
                 }
                 transfers.awaitRecovery();
+                more = System.nanoTime() - end < 0;
+                if (more) {
+                    sagas.awaitRecovery(); // After the last round, they finish while the transfers are verified.
+                }
             }
+            sagas.stop();
             transfers.verify();
+            sagas.verify();
             stayIdle(hosts, nodes, history);
         }
     }
@@ -116,6 +127,8 @@ class CombinedFaultsIT {
             "-Dassent.security.open=true",
             "-Dassent.raft.open=true",
             "-Dassent.delivery.allowed-hosts=" + network.range(),
+            "-Dassent.lra.url=http://127.0.0.1:0/lra-coordinator", // The sagas use only the path of their URLs.
+            "-Dassent.lra.allowed-urls=http://" + network.localAddress() + ":*",
             "-Dassent.log.retention=" + RETENTION,
             "-Dassent.raft.snapshot.interval=38s",
             "-Dassent.raft.segment.size=1MB",

@@ -95,7 +95,7 @@ final class Network implements AutoCloseable {
         String pid = Long.toString(ProcessHandle.current().pid());
         ipInNamespace(hub, "link", "add", "uplink", "type", "veth", "peer", "name", uplink, "netns", pid);
         ipInNamespace(hub, "link", "set", "uplink", "master", "switch", "up");
-        ip("addr", "add", subnet + "254/24", "dev", uplink);
+        ip("addr", "add", localAddress() + "/24", "dev", uplink);
         ip("link", "set", uplink, "up");
         addresses.forEach((host, address) -> {
             String namespace = namespacePrefix + host;
@@ -111,6 +111,11 @@ final class Network implements AutoCloseable {
     /** Returns the address range of all hosts in CIDR notation. */
     String range() {
         return subnet + "0/24";
+    }
+
+    /** Returns the address at which the hosts reach this process. */
+    String localAddress() {
+        return subnet + "254";
     }
 
     /** Returns the host on which the server with this name runs. */

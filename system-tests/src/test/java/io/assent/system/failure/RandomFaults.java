@@ -62,6 +62,7 @@ final class RandomFaults {
     private Optional<Server> corrected = Optional.empty();
     private int groups = 2;
     private int restarts;
+    private volatile boolean clockWasWrong;
 
     RandomFaults(long seed, FaultyHosts hosts, ChangingCluster nodes, LocalCluster cluster, RunHistory history) {
         this.random = new Random(new SplittableRandom(seed).nextLong());
@@ -108,6 +109,7 @@ final class RandomFaults {
             case WRONG_CLOCK -> {
                 int days = random.nextBoolean() ? 2 : -2;
                 kill(node);
+                clockWasWrong = true;
                 hosts.setClock(node.name(), days);
                 corrected = Optional.of(node);
                 node.start();
@@ -139,6 +141,11 @@ final class RandomFaults {
             }
         }
         return any.name();
+    }
+
+    /** Returns whether a node has started with a wrong clock. It keeps that time until its next start. */
+    boolean clockWasWrong() {
+        return clockWasWrong;
     }
 
     private Server choose(List<Server> servers) {
