@@ -143,6 +143,21 @@ class ClusterChangeTest {
     }
 
     @Test
+    void atVersionThreeAddsOnlyANodeThatHasPersistedIt() {
+        group.apply(new LogRecord.Version(ClusterVersion.SAGAS), FakeGroup.TERM);
+        otherHosts();
+        otherPersists(ClusterVersion.MEMBERSHIP);
+
+        assertThat(detailOf(register())).contains("The cluster has version 3, which node n2 has not persisted");
+        assertThat(states(layoutIn(api.get(LAYOUT)))).containsExactly("ACTIVE");
+
+        otherPersists(ClusterVersion.SAGAS);
+        register().expect(202);
+        api.post(NODES + "/n2/drain", "").expect(202);
+        api.delete(NODES + "/n2").expect(202);
+    }
+
+    @Test
     void addsGroupsAndReportsTheRemainingWork(CapturedOutput output) {
         LayoutView accepted = acceptedTwice(() -> api.patch(CLUSTER, "{'groups':2}"));
 
@@ -310,6 +325,11 @@ class ClusterChangeTest {
         ClusterNode node = new ClusterNode("n2", "n2", otherUrl(), "127.0.0.1:12", "b", ClusterNode.State.ACTIVE);
         NodeReport report = new NodeReport(node, 0, 0, List.of(groups), 0, List.of());
         OTHER.stubFor(post(CATALOG).willReturn(okJson(JsonMapper.shared().writeValueAsString(report))));
+        otherPersists(ClusterVersion.LATEST);
+    }
+
+    private static void otherPersists(int version) {
+        OTHER.stubFor(post(CLUSTER + "/version").willReturn(okJson("{\"persisted\":" + version + "}")));
     }
 
     private static String otherUrl() {

@@ -41,6 +41,9 @@ class VersionGateTest {
         private boolean down;
         private boolean earlierRelease;
 
+        /** The version that the earlier release supports and has persisted. */
+        private int earlierVersion;
+
         Node(String id) {
             this.id = id;
             restart();
@@ -81,7 +84,9 @@ class VersionGateTest {
                 throw new ConnectException("Connection refused");
             }
             return CompletableFuture.completedFuture(
-                    node.earlierRelease ? new NodeVersion(node.id, 0, 0, false) : node.gate.persist(version));
+                    node.earlierRelease
+                            ? new NodeVersion(node.id, node.earlierVersion, node.earlierVersion, false)
+                            : node.gate.persist(version));
         } catch (IOException e) {
             return CompletableFuture.failedFuture(e);
         }
@@ -159,6 +164,24 @@ class VersionGateTest {
         assertThat(n1.gate.raise(ClusterVersion.LATEST)).contains("node n3 supports only version 0");
 
         assertUntouched();
+    }
+
+    @Test
+    void raisesVersionTwoToThreeOnlyAfterTheLastNodeIsUpgraded() throws IOException {
+        group.apply(new LogRecord.Version(ClusterVersion.MEMBERSHIP), 1);
+        nodes.forEach(node -> node.stored.reset(ClusterVersion.MEMBERSHIP));
+        n3.earlierRelease = true;
+        n3.earlierVersion = ClusterVersion.MEMBERSHIP;
+
+        assertThat(n1.gate.raise(ClusterVersion.SAGAS)).contains("node n3 supports only version 2");
+        n3.earlierRelease = false;
+        advanceAll();
+        assertThat(persisted()).containsOnly(ClusterVersion.MEMBERSHIP);
+        assertThat(appends).isZero();
+
+        assertThat(n1.gate.raise(ClusterVersion.SAGAS)).isEmpty();
+        advanceAll();
+        assertThat(group.version()).isEqualTo(ClusterVersion.SAGAS);
     }
 
     @Test
