@@ -4,6 +4,7 @@ import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.assent.demo.cluster.ClusterClient;
 import io.assent.protocol.api.Headers;
+import io.assent.protocol.api.LraHeaders;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -11,8 +12,11 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import org.springframework.http.MediaType;
@@ -28,12 +32,13 @@ import tools.jackson.databind.node.ObjectNode;
  * endpoints and outlives the ports on which they listened.
  *
  * <p>The proxy forwards messages to a real bank and simulates the shop. It can withhold messages of a given type from
- * either participant.
+ * either participant. It also simulates the participants of sagas.
  */
 final class ParticipantProxy implements AutoCloseable {
 
     static final String BANK = "bank.test";
     static final String SHOP = "shop.test";
+    static final String TRIPS = "trips.test";
 
     /** The path at which both participants receive messages. */
     static final String ENDPOINT = "/assent/v1/branches";
@@ -45,7 +50,11 @@ final class ParticipantProxy implements AutoCloseable {
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
     private final Set<String> withheld = ConcurrentHashMap.newKeySet();
     private final Set<String> responded = ConcurrentHashMap.newKeySet();
+    private final Map<String, Integer> stepStatuses = new ConcurrentHashMap<>();
+    private final Queue<Callback> callbacks = new ConcurrentLinkedQueue<>();
     private volatile String horizon = "";
+
+    private record Callback(String saga, String description) {}
 
     /**
      * Starts the proxy.
@@ -90,6 +99,32 @@ final class ParticipantProxy implements AutoCloseable {
         return horizon.compareTo(transaction) >= 0;
     }
 
+    /** Returns the {@code Link} header of a saga's step. */
+    static String linksOf(String saga, String step) {
+        return "<http://%1$s/compensate>; rel=\"compensate\",<http://%1$s/complete>; rel=\"complete\""
+                .formatted(String.join("/", TRIPS, saga, step));
+    }
+
+    /** Responds with this status, instead of 200, to all further callbacks of a saga's step. */
+    void failStep(String saga, String step, int status) {
+        stepStatuses.put(saga + "/" + step, status);
+    }
+
+    /** Returns the callbacks of a saga, each as its relation, its step and its participant data. */
+    List<String> callbacksOf(String saga) {
+        return callbacks.stream()
+                .filter(callback -> callback.saga().equals(saga))
+                .map(Callback::description)
+                .toList();
+    }
+
+    private void handleCallback(HttpExchange exchange) throws IOException {
+        String[] path = exchange.getRequestURI().getPath().split("/", -1);
+        String data = exchange.getRequestHeaders().getFirst(LraHeaders.PARTICIPANT_DATA);
+        callbacks.add(new Callback(path[1], path[3] + " " + path[2] + " " + data));
+        exchange.sendResponseHeaders(stepStatuses.getOrDefault(path[1] + "/" + path[2], 200), -1);
+    }
+
     private void handle(HttpExchange exchange) throws IOException {
         try (exchange) {
             String host = exchange.getRequestURI().getHost();
@@ -100,6 +135,10 @@ final class ParticipantProxy implements AutoCloseable {
                                 "\"shop\";endpoint=\"http://" + SHOP + ENDPOINT + "\";calls=1;"
                                         + "protocols=\"TWO_PHASE THREE_PHASE PAXOS_COMMIT\"");
                 exchange.sendResponseHeaders(204, -1);
+                return;
+            }
+            if (host.equals(TRIPS)) {
+                handleCallback(exchange);
                 return;
             }
             ObjectNode batch = (ObjectNode) json.readTree(exchange.getRequestBody());

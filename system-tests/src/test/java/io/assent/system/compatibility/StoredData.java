@@ -14,11 +14,13 @@ import tools.jackson.databind.json.JsonMapper;
  * @param transactions the transactions in the data, in order
  * @param history the transactions in the history database; null in data sets that predate it
  * @param restored the outcomes that a coordinator restored from the backup reports; null in data sets without a backup
+ * @param sagas the sagas in the data; null in data sets that predate them
  */
 record StoredData(
         List<Transaction> transactions,
         @Nullable List<Transaction> history,
-        @Nullable List<Transaction> restored) {
+        @Nullable List<Transaction> restored,
+        @Nullable List<Saga> sagas) {
 
     /** The directory of the backup within a data set. */
     static final String BACKUPS = "backups";
@@ -34,6 +36,23 @@ record StoredData(
      * @param outcome the final result of the bank's lookup: COMMITTED, ABORTED or EXPIRED
      */
     record Transaction(String name, String id, String outcome) {}
+
+    /**
+     * A stored saga.
+     *
+     * @param path the path of its URL
+     * @param state the state in which it was left
+     * @param deadline its deadline, or null if it had ended
+     * @param callbacks the callbacks that follow, in order, if it is cancelled while active or retried after a failure
+     * @param restored the same callbacks after a restore, or null if the backup does not have the saga
+     */
+    record Saga(
+            String name,
+            String path,
+            String state,
+            @Nullable String deadline,
+            List<String> callbacks,
+            @Nullable List<String> restored) {}
 
     /** Packs the data in the directory. The servers must have exited. */
     void pack(Path directory, Path file) throws IOException {

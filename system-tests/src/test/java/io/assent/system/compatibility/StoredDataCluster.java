@@ -70,6 +70,8 @@ final class StoredDataCluster implements AutoCloseable {
                 coordinatorUrl,
                 Stream.concat(proxy.jvmOptions().stream(), coordinator.stream()).toList(),
                 "--assent.delivery.allowed-hosts=" + ParticipantProxy.BANK + "," + ParticipantProxy.SHOP,
+                "--assent.lra.url=" + coordinatorUrl + "/lra-coordinator",
+                "--assent.lra.allowed-urls=http://" + ParticipantProxy.TRIPS,
                 "--assent.raft.space.ballast=0B",
                 "--assent.node.data-dir=" + directory.resolve("coordinator"));
         this.bank = server(

@@ -28,7 +28,7 @@ import tools.jackson.databind.JsonNode;
 
 /**
  * Tests that the current version opens the data of every earlier version. It must report the same outcomes and
- * complete the transactions that were unfinished when the servers were killed.
+ * complete the transactions and sagas that were unfinished when the servers were killed.
  *
  * <p>{@code -Dassent.stored.write=<commit>} writes a new data set with the jars of this build, or with those in the
  * directory given by {@code -Dassent.stored.jars}.
@@ -66,6 +66,11 @@ class StoredDataIT {
             assertKeyedBeginIsRecognised(cluster, data);
             if (data.history() != null) {
                 assertHistory(cluster, data.history());
+            }
+            if (data.sagas() != null) {
+                assertThat(data.sagas())
+                        .isNotEmpty()
+                        .allSatisfy(saga -> assertFinishes(cluster, saga, saga.callbacks()));
             }
 
             Polling.until(
@@ -127,6 +132,25 @@ class StoredDataIT {
         assertThat(directory.resolve("coordinator/history.broken")).doesNotExist();
     }
 
+    /** Cancels an active saga and retries a failed one. One that was cancelling must continue by itself. */
+    private static void assertFinishes(StoredDataCluster cluster, StoredData.Saga stored, List<String> callbacks) {
+        SagaClient saga = new SagaClient(cluster, stored.path());
+        if (!stored.state().equals("Cancelling")) {
+            assertThat(saga.status()).isEqualTo("200 " + stored.state());
+            assertThat(cluster.proxy().callbacksOf(stored.name())).isEmpty();
+        }
+        assertThat(saga.summary("name")).isEqualTo(stored.name());
+        assertThat(saga.summary("deadline")).isEqualTo(stored.deadline());
+        if (stored.state().equals("Active")) {
+            saga.end("cancel");
+        } else if (stored.state().equals("FailedToCancel")) {
+            saga.operate("retry", Map.of());
+        }
+        saga.awaitState(stored.state().equals("Closed") ? "Closed" : "Cancelled");
+        assertThat(cluster.proxy().callbacksOf(stored.name()).stream().distinct())
+                .containsExactlyElementsOf(callbacks);
+    }
+
     static Stream<Path> withBackup() throws IOException {
         return stored().stream().filter(file -> !file.endsWith(BEFORE_BACKUPS));
     }
@@ -154,7 +178,25 @@ class StoredDataIT {
             assertOutcomes(cluster, Objects.requireNonNull(data.restored()));
             assertKeyedBeginIsRecognised(cluster, data);
             cluster.postToTransaction(cluster.begin(), "/commit", Map.of("branches", List.of()));
+            if (data.sagas() != null) {
+                assertThat(data.sagas()).isNotEmpty().allSatisfy(saga -> assertRestored(cluster, saga));
+            }
         }
+    }
+
+    /** A saga that was active in the backup is held until an operator releases it. A later one has no known outcome. */
+    private static void assertRestored(StoredDataCluster cluster, StoredData.Saga stored) {
+        SagaClient saga = new SagaClient(cluster, stored.path());
+        if (stored.restored() == null) {
+            assertThat(saga.status()).startsWith("412 The outcome of the saga is unknown");
+            return;
+        }
+        if (stored.state().equals("Active")) {
+            assertThat(saga.status()).startsWith("412 The saga is held");
+            assertThat(saga.summary("attention")).isEqualTo("HELD");
+            saga.operate("release", Map.of("by", "anna", "reason", "It is still running"));
+        }
+        assertFinishes(cluster, stored, stored.restored());
     }
 
     @Test

@@ -23,7 +23,7 @@ import org.springframework.util.FileSystemUtils;
 
 /**
  * Writes a data set. Makes a coordinator and a bank of a given version persist every kind of data, and kills both while
- * transactions of each protocol are unfinished.
+ * sagas and transactions of each protocol are unfinished.
  */
 final class StoredDataWriter {
 
@@ -68,15 +68,18 @@ final class StoredDataWriter {
         try (cluster) {
             storeExpiredTransaction();
             storeFinishedTransactions();
+            StoredSagaWriter sagas = new StoredSagaWriter(cluster);
+            sagas.storeBeforeBackup();
             cluster.addGroup();
             cluster.backUp(directory.resolve(StoredData.BACKUPS));
+            sagas.storeAfterBackup();
             // The history is written in the background, at most a second after a transaction ends.
             Polling.pause(Duration.ofSeconds(3));
             storeUnfinishedTransactions(initiators);
             cluster.bank().kill();
             // The working database is rebuilt at every start, and lies beside a large native library.
             FileSystemUtils.deleteRecursively(directory.resolve("coordinator/store"));
-            new StoredData(transactions, inHistory(), outcomesAfterRestore()).pack(directory, file);
+            new StoredData(transactions, inHistory(), outcomesAfterRestore(), sagas.index()).pack(directory, file);
         } finally {
             initiators.shutdownNow();
         }
