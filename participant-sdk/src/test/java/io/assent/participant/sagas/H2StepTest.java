@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -30,9 +31,11 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.restclient.RestTemplateBuilder;
 import org.springframework.boot.webclient.WebClientCustomizer;
+import org.springframework.core.io.ClassPathResource;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.client.ClientHttpResponse;
 import org.springframework.http.client.reactive.JdkClientHttpConnector;
+import org.springframework.jdbc.datasource.init.ResourceDatabasePopulator;
 import org.springframework.mock.web.MockHttpServletRequest;
 import org.springframework.mock.web.MockHttpServletResponse;
 import org.springframework.transaction.ConfigurableTransactionManager;
@@ -52,6 +55,13 @@ import reactor.core.publisher.Mono;
 
 /** Runs the {@link StepContract} on H2, and tests the behavior that does not depend on the database. */
 class H2StepTest extends StepContract {
+
+    /** The saga of the row in {@code stored/saga-step.sql}, and the link that a coordinator has stored for it. */
+    private static final String STORED_SAGA =
+            "0001297a205609fbc79901a2bf9f6660d2315c9128c0-0-5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a";
+
+    private static final String STORED_LINK =
+            "/assent/v1/sagas/hotel/room/c3fd947bc2f1248332f0b3a930752453c88dd3e46b92b06c4c31314e5806da42";
 
     @Override
     String newDatabase() {
@@ -455,6 +465,24 @@ class H2StepTest extends StepContract {
         assertThat(coordinator.call(saga, "compensate")).isEqualTo("200");
 
         assertThat(guests(hotel)).isEmpty();
+    }
+
+    @Test
+    void compensatesAStepThatWasStoredInTheFirstFormat() {
+        new ResourceDatabasePopulator(new ClassPathResource("stored/saga-step.sql"))
+                .execute(Objects.requireNonNull(hotel.getDataSource()));
+        hotel.update("INSERT INTO booking VALUES ('ada')");
+        String port = service.getEnvironment().getRequiredProperty("local.server.port");
+
+        String response = coordinator.call(
+                coordinator.url() + "/lra-coordinator/" + STORED_SAGA,
+                "http://127.0.0.1:" + port + STORED_LINK,
+                "compensate");
+
+        assertThat(response).isEqualTo("200");
+        assertThat(steps.compensated()).containsExactly("booking-ada of north");
+        assertThat(guests(hotel)).isEmpty();
+        assertThat(records(hotel)).isEmpty();
     }
 
     @Test
