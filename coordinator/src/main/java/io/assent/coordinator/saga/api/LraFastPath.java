@@ -70,7 +70,7 @@ final class LraFastPath extends HttpFilter {
         return switch (action) {
             case "/close" -> controller.close(id, request);
             case "/cancel" -> controller.cancel(id, request);
-            default -> controller.join(id, request);
+            default -> controller.put(id, request);
         };
     }
 }
