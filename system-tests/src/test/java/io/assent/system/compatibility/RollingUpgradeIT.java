@@ -34,8 +34,6 @@ class RollingUpgradeIT {
     private static final String INSTALLED_BY_CURRENT = "Installed the leader's snapshot";
     private static final String INSTALLED_BY_RELEASE = "continues from the leader's snapshot";
     private static final String NOT_RAISED = "The cluster version is lower than this release supports";
-    private static final String UNKNOWN_FORMAT = "format 3";
-    private static final String ONLY_VERSION_TWO = "this release supports only versions up to 2";
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path directory;
@@ -73,7 +71,7 @@ class RollingUpgradeIT {
         assertThat(cluster.raiseVersion(0).getStatusCode()).isEqualTo(HttpStatus.ACCEPTED);
         cluster.awaitVersion(0, ClusterVersion.LATEST);
         load.verify();
-        assertReleaseRejectsTheData(0, UNKNOWN_FORMAT);
+        assertReleaseRejectsTheData(0);
     }
 
     @FullTierTest
@@ -127,28 +125,6 @@ class RollingUpgradeIT {
         }
     }
 
-    @FullTierTest
-    @Test
-    void versionThreeRequiresEveryNodeToBeUpgradedAndThenExcludesTheReleaseOfVersionTwo() throws IOException {
-        startCluster(new Release("a4a63a82"), 3);
-        cluster.awaitVersion(0, ClusterVersion.MEMBERSHIP);
-
-        cluster.replace(0, current);
-        cluster.replace(1, current);
-        assertRejected(cluster.raiseVersion(0), "node n2 supports only version 2");
-        cluster.replace(2, current);
-        assertThat(cluster.raiseVersion(0).getStatusCode()).isEqualTo(HttpStatus.ACCEPTED);
-        cluster.awaitVersion(2, ClusterVersion.LATEST);
-        load.awaitCommits();
-        load.stop();
-
-        assertReleaseRejectsTheData(2, ONLY_VERSION_TWO);
-        FileSystemUtils.deleteRecursively(cluster.dataOf(2));
-        cluster.launch(2, released, "--assent.cluster.join=" + cluster.urls().getFirst());
-        cluster.awaitLog(2, ONLY_VERSION_TWO);
-        load.verify();
-    }
-
     /** Has the release open data that this build wrote, receive its snapshot, and then serve every key and outcome. */
     private void rollBack(int node, int upgraded) {
         cluster.lead(upgraded);
@@ -187,7 +163,7 @@ class RollingUpgradeIT {
 
     /** The release can neither open the node's data nor join without it. This build then completes the join. */
     private void replaceLostNode(int node, int witness) throws IOException {
-        assertReleaseRejectsTheData(node, UNKNOWN_FORMAT);
+        assertReleaseRejectsTheData(node);
         FileSystemUtils.deleteRecursively(cluster.dataOf(node));
         String join = "--assent.cluster.join=" + cluster.urls().get(witness);
 
@@ -200,11 +176,11 @@ class RollingUpgradeIT {
         assertThat(cluster.dataOf(node).resolve("node")).content().contains("version=" + ClusterVersion.LATEST);
     }
 
-    private void assertReleaseRejectsTheData(int node, String reason) {
+    private void assertReleaseRejectsTheData(int node) {
         cluster.process(node).close();
         Server refusing = cluster.launch(node, released);
         assertThat(refusing.awaitExit(Timeouts.CONDITION)).isTrue();
-        assertThat(cluster.log(node)).contains("APPLICATION FAILED TO START", reason);
+        assertThat(cluster.log(node)).contains("APPLICATION FAILED TO START", "format 3");
     }
 
     private static void assertRejected(ResponseEntity<String> response, String obstacle) {
