@@ -29,6 +29,8 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.restclient.RestTemplateBuilder;
 import org.springframework.boot.webclient.WebClientCustomizer;
 import org.springframework.core.io.ClassPathResource;
@@ -56,7 +58,7 @@ import reactor.core.publisher.Mono;
 /** Runs the {@link StepContract} on H2, and tests the behavior that does not depend on the database. */
 class H2StepTest extends StepContract {
 
-    /** The saga of the row in {@code stored/saga-step.sql}, and the link that a coordinator has stored for it. */
+    /** The saga of the stored rows, and the link that a coordinator has stored for it. */
     private static final String STORED_SAGA =
             "0001297a205609fbc79901a2bf9f6660d2315c9128c0-0-5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a";
 
@@ -467,9 +469,10 @@ class H2StepTest extends StepContract {
         assertThat(guests(hotel)).isEmpty();
     }
 
-    @Test
-    void compensatesAStepThatWasStoredInTheFirstFormat() {
-        new ResourceDatabasePopulator(new ClassPathResource("stored/saga-step.sql"))
+    @ParameterizedTest
+    @ValueSource(strings = {"stored/saga-step.sql", "stored/saga-step-without-schema.sql"})
+    void compensatesAStepThatWasStoredInAnEarlierFormat(String fixture) {
+        new ResourceDatabasePopulator(new ClassPathResource(fixture))
                 .execute(Objects.requireNonNull(hotel.getDataSource()));
         hotel.update("INSERT INTO booking VALUES ('ada')");
         String port = service.getEnvironment().getRequiredProperty("local.server.port");
