@@ -140,7 +140,8 @@ class SagasTest {
         Run run = node.run("sagas " + action + " --by anna --reason lost -o json", ID);
 
         assertThat(run.expect(expected).json("/saga/phase")).isEqualTo(phase);
-        assertThat(node.requests.getFirst()).endsWith("{\"step\":null,\"result\":null,\"by\":\"anna\",\"reason\":\"lost\"}");
+        assertThat(node.requests.getFirst())
+                .endsWith("{\"step\":null,\"result\":null,\"by\":\"anna\",\"reason\":\"lost\"}");
     }
 
     @Test

@@ -52,8 +52,8 @@ class SagaHeaderOwnershipTest {
         request.addHeader(SagaContext.HEADER, received);
         MockHttpServletResponse response = new MockHttpServletResponse();
         AtomicReference<String> sent = new AtomicReference<>();
-        Filter filter =
-                context.getBean("assentSagaFilter", FilterRegistrationBean.class).getFilter();
+        Filter filter = context.getBean("assentSagaFilter", FilterRegistrationBean.class)
+                .getFilter();
         filter.doFilter(request, response, (in, out) -> {
             http.build().get().uri(URI.create("http://127.0.0.1:1")).retrieve().toBodilessEntity();
             sent.set(call.getHeaders().getFirst(SagaContext.HEADER));

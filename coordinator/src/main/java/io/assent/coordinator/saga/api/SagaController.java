@@ -54,7 +54,8 @@ final class SagaController {
     private final Confirmations confirmations;
 
     /** An operator's validated request. */
-    private record Order(String action, @Nullable Integer step, @Nullable String result, String by, String reason, Caller caller) {
+    private record Order(
+            String action, @Nullable Integer step, @Nullable String result, String by, String reason, Caller caller) {
 
         OperatorAction at(long now) {
             return new OperatorAction(by, reason, now);
@@ -125,7 +126,8 @@ final class SagaController {
             if (pending.isPresent()) {
                 return ResponseEntity.accepted().body(pending.get());
             }
-            Saga settled = execute(leader, saga.id(), order, new SagaEvent.Settle(step, cancelled, order.at(leader.now())));
+            Saga settled =
+                    execute(leader, saga.id(), order, new SagaEvent.Settle(step, cancelled, order.at(leader.now())));
             confirmations.remove(subject);
             return respond(leader, settled);
         });

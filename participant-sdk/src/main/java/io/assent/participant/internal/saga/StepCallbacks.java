@@ -138,7 +138,9 @@ public final class StepCallbacks {
         String expected = step.schema();
         String schema = table.currentSchema();
         invocation.proceed();
-        if (expected != null && !schema.equals(expected) && !table.currentSchema().equals(expected)) {
+        if (expected != null
+                && !schema.equals(expected)
+                && !table.currentSchema().equals(expected)) {
             throw new PermanentActionException("The step \"" + step.step() + "\" ran in " + describe(expected)
                     + ", but its compensation ran in " + describe(schema) + " and was rolled back. Undo and settle this"
                     + " step manually, and declare an ActionContext bean that carries the tenant of later steps.");

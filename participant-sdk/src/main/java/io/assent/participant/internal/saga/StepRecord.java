@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
  * @param argument the argument as JSON, preceded by the values of the caller's context
  * @param result the result as JSON
  */
-record StepRecord(String id, String saga, String step, @Nullable String schema, String argument, String result) {
+record StepRecord(
+        String id, String saga, String step, @Nullable String schema, String argument, String result) {
 
     /** The result of a step that has not returned yet. It is not JSON, so storing any result changes the row. */
     private static final String NO_RESULT = "?";

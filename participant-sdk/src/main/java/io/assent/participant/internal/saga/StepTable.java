@@ -122,7 +122,7 @@ public final class StepTable {
     /** Returns the committed row. */
     Optional<StepRecord> find(String id) {
         String query = "SELECT saga_id, step_name, argument_json, result_json FROM " + table + " WHERE step_id = ?";
-        Sql.RowReader<StepRecord> reader = 
+        Sql.RowReader<StepRecord> reader =
                 row -> StepRecord.read(id, row.getString(1), row.getString(2), row.getString(3), row.getString(4));
         try {
             return database.transactions().read(connection -> Sql.rows(connection, 1, reader, query, id)).stream()

@@ -53,8 +53,8 @@ public final class SagaExchangeFilter implements ExchangeFilterFunction, AutoClo
 
     /** The body is a stream, so the requests with one method and URL count as equal. */
     private static Mono<ClientResponse> exchange(SagaContext saga, ClientRequest request, ExchangeFunction next) {
-        SentRequests.Attempt attempt =
-                SentRequests.of(saga).start(request.method().name(), request.url().toString(), null);
+        SentRequests.Attempt attempt = SentRequests.of(saga)
+                .start(request.method().name(), request.url().toString(), null);
         ClientRequest marked = ClientRequest.from(request)
                 .headers(headers -> {
                     headers.set(SagaContext.HEADER, saga.url());
