@@ -3,10 +3,12 @@ package io.assent.participant.autoconfigure;
 import io.assent.participant.internal.http.coordinator.TextRequests;
 import io.assent.participant.internal.saga.DisabledSagas;
 import io.assent.participant.internal.saga.LraClient;
+import io.assent.participant.internal.saga.RequestSessions;
 import io.assent.participant.internal.saga.SagaObserver;
 import io.assent.participant.internal.saga.StepCatalog;
 import io.assent.participant.internal.saga.StepRunner;
 import io.assent.participant.saga.Sagas;
+import java.util.function.Supplier;
 import org.springframework.aop.Advisor;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
@@ -21,6 +23,7 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.context.annotation.Role;
+import org.springframework.util.function.SingletonSupplier;
 
 /** Configures {@link Sagas} and the saga annotations, and checks the application's use of them. */
 @AutoConfiguration(after = {InitiatorAutoConfiguration.class, ParticipantAutoConfiguration.class})
@@ -86,7 +89,10 @@ public final class SagaAutoConfiguration {
 
         @Bean
         LraClient assentSagas(
-                InitiatorProperties properties, ServiceSecurity security, ObjectProvider<SagaObserver> observer) {
+                InitiatorProperties properties,
+                ServiceSecurity security,
+                ObjectProvider<SagaObserver> observer,
+                ApplicationContext context) {
             InitiatorProperties.Initiator limits = properties.initiator();
             TextRequests requests = new TextRequests(
                     security.forCoordinators(),
@@ -94,7 +100,10 @@ public final class SagaAutoConfiguration {
                     limits.connectTimeout(),
                     limits.requestTimeout(),
                     limits.timeout());
-            return new LraClient(requests, observer.getIfAvailable(() -> SagaObserver.NONE));
+            Supplier<StepCatalog> catalog = SingletonSupplier.of(() -> context.getBean(StepCatalog.class));
+            RequestSessions sessions = new RequestSessions(
+                    UnitAutoConfiguration.orm(context), () -> catalog.get().hasSteps());
+            return new LraClient(requests, observer.getIfAvailable(() -> SagaObserver.NONE), sessions);
         }
     }
 }

@@ -6,15 +6,23 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.assent.participant.initiator.DistributedTransactional;
 import io.assent.participant.parity.InProcessCoordinator;
 import io.assent.participant.saga.Compensate;
+import io.assent.participant.saga.SagaCancelledException;
 import io.assent.participant.saga.SagaStep;
 import io.assent.participant.saga.Sagas;
 import io.assent.protocol.SystemTest;
 import jakarta.persistence.Entity;
 import jakarta.persistence.EntityManager;
+import jakarta.persistence.EntityManagerFactory;
 import jakarta.persistence.Id;
 import jakarta.persistence.PersistenceContext;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
+import java.util.function.Consumer;
+import org.hibernate.engine.spi.SessionImplementor;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
@@ -23,13 +31,29 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
 import org.springframework.dao.DataIntegrityViolationException;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.orm.jpa.persistenceunit.PersistenceManagedTypes;
 import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 
-/** Tests that a step's record shares the transaction of JPA, whose changes are flushed only at the commit. */
+/** Tests steps with JPA, which flushes changes only at the commit and can keep entities for a whole request. */
 @SystemTest
 @SuppressWarnings("NullAway.Init")
 class JpaStepTest {
+
+    private static StubCoordinator coordinator;
+    private static ConfigurableApplicationContext service;
+    private static Sagas sagas;
+    private static Seats seats;
+    private static JdbcTemplate jdbc;
+
+    @Entity(name = "Flight")
+    static class Flight {
+        @Id
+        String id;
+
+        int sold;
+    }
 
     @Entity(name = "Seat")
     static class Seat {
@@ -41,6 +65,16 @@ class JpaStepTest {
 
         @PersistenceContext
         private EntityManager entities;
+
+        @SagaStep("tickets")
+        public void sell(Integer tickets) {
+            entities.find(Flight.class, "AS1").sold += tickets;
+        }
+
+        @Compensate("tickets")
+        public void refund(Integer tickets) {
+            entities.find(Flight.class, "AS1").sold -= tickets;
+        }
 
         @SagaStep("seat")
         public void reserve(String id) {
@@ -70,39 +104,148 @@ class JpaStepTest {
 
         @Bean
         PersistenceManagedTypes entities() {
-            return PersistenceManagedTypes.of(Seat.class.getName());
+            return PersistenceManagedTypes.of(Seat.class.getName(), Flight.class.getName());
         }
     }
 
-    @Test
-    void failedFlushLeavesNoRecordAndCommittedStepsAreCompensated() throws IOException {
-        try (StubCoordinator coordinator = new StubCoordinator();
-                ConfigurableApplicationContext service = new SpringApplicationBuilder(Airline.class)
-                        .properties(
-                                Hotel.exclusions(".HibernateJpaAutoConfiguration"),
-                                "server.address=127.0.0.1",
-                                "server.port=0",
-                                "spring.datasource.url=" + Hotel.newH2Database(),
-                                "assent.coordinators=" + coordinator.url(),
-                                "assent.initiator.request-timeout=2m",
-                                "assent.participant.id=airline")
-                        .run()) {
-            Sagas sagas = service.getBean(Sagas.class);
-            Seats seats = service.getBean(Seats.class);
-            JdbcTemplate jdbc = service.getBean(JdbcTemplate.class);
-            String saga = sagas.start("first", Duration.ofMinutes(5));
-            String rival = sagas.start("second", Duration.ofMinutes(5));
+    @BeforeAll
+    static void start() throws IOException {
+        coordinator = new StubCoordinator();
+        service = new SpringApplicationBuilder(Airline.class)
+                .properties(
+                        Hotel.exclusions(".HibernateJpaAutoConfiguration"),
+                        "server.address=127.0.0.1",
+                        "server.port=0",
+                        "spring.datasource.url=" + Hotel.newH2Database(),
+                        "assent.coordinators=" + coordinator.url(),
+                        "assent.initiator.request-timeout=2m",
+                        "assent.participant.id=airline")
+                .run();
+        sagas = service.getBean(Sagas.class);
+        seats = service.getBean(Seats.class);
+        jdbc = service.getBean(JdbcTemplate.class);
+    }
 
+    @AfterAll
+    static void stop() {
+        service.close();
+        coordinator.close();
+    }
+
+    @BeforeEach
+    void reset() {
+        jdbc.update("DELETE FROM assent_saga_step");
+        jdbc.update("DELETE FROM seat");
+        jdbc.update("DELETE FROM flight");
+        jdbc.update("INSERT INTO flight (id, sold) VALUES ('AS1', 0)");
+    }
+
+    private static String newSaga() {
+        return sagas.start("trip", Duration.ofMinutes(5));
+    }
+
+    private static String sagaThatSold(int tickets) {
+        String saga = newSaga();
+        sagas.run(saga, () -> seats.sell(tickets));
+        return saga;
+    }
+
+    private static List<Integer> sold() {
+        return jdbc.queryForList("SELECT sold FROM flight", Integer.class);
+    }
+
+    /** Binds a persistence context to the thread, as Open Session in View does. */
+    private static void inRequest(Consumer<EntityManager> request) {
+        EntityManagerFactory factory = service.getBean(EntityManagerFactory.class);
+        try (EntityManager entities = factory.createEntityManager()) {
+            TransactionSynchronizationManager.bindResource(factory, new EntityManagerHolder(entities));
+            request.accept(entities);
+        } finally {
+            TransactionSynchronizationManager.unbindResource(factory);
+        }
+    }
+
+    private static boolean holdsConnection(EntityManager entities) {
+        return entities.unwrap(SessionImplementor.class)
+                .getJdbcCoordinator()
+                .getLogicalConnection()
+                .isPhysicallyConnected();
+    }
+
+    @Test
+    void failedFlushLeavesNoRecordAndCommittedStepsAreCompensated() {
+        String saga = newSaga();
+        String rival = newSaga();
+
+        sagas.run(saga, () -> seats.reserve("1A"));
+        sagas.run(saga, () -> seats.reserveDistributed("1B"));
+        assertThatThrownBy(() -> sagas.run(rival, () -> seats.reserve("1A")))
+                .isInstanceOf(DataIntegrityViolationException.class);
+        sagas.cancel(rival);
+        assertThat(jdbc.queryForList("SELECT id FROM seat")).hasSize(2);
+        sagas.cancel(saga);
+
+        assertThat(jdbc.queryForList("SELECT id FROM seat")).isEmpty();
+        assertThat(StepContract.records(jdbc)).isEmpty();
+    }
+
+    @Test
+    void retryInTheSameRequestDoesNotRevertACompensation() {
+        inRequest(entities -> {
+            Flight flight = entities.find(Flight.class, "AS1");
+            String saga = sagaThatSold(10);
             sagas.run(saga, () -> seats.reserve("1A"));
-            sagas.run(saga, () -> seats.reserveDistributed("1B"));
-            assertThatThrownBy(() -> sagas.run(rival, () -> seats.reserve("1A")))
-                    .isInstanceOf(DataIntegrityViolationException.class);
-            sagas.cancel(rival);
-            assertThat(jdbc.queryForList("SELECT id FROM seat")).hasSize(2);
+
+            sagas.cancel(saga);
+            assertThat(entities.find(Seat.class, "1A")).isNull();
+            assertThat(entities.contains(flight)).isTrue();
+            sagas.close(sagaThatSold(1));
+        });
+
+        assertThat(sold()).containsExactly(1);
+    }
+
+    @Test
+    void compensationThatFinishesAfterTheCancellationIsNotReverted() {
+        inRequest(entities -> {
+            String saga = sagaThatSold(10);
+            coordinator.last().status = "Cancelling";
+
+            assertThatThrownBy(() -> sagas.close(saga)).isInstanceOf(SagaCancelledException.class);
+            assertThat(coordinator.call(coordinator.last(), "compensate")).isEqualTo("200");
+            sagas.close(sagaThatSold(1));
+        });
+
+        assertThat(sold()).containsExactly(1);
+    }
+
+    @Test
+    void cancellationDetachesAnEntityWithUnsavedChangesAndKeepsThem() {
+        inRequest(entities -> {
+            String saga = sagaThatSold(10);
+            Flight flight = entities.find(Flight.class, "AS1");
+            flight.sold = 7;
+
             sagas.cancel(saga);
 
-            assertThat(jdbc.queryForList("SELECT id FROM seat")).isEmpty();
-            assertThat(StepContract.records(jdbc)).isEmpty();
-        }
+            assertThat(flight.sold).isEqualTo(7);
+            assertThat(entities.find(Flight.class, "AS1").sold).isZero();
+        });
+    }
+
+    @Test
+    void requestReleasesItsConnectionForARepeatedStepAndForTheCallbacks() {
+        inRequest(entities -> {
+            String saga = sagaThatSold(10);
+            sagas.run(saga, () -> seats.sell(10));
+            assertThat(holdsConnection(entities)).isFalse();
+
+            Flight flight = entities.find(Flight.class, "AS1");
+            assertThat(holdsConnection(entities)).isTrue();
+            sagas.close(saga);
+
+            assertThat(holdsConnection(entities)).isFalse();
+            assertThat(entities.contains(flight)).isTrue();
+        });
     }
 }

@@ -5,8 +5,11 @@ import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.spring.OrmSupport;
 import io.assent.participant.internal.spring.UnitOfWorkTracker;
 import io.assent.protocol.AbortReason;
+import jakarta.persistence.EntityNotFoundException;
+import java.util.Arrays;
 import java.util.Optional;
 import org.hibernate.Hibernate;
+import org.hibernate.UnresolvableObjectException;
 import org.hibernate.engine.spi.EntityEntry;
 import org.hibernate.engine.spi.SessionFactoryImplementor;
 import org.hibernate.engine.spi.SessionImplementor;
@@ -24,6 +27,8 @@ import org.hibernate.event.spi.PostUpdateEvent;
 import org.hibernate.event.spi.PostUpdateEventListener;
 import org.hibernate.persister.entity.EntityPersister;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.orm.jpa.EntityManagerFactoryInfo;
 import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.transaction.IllegalTransactionStateException;
@@ -32,6 +37,10 @@ import org.springframework.transaction.support.TransactionSynchronization;
 /** Connects Hibernate's sessions to branches, and watches for entity changes that no session would flush. */
 public final class HibernateSupport implements OrmSupport {
 
+    /** The number of entities up to which a session is reloaded, which takes one query for each. */
+    private static final int MAX_REFRESHED = 100;
+
+    private static final Logger LOG = LoggerFactory.getLogger(HibernateSupport.class);
     private static final ThreadLocal<@Nullable EntitySnapshots> WATCHED = new ThreadLocal<>();
     private final UnitOfWorkTracker units;
     private volatile boolean listening;
@@ -75,6 +84,46 @@ public final class HibernateSupport implements OrmSupport {
                     }
                 }
             });
+        }
+    }
+
+    @Override
+    public void clear(Object resource) {
+        SessionImplementor session = sessionOf(resource);
+        if (session != null) {
+            session.clear();
+        }
+    }
+
+    @Override
+    public void refresh(Object resource) {
+        SessionImplementor session = sessionOf(resource);
+        if (session == null) {
+            return;
+        }
+        try {
+            var entities = session.getPersistenceContext().reentrantSafeEntityEntries();
+            // Reloading would discard unsaved changes. A detached entity keeps them, and can still be saved.
+            if (entities.length > MAX_REFRESHED || session.isDirty()) {
+                session.clear();
+            } else {
+                Arrays.stream(entities).forEach(managed -> refresh(session, managed.getKey()));
+            }
+        } catch (RuntimeException e) {
+            LOG.debug("Detached the request's entities, because they could not be reloaded", e);
+            session.clear();
+        } finally {
+            releaseConnection(resource);
+        }
+    }
+
+    private static void refresh(SessionImplementor session, Object entity) {
+        try {
+            if (session.contains(entity)) {
+                session.refresh(entity);
+            }
+        } catch (EntityNotFoundException | UnresolvableObjectException e) {
+            session.detach(entity); // Its row has been deleted.
         }
     }
 

@@ -38,11 +38,22 @@ public final class LraClient implements Sagas {
 
     private final TextRequests requests;
     private final SagaObserver observer;
+    private final RequestSessions sessions;
 
-    /** Creates the client. */
+    /** Creates a client for a caller that has no database. */
     public LraClient(TextRequests requests, SagaObserver observer) {
+        this(requests, observer, RequestSessions.NONE);
+    }
+
+    /** Creates the client of an application. */
+    public LraClient(TextRequests requests, SagaObserver observer, RequestSessions sessions) {
         this.requests = requests;
         this.observer = observer;
+        this.sessions = sessions;
+    }
+
+    RequestSessions sessions() {
+        return sessions;
     }
 
     /**
@@ -127,8 +138,26 @@ public final class LraClient implements Sagas {
         }
     }
 
-    /** Requests the end of the saga, and returns its status once it has ended in either way. A rejection names it too. */
+    /** Ends the saga, and keeps the thread's persistence contexts from blocking or reverting its callbacks. */
     private SagaStatus end(SagaContext saga, String operation) {
+        sessions.releaseConnections();
+        SagaStatus status;
+        try {
+            status = requestEnd(saga, operation);
+        } catch (RuntimeException e) {
+            sessions.clear();
+            throw e;
+        }
+        if (status == SagaStatus.CANCELLING) {
+            sessions.clear();
+        } else if (status.isCancelled()) {
+            sessions.refresh();
+        }
+        return status;
+    }
+
+    /** Requests the end of the saga, and returns its status once it has ended in either way. A rejection names it too. */
+    private SagaStatus requestEnd(SagaContext saga, String operation) {
         Reply reply;
         try {
             reply = requests.send(new Request(HttpMethod.PUT, BASE + saga.id() + "/" + operation, Map.of(), true));

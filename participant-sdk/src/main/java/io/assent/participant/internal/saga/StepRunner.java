@@ -43,6 +43,7 @@ public final class StepRunner {
     private final Supplier<StepCatalog> catalog;
     private final List<StepTable> tables;
     private final LraClient coordinators;
+    private final RequestSessions sessions;
     private final CallerContext callerContext;
     private final SagaObserver observer;
     private final RecordedTransaction transaction;
@@ -90,6 +91,7 @@ public final class StepRunner {
         this.catalog = catalog;
         this.tables = List.copyOf(tables);
         this.coordinators = coordinators;
+        this.sessions = coordinators.sessions();
         this.callerContext = callerContext;
         this.observer = observer;
         this.transaction = new RecordedTransaction(spring);
@@ -238,6 +240,7 @@ public final class StepRunner {
     /** Returns the stored result of a step that has already run. */
     private @Nullable Object repeat(Call call, StepTable table) {
         Step step = call.step;
+        sessions.releaseConnections(); // Reading the record takes another connection.
         coordinators.join(call.saga, step.name(), table.linkOf(call.row));
         StepRecord stored = table.find(call.row.id())
                 .orElseThrow(() -> new SagaEndedException("The saga of the step \"" + step.name() + "\" has ended."));

@@ -40,6 +40,12 @@ public interface OrmSupport {
     /** Detaches all entities after an abort, because a later transaction would build on values that were never stored. */
     default void clearUnlessCommitted(TransactionContext context, Object resource) {}
 
+    /** Detaches all entities of a persistence context. */
+    default void clear(Object resource) {}
+
+    /** Reloads all entities of a persistence context, or detaches them if that is not possible. */
+    default void refresh(Object resource) {}
+
     /** Returns whether the resource is a persistence context with changes that have not been flushed. */
     default boolean isDirty(Object resource) {
         return false;

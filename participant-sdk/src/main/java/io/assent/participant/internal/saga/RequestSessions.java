@@ -1,0 +1,51 @@
+package io.assent.participant.internal.saga;
+
+import io.assent.participant.TransactionContext;
+import io.assent.participant.internal.spring.OrmSupport;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/**
+ * The persistence contexts that outlast a step, such as that of Open Session in View. Each keeps its connection and its
+ * entities until the request ends, whereas the callbacks of a saga run on other threads. They need connections of the
+ * same pool, and change the rows of those entities. A thread that has a transaction is left alone.
+ */
+public final class RequestSessions {
+
+    /** For a caller that has no database. */
+    static final RequestSessions NONE = new RequestSessions(() -> OrmSupport.NONE, () -> false);
+
+    private final Supplier<OrmSupport> orm;
+    private final BooleanSupplier hasSteps;
+
+    /** Creates the access for one application. Without steps, it has no callbacks and its contexts are left alone. */
+    public RequestSessions(Supplier<OrmSupport> orm, BooleanSupplier hasSteps) {
+        this.orm = orm;
+        this.hasSteps = hasSteps;
+    }
+
+    /** Returns their connections to the pool, before the thread waits for work that needs one. */
+    void releaseConnections() {
+        bound().forEach(resource -> orm.get().releaseConnection(resource));
+    }
+
+    /** Reloads their entities after all compensations have committed. A later write would otherwise revert those. */
+    void refresh() {
+        bound().forEach(resource -> orm.get().refresh(resource));
+    }
+
+    /** Detaches their entities, whose rows a compensation can still change. */
+    void clear() {
+        bound().forEach(resource -> orm.get().clear(resource));
+    }
+
+    private List<Object> bound() {
+        return TransactionSynchronizationManager.isActualTransactionActive()
+                        || TransactionContext.current() != null
+                        || !hasSteps.getAsBoolean()
+                ? List.of()
+                : List.copyOf(TransactionSynchronizationManager.getResourceMap().values());
+    }
+}
