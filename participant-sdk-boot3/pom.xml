@@ -433,6 +433,7 @@
                             <includes>
                                 <include>H2ParityTest</include>
                                 <include>H2StepTest</include>
+                                <include>SagaOverHttpTest</include>
                                 <include>RejectedCallTest</include>
                                 <include>SpringBoot*Test</include>
                                 <include>Jackson2ValuesTest</include>

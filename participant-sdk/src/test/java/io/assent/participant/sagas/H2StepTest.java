@@ -3,10 +3,6 @@ package io.assent.participant.sagas;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import feign.Capability;
-import feign.Feign;
-import feign.FeignException;
-import feign.RequestLine;
 import io.assent.participant.saga.SagaCancelledException;
 import io.assent.participant.saga.SagaContext;
 import io.assent.participant.saga.SagaEndedException;
@@ -15,28 +11,19 @@ import io.assent.participant.saga.SagaStatus;
 import io.assent.participant.sagas.Hotel.Stay;
 import io.assent.participant.sagas.StubCoordinator.Lra;
 import io.micrometer.context.ContextSnapshotFactory;
-import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.springframework.boot.restclient.RestTemplateBuilder;
-import org.springframework.boot.webclient.WebClientCustomizer;
 import org.springframework.core.io.ClassPathResource;
 import org.springframework.http.HttpStatus;
-import org.springframework.http.client.ClientHttpResponse;
-import org.springframework.http.client.reactive.JdkClientHttpConnector;
 import org.springframework.jdbc.datasource.init.ResourceDatabasePopulator;
 import org.springframework.mock.web.MockHttpServletRequest;
 import org.springframework.mock.web.MockHttpServletResponse;
@@ -47,13 +34,9 @@ import org.springframework.transaction.TransactionExecutionListener;
 import org.springframework.transaction.UnexpectedRollbackException;
 import org.springframework.transaction.interceptor.TransactionAspectSupport;
 import org.springframework.web.ErrorResponse;
-import org.springframework.web.client.HttpServerErrorException;
-import org.springframework.web.client.RestClient;
 import org.springframework.web.context.request.RequestContextHolder;
 import org.springframework.web.context.request.ServletRequestAttributes;
-import org.springframework.web.reactive.function.client.WebClient;
 import org.springframework.web.servlet.ModelAndView;
-import reactor.core.publisher.Mono;
 
 /** Runs the {@link StepContract} on H2, and tests the behavior that does not depend on the database. */
 class H2StepTest extends StepContract {
@@ -68,26 +51,6 @@ class H2StepTest extends StepContract {
     @Override
     String newDatabase() {
         return Hotel.newH2Database();
-    }
-
-    private String post(String path, String saga) {
-        return coordinator.send("POST", url(path), SagaContext.HEADER, saga);
-    }
-
-    private String url(String path) {
-        return "http://127.0.0.1:" + service.getEnvironment().getRequiredProperty("local.server.port") + path;
-    }
-
-    private void postWithRestClient(String path) {
-        RestClient rest = service.getBean(RestClient.Builder.class).build();
-        rest.post().uri(url(path)).retrieve().toBodilessEntity();
-    }
-
-    /** The hotel's routes, for an OpenFeign client. */
-    interface Rooms {
-
-        @RequestLine("POST /rooms/ada")
-        String book();
     }
 
     @Test
@@ -173,119 +136,6 @@ class H2StepTest extends StepContract {
 
         assertThat(guests(hotel)).containsExactly("ada");
         assertThat(records(hotel)).containsExactly("room");
-    }
-
-    @Test
-    void secondEqualRequestToAStepWithoutAKeyFailsEvenThroughAnotherService() {
-        for (String path : List.of("/rooms/ada", "/relay/ada")) {
-            assertThatThrownBy(() -> work.saga(() -> {
-                        postWithRestClient(path);
-                        assertThat(guests(hotel)).containsExactly("ada");
-                        postWithRestClient(path);
-                    }))
-                    .isInstanceOf(HttpServerErrorException.class);
-        }
-
-        assertThat(steps.compensated()).containsExactly("booking-ada", "booking-ada");
-    }
-
-    @Test
-    void secondEqualFeignRequestToAStepWithoutAKeyFails() {
-        Feign.Builder builder = Feign.builder().requestInterceptor(service.getBean(feign.RequestInterceptor.class));
-        service.getBeanProvider(Capability.class).orderedStream().forEach(builder::addCapability);
-        Rooms rooms = builder.target(Rooms.class, url(""));
-
-        assertThatThrownBy(() -> work.saga(() -> {
-                    assertThat(rooms.book()).isEqualTo("booking-ada");
-                    rooms.book();
-                }))
-                .isInstanceOf(FeignException.InternalServerError.class);
-
-        assertThat(steps.compensated()).containsExactly("booking-ada");
-    }
-
-    @Test
-    void retryOfARequestWhoseResponseWasLostReturnsTheStoredResult() throws Exception {
-        AtomicBoolean lose = new AtomicBoolean(true);
-        RestClient rest = service.getBean(RestClient.Builder.class)
-                .requestInterceptor((request, body, execution) -> {
-                    ClientHttpResponse response = execution.execute(request, body);
-                    if (lose.getAndSet(false)) {
-                        response.close();
-                        throw new IOException("lost");
-                    }
-                    return response;
-                })
-                .build();
-        Callable<String> call =
-                () -> rest.post().uri(url("/rooms/ada")).retrieve().body(String.class);
-
-        work.saga(() -> {
-            assertThatThrownBy(call::call).hasMessageContaining("lost");
-            assertThat(call.call()).isEqualTo("booking-ada");
-        });
-
-        assertThat(guests(hotel)).containsExactly("ada");
-    }
-
-    private void postAndLoseTheResponse(String path) {
-        service.getBean(RestClient.Builder.class)
-                .requestInterceptor((request, body, execution) -> {
-                    execution.execute(request, body).close();
-                    throw new IOException("lost");
-                })
-                .build()
-                .post()
-                .uri(url(path))
-                .retrieve()
-                .toBodilessEntity();
-    }
-
-    @Test
-    void sagaThatIgnoresARequestWithoutAResponseIsCancelled() {
-        assertThatThrownBy(() -> work.saga(() -> assertThatThrownBy(() -> postAndLoseTheResponse("/rooms/ada?pin=7"))
-                        .hasMessageContaining("lost")))
-                .isInstanceOf(SagaCancelledException.class)
-                .hasMessageContaining("/rooms/ada has no response");
-
-        assertThat(guests(hotel)).isEmpty();
-    }
-
-    @Test
-    void nestedSagaLetsItsParentContinueAfterARequestWithoutAResponse() throws Exception {
-        work.saga(() -> {
-            assertThatThrownBy(() -> work.saga(() -> postAndLoseTheResponse("/rooms/ada")))
-                    .hasMessageContaining("lost");
-            postWithRestClient("/rooms/bob");
-        });
-
-        assertThat(guests(hotel)).containsExactly("bob");
-    }
-
-    @Test
-    void sagaMayContinueAfterARequestThatWasRejectedOrNeverSent() throws Exception {
-        RestClient.RequestHeadersSpec<?> refused =
-                service.getBean(RestClient.Builder.class).build().post().uri("http://127.0.0.1:1/rooms");
-
-        work.saga(() -> {
-            assertThatThrownBy(() -> refused.retrieve().toBodilessEntity()).hasMessageContaining("I/O error");
-            assertThatThrownBy(() -> postWithRestClient("/missing")).hasMessageContaining("404");
-            postWithRestClient("/rooms/bob");
-        });
-
-        assertThat(guests(hotel)).containsExactly("bob");
-    }
-
-    @Test
-    void secondEqualWebClientRequestToAStepWithoutAKeyFails() {
-        WebClient.Builder builder = WebClient.builder().clientConnector(new JdkClientHttpConnector());
-        service.getBeanProvider(WebClientCustomizer.class).forEach(customizer -> customizer.customize(builder));
-        Mono<String> call =
-                builder.build().post().uri(url("/rooms/ada")).retrieve().bodyToMono(String.class);
-
-        assertThatThrownBy(() -> work.saga(() -> call.then(call).block())).hasMessageContaining("500");
-
-        assertThat(steps.compensated()).containsExactly("booking-ada");
     }
 
     @Test
@@ -501,43 +351,5 @@ class H2StepTest extends StepContract {
         assertThat(coordinator.call(startSaga().url, link, "complete")).contains("another saga");
 
         assertThat(records(hotel)).containsExactly("room");
-    }
-
-    @Test
-    void requestRunsInTheSagaOfItsHeader() {
-        Lra saga = startSaga();
-
-        assertThat(post("/rooms/ada", saga.url)).isEqualTo("200 booking-ada");
-        sagas.cancel(saga.url);
-
-        assertThat(steps.compensated()).containsExactly("booking-ada");
-        assertThat(post("/rooms/ada", saga.url)).startsWith("409");
-        assertThat(post("/rooms/ada", "../start")).startsWith("400").contains("Long-Running-Action is invalid");
-    }
-
-    @Test
-    void httpClientsSendTheHeaderOnlyInASaga() {
-        String saga = startSaga().url;
-        String echo = coordinator.url() + "/echo";
-        RestClient rest = service.getBean(RestClient.Builder.class).build();
-        WebClient.Builder builder = WebClient.builder().clientConnector(new JdkClientHttpConnector());
-        service.getBeanProvider(WebClientCustomizer.class).forEach(customizer -> customizer.customize(builder));
-        WebClient web = builder.build();
-        Mono<String> reactive = web.get().uri(echo).retrieve().bodyToMono(String.class);
-        Supplier<List<String>> calls = () -> Arrays.asList(
-                rest.get().uri(echo).retrieve().body(String.class),
-                service.getBean(RestTemplateBuilder.class).build().getForObject(echo, String.class),
-                reactive.then(reactive).block(),
-                feignHeader());
-
-        assertThat(sagas.call(saga, calls)).containsOnly("[" + saga + "]");
-        assertThat(calls.get()).containsOnly("null");
-    }
-
-    private String feignHeader() {
-        feign.RequestTemplate request = new feign.RequestTemplate();
-        service.getBean(feign.RequestInterceptor.class).apply(request);
-        Collection<String> values = request.headers().get(SagaContext.HEADER);
-        return values == null ? "null" : List.copyOf(values).toString();
     }
 }

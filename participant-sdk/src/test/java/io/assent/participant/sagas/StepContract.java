@@ -6,105 +6,19 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.assent.participant.action.PermanentActionException;
 import io.assent.participant.saga.SagaContext;
 import io.assent.participant.saga.SagaEndedException;
-import io.assent.participant.saga.Sagas;
-import io.assent.participant.sagas.Hotel.Script;
 import io.assent.participant.sagas.Hotel.Stay;
 import io.assent.participant.sagas.StubCoordinator.Lra;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInstance;
-import org.springframework.context.ConfigurableApplicationContext;
-import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.UnexpectedRollbackException;
 
-/**
- * Tests that steps and compensations take effect exactly once, on each database engine. The {@link Hotel} runs with a
- * {@link StubCoordinator}, whose callbacks a test can repeat or send early.
- */
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@SuppressWarnings("NullAway.Init")
-abstract class StepContract {
-
-    static final Stay ADA = new Stay("ada");
-    static final Stay BOB = new Stay("bob");
-
-    StubCoordinator coordinator;
-    ConfigurableApplicationContext service;
-    Hotel.Steps steps;
-    Hotel.Work work;
-    Sagas sagas;
-    JdbcTemplate hotel;
-
-    abstract String newDatabase();
-
-    @BeforeAll
-    void start() throws IOException {
-        String hotelUrl = newDatabase();
-        coordinator = new StubCoordinator();
-        service = Hotel.start(coordinator.url(), hotelUrl, newDatabase());
-        steps = service.getBean(Hotel.Steps.class);
-        work = service.getBean(Hotel.Work.class);
-        sagas = service.getBean(Sagas.class);
-        hotel = service.getBean(JdbcTemplate.class);
-        List.of(hotel, steps.spa()).forEach(jdbc -> jdbc.execute("CREATE TABLE booking (guest VARCHAR(40))"));
-    }
-
-    @AfterAll
-    void stop() {
-        if (service != null) {
-            service.close();
-            coordinator.close();
-        }
-    }
-
-    @AfterEach
-    void clear() {
-        steps.compensated().clear();
-        for (JdbcTemplate jdbc : List.of(hotel, steps.spa())) {
-            jdbc.update("DELETE FROM booking");
-            jdbc.update("DELETE FROM assent_saga_step");
-        }
-    }
-
-    static List<String> guests(JdbcTemplate database) {
-        return database.query("SELECT guest FROM booking ORDER BY guest", (row, number) -> row.getString(1));
-    }
-
-    static List<String> records(JdbcTemplate database) {
-        return database.query("SELECT step_name FROM assent_saga_step", (row, number) -> row.getString(1));
-    }
-
-    Lra startSaga() {
-        sagas.start("test", Duration.ofMinutes(5));
-        return coordinator.last();
-    }
-
-    /** Runs the work as one request of the saga. */
-    static void in(Lra saga, Script work) throws Exception {
-        SagaContext.Scope bound = SagaContext.of(saga.url).bind();
-        try (bound) {
-            work.run();
-        }
-    }
-
-    void failSagaAfter(Script steps) {
-        assertThatThrownBy(() -> work.saga(() -> {
-                    steps.run();
-                    throw new IOException("no flight");
-                }))
-                .isExactlyInstanceOf(IOException.class)
-                .hasMessage("no flight")
-                .hasNoSuppressedExceptions();
-    }
+/** Tests that steps and compensations take effect exactly once, on each database engine. */
+abstract class StepContract extends HotelFixture {
 
     @Test
     void closedSagaKeepsItsStepsAndLeavesNoRecord() throws Exception {

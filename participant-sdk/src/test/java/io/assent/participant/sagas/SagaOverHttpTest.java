@@ -1,0 +1,208 @@
+package io.assent.participant.sagas;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import feign.Capability;
+import feign.Feign;
+import feign.FeignException;
+import feign.RequestLine;
+import io.assent.participant.saga.SagaCancelledException;
+import io.assent.participant.saga.SagaContext;
+import io.assent.participant.sagas.StubCoordinator.Lra;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.Test;
+import org.springframework.boot.restclient.RestTemplateBuilder;
+import org.springframework.boot.webclient.WebClientCustomizer;
+import org.springframework.http.client.ClientHttpResponse;
+import org.springframework.http.client.reactive.JdkClientHttpConnector;
+import org.springframework.web.client.HttpServerErrorException;
+import org.springframework.web.client.RestClient;
+import org.springframework.web.reactive.function.client.WebClient;
+import reactor.core.publisher.Mono;
+
+/** Tests how sagas travel with HTTP requests, and how repeated and unanswered requests affect them. */
+class SagaOverHttpTest extends HotelFixture {
+
+    @Override
+    String newDatabase() {
+        return Hotel.newH2Database();
+    }
+
+    private String post(String path, String saga) {
+        return coordinator.send("POST", url(path), SagaContext.HEADER, saga);
+    }
+
+    private String url(String path) {
+        return "http://127.0.0.1:" + service.getEnvironment().getRequiredProperty("local.server.port") + path;
+    }
+
+    private void postWithRestClient(String path) {
+        RestClient rest = service.getBean(RestClient.Builder.class).build();
+        rest.post().uri(url(path)).retrieve().toBodilessEntity();
+    }
+
+    /** The hotel's routes, for an OpenFeign client. */
+    interface Rooms {
+
+        @RequestLine("POST /rooms/ada")
+        String book();
+    }
+
+    @Test
+    void secondEqualRequestToAStepWithoutAKeyFailsEvenThroughAnotherService() {
+        for (String path : List.of("/rooms/ada", "/relay/ada")) {
+            assertThatThrownBy(() -> work.saga(() -> {
+                        postWithRestClient(path);
+                        assertThat(guests(hotel)).containsExactly("ada");
+                        postWithRestClient(path);
+                    }))
+                    .isInstanceOf(HttpServerErrorException.class);
+        }
+
+        assertThat(steps.compensated()).containsExactly("booking-ada", "booking-ada");
+    }
+
+    @Test
+    void secondEqualFeignRequestToAStepWithoutAKeyFails() {
+        Feign.Builder builder = Feign.builder().requestInterceptor(service.getBean(feign.RequestInterceptor.class));
+        service.getBeanProvider(Capability.class).orderedStream().forEach(builder::addCapability);
+        Rooms rooms = builder.target(Rooms.class, url(""));
+
+        assertThatThrownBy(() -> work.saga(() -> {
+                    assertThat(rooms.book()).isEqualTo("booking-ada");
+                    rooms.book();
+                }))
+                .isInstanceOf(FeignException.InternalServerError.class);
+
+        assertThat(steps.compensated()).containsExactly("booking-ada");
+    }
+
+    @Test
+    void retryOfARequestWhoseResponseWasLostReturnsTheStoredResult() throws Exception {
+        AtomicBoolean lose = new AtomicBoolean(true);
+        RestClient rest = service.getBean(RestClient.Builder.class)
+                .requestInterceptor((request, body, execution) -> {
+                    ClientHttpResponse response = execution.execute(request, body);
+                    if (lose.getAndSet(false)) {
+                        response.close();
+                        throw new IOException("lost");
+                    }
+                    return response;
+                })
+                .build();
+        Callable<String> call =
+                () -> rest.post().uri(url("/rooms/ada")).retrieve().body(String.class);
+
+        work.saga(() -> {
+            assertThatThrownBy(call::call).hasMessageContaining("lost");
+            assertThat(call.call()).isEqualTo("booking-ada");
+        });
+
+        assertThat(guests(hotel)).containsExactly("ada");
+    }
+
+    private void postAndLoseTheResponse(String path) {
+        service.getBean(RestClient.Builder.class)
+                .requestInterceptor((request, body, execution) -> {
+                    execution.execute(request, body).close();
+                    throw new IOException("lost");
+                })
+                .build()
+                .post()
+                .uri(url(path))
+                .retrieve()
+                .toBodilessEntity();
+    }
+
+    @Test
+    void sagaThatIgnoresARequestWithoutAResponseIsCancelled() {
+        assertThatThrownBy(() -> work.saga(() -> assertThatThrownBy(() -> postAndLoseTheResponse("/rooms/ada?pin=7"))
+                        .hasMessageContaining("lost")))
+                .isInstanceOf(SagaCancelledException.class)
+                .hasMessageContaining("/rooms/ada has no response");
+
+        assertThat(guests(hotel)).isEmpty();
+    }
+
+    @Test
+    void nestedSagaLetsItsParentContinueAfterARequestWithoutAResponse() throws Exception {
+        work.saga(() -> {
+            assertThatThrownBy(() -> work.saga(() -> postAndLoseTheResponse("/rooms/ada")))
+                    .hasMessageContaining("lost");
+            postWithRestClient("/rooms/bob");
+        });
+
+        assertThat(guests(hotel)).containsExactly("bob");
+    }
+
+    @Test
+    void sagaMayContinueAfterARequestThatWasRejectedOrNeverSent() throws Exception {
+        RestClient.RequestHeadersSpec<?> refused =
+                service.getBean(RestClient.Builder.class).build().post().uri("http://127.0.0.1:1/rooms");
+
+        work.saga(() -> {
+            assertThatThrownBy(() -> refused.retrieve().toBodilessEntity()).hasMessageContaining("I/O error");
+            assertThatThrownBy(() -> postWithRestClient("/missing")).hasMessageContaining("404");
+            postWithRestClient("/rooms/bob");
+        });
+
+        assertThat(guests(hotel)).containsExactly("bob");
+    }
+
+    @Test
+    void secondEqualWebClientRequestToAStepWithoutAKeyFails() {
+        WebClient.Builder builder = WebClient.builder().clientConnector(new JdkClientHttpConnector());
+        service.getBeanProvider(WebClientCustomizer.class).forEach(customizer -> customizer.customize(builder));
+        Mono<String> call =
+                builder.build().post().uri(url("/rooms/ada")).retrieve().bodyToMono(String.class);
+
+        assertThatThrownBy(() -> work.saga(() -> call.then(call).block())).hasMessageContaining("500");
+
+        assertThat(steps.compensated()).containsExactly("booking-ada");
+    }
+
+    @Test
+    void requestRunsInTheSagaOfItsHeader() {
+        Lra saga = startSaga();
+
+        assertThat(post("/rooms/ada", saga.url)).isEqualTo("200 booking-ada");
+        sagas.cancel(saga.url);
+
+        assertThat(steps.compensated()).containsExactly("booking-ada");
+        assertThat(post("/rooms/ada", saga.url)).startsWith("409");
+        assertThat(post("/rooms/ada", "../start")).startsWith("400").contains("Long-Running-Action is invalid");
+    }
+
+    @Test
+    void httpClientsSendTheHeaderOnlyInASaga() {
+        String saga = startSaga().url;
+        String echo = coordinator.url() + "/echo";
+        RestClient rest = service.getBean(RestClient.Builder.class).build();
+        WebClient.Builder builder = WebClient.builder().clientConnector(new JdkClientHttpConnector());
+        service.getBeanProvider(WebClientCustomizer.class).forEach(customizer -> customizer.customize(builder));
+        WebClient web = builder.build();
+        Mono<String> reactive = web.get().uri(echo).retrieve().bodyToMono(String.class);
+        Supplier<List<String>> calls = () -> Arrays.asList(
+                rest.get().uri(echo).retrieve().body(String.class),
+                service.getBean(RestTemplateBuilder.class).build().getForObject(echo, String.class),
+                reactive.then(reactive).block(),
+                feignHeader());
+
+        assertThat(sagas.call(saga, calls)).containsOnly("[" + saga + "]");
+        assertThat(calls.get()).containsOnly("null");
+    }
+
+    private String feignHeader() {
+        feign.RequestTemplate request = new feign.RequestTemplate();
+        service.getBean(feign.RequestInterceptor.class).apply(request);
+        Collection<String> values = request.headers().get(SagaContext.HEADER);
+        return values == null ? "null" : List.copyOf(values).toString();
+    }
+}
