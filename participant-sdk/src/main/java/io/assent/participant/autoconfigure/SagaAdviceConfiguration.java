@@ -2,6 +2,7 @@ package io.assent.participant.autoconfigure;
 
 import io.assent.participant.StartupRefusedException;
 import io.assent.participant.internal.advice.TransactionalPositionAdvisor;
+import io.assent.participant.internal.saga.MethodOutcomes;
 import io.assent.participant.internal.saga.SagaInterceptor;
 import io.assent.participant.internal.saga.SagaMethods;
 import io.assent.participant.internal.saga.StepCallbacks;
@@ -54,6 +55,12 @@ final class SagaAdviceConfiguration {
         Supplier<StepCallbacks> callbacks = SingletonSupplier.of(provider::getObject);
         return new DefaultPointcutAdvisor(SagaMethods.COMPENSATIONS, (MethodInterceptor)
                 call -> callbacks.get().claim(call));
+    }
+
+    @Bean
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    static MethodOutcomes assentSagaMethodOutcomes() {
+        return new MethodOutcomes();
     }
 
     /** Returns the runner, whose creation prepares the tables. */

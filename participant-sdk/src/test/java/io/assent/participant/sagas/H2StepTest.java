@@ -11,6 +11,7 @@ import io.assent.participant.saga.SagaStatus;
 import io.assent.participant.sagas.Hotel.Stay;
 import io.assent.participant.sagas.StubCoordinator.Lra;
 import io.micrometer.context.ContextSnapshotFactory;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -167,6 +168,56 @@ class H2StepTest extends StepContract {
         });
 
         assertThat(guests(hotel)).containsExactly("bob");
+    }
+
+    private static void soldOut() throws IOException {
+        throw new IOException("sold out");
+    }
+
+    @Test
+    void compensationThatAnAspectSkipsOrWhoseExceptionItHidesIsRetried() throws Exception {
+        Hotel.Fallbacks aspect = service.getBean(Hotel.Fallbacks.class);
+        Lra saga = startSaga();
+        in(saga, () -> steps.room(ADA));
+
+        aspect.hidden.add("release");
+        steps.next(H2StepTest::soldOut);
+        assertThat(coordinator.call(saga, "compensate")).startsWith("500").contains("An aspect hid", "sold out");
+        aspect.skipped.add("release");
+        assertThat(coordinator.call(saga, "compensate")).startsWith("500").contains("An aspect skipped");
+        assertThat(guests(hotel)).containsExactly("ada");
+
+        assertThat(coordinator.call(saga, "compensate")).isEqualTo("200");
+        assertThat(steps.compensated()).containsExactly("booking-ada");
+    }
+
+    @Test
+    void stepThatAnAspectSkipsOrWhoseExceptionItHidesRollsBack() {
+        Hotel.Fallbacks aspect = service.getBean(Hotel.Fallbacks.class);
+        Lra saga = startSaga();
+
+        aspect.hidden.add("meal");
+        steps.next(H2StepTest::soldOut);
+        assertThatThrownBy(() -> in(saga, () -> steps.meal(ADA))).hasMessageContaining("An aspect hid");
+        aspect.skipped.add("room");
+        assertThatThrownBy(() -> in(saga, () -> steps.room(ADA))).hasMessageContaining("An aspect skipped");
+
+        assertThat(guests(hotel)).isEmpty();
+        assertThat(records(hotel)).isEmpty();
+    }
+
+    @Test
+    void sagaWhoseExceptionAnAspectHidesIsCancelled() {
+        service.getBean(Hotel.Fallbacks.class).hidden.add("saga");
+
+        assertThatThrownBy(() -> work.saga(() -> {
+                    steps.room(ADA);
+                    soldOut();
+                }))
+                .hasMessageContaining("An aspect hid")
+                .hasRootCauseMessage("sold out");
+
+        assertThat(guests(hotel)).isEmpty();
     }
 
     @Test

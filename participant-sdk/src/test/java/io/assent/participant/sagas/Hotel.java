@@ -19,6 +19,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
+import org.aspectj.lang.ProceedingJoinPoint;
+import org.aspectj.lang.annotation.Around;
+import org.aspectj.lang.annotation.Aspect;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.boot.WebApplicationType;
@@ -42,7 +45,7 @@ import org.springframework.web.client.RestClient;
 
 /** A service with the databases "hotel" and "spa". Its steps insert into the table {@code booking}. */
 @EnableAutoConfiguration
-@Import({Hotel.Steps.class, Hotel.Work.class, Hotel.Routes.class, InProcessCoordinator.class})
+@Import({Hotel.Steps.class, Hotel.Work.class, Hotel.Routes.class, Hotel.Fallbacks.class, InProcessCoordinator.class})
 class Hotel {
 
     static final ThreadLocal<@Nullable String> TENANT = new ThreadLocal<>();
@@ -218,6 +221,27 @@ class Hotel {
         private void change(String sql, Stay stay) {
             hotel.update(sql, stay.guest());
             work.inSpa(() -> steps.spa().update(sql, stay.guest()));
+        }
+    }
+
+    /** An aspect without an order, which hides the exception of the next call of one method or skips another. */
+    @Aspect
+    static class Fallbacks {
+
+        final Queue<String> hidden = new ConcurrentLinkedQueue<>();
+        final Queue<String> skipped = new ConcurrentLinkedQueue<>();
+
+        @Around("within(io.assent.participant.sagas.Hotel.Steps) || within(io.assent.participant.sagas.Hotel.Work)")
+        public @Nullable Object around(ProceedingJoinPoint call) throws Throwable {
+            String method = call.getSignature().getName();
+            try {
+                return skipped.remove(method) ? null : call.proceed();
+            } catch (IOException e) {
+                if (hidden.remove(method)) {
+                    return null;
+                }
+                throw e;
+            }
         }
     }
 

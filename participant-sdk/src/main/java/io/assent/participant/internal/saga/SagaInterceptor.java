@@ -74,11 +74,12 @@ public final class SagaInterceptor implements MethodInterceptor {
         SagaContext context = SagaContext.of(saga);
         SagaContext.Scope bound = context.bind();
         try (bound) {
-            result = invocation.proceed();
+            result = MethodOutcomes.proceed(invocation);
             SagaMethods.requireFinished(result, "The saga \"" + method.name() + "\"");
             // A controller that reports a failure must not keep the steps. MicroProfile LRA has the same rule.
             failed = ErrorResponses.isError(result) || (!failedBefore && ErrorResponses.hasErrorStatus());
             if (!failed) {
+                MethodOutcomes.rejectHiddenFailure(invocation);
                 requireKnownSteps(context, method.name());
             }
         } catch (Throwable failure) {

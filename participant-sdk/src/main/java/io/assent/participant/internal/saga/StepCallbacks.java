@@ -137,7 +137,7 @@ public final class StepCallbacks {
             throws Throwable {
         String expected = step.schema();
         String schema = table.currentSchema();
-        invocation.proceed();
+        MethodOutcomes.proceedToMethod(invocation);
         if (expected != null
                 && !schema.equals(expected)
                 && !table.currentSchema().equals(expected)) {

@@ -192,7 +192,7 @@ public final class StepRunner {
                     unkeyedStepsOf(call.saga).add(call.step.name());
                 }
                 coordinators.join(call.saga, call.step.name(), table.linkOf(call.row));
-                Object result = invocation.proceed();
+                Object result = MethodOutcomes.proceedToMethod(invocation);
                 requireUnchanged(call, invocation.getArguments()[0]);
                 if (!table.setResult(call.row.id(), call.step.result().write(result))) {
                     throw new UnexpectedRollbackException("The step \"" + call.step.name() + "\" returned normally,"
