@@ -118,7 +118,7 @@ final class RandomSaga {
             Step step = new Step(++steps, scope);
             Behavior behavior = random.nextBoolean()
                     ? Behavior.FINISHES
-                    : Behavior.values()[random.nextInt(Behavior.values().length)];
+                    : List.of(Behavior.values()).get(random.nextInt(Behavior.values().length));
             String links = participants.add(history, step, behavior);
             if (send(request(scope, "PUT", "", "Link", links)).statusCode() == 200) {
                 history.add(new Joined(step));
