@@ -331,6 +331,34 @@ class H2StepTest extends StepContract {
     }
 
     @Test
+    void compensationThatFailsAfterAWriteOutsideItsTransactionIsNotRetried() throws Exception {
+        Lra saga = startSaga();
+        in(saga, () -> steps.room(ADA));
+        steps.next(() -> {
+            steps.spa().update("INSERT INTO booking VALUES ('refund')");
+            throw new IllegalStateException("down");
+        });
+
+        assertThat(coordinator.call(saga, "compensate")).startsWith("409").contains("spaDataSource");
+
+        assertThat(records(hotel)).containsExactly("room");
+    }
+
+    @Test
+    void stepThatSetsAnErrorStatusThrowsAndRollsBack() {
+        MockHttpServletResponse response = new MockHttpServletResponse();
+        RequestContextHolder.setRequestAttributes(new ServletRequestAttributes(new MockHttpServletRequest(), response));
+        steps.next(() -> response.setStatus(409));
+        try {
+            assertThatThrownBy(() -> in(startSaga(), () -> steps.room(ADA))).hasMessageContaining("error status");
+        } finally {
+            RequestContextHolder.resetRequestAttributes();
+        }
+
+        assertThat(guests(hotel)).isEmpty();
+    }
+
+    @Test
     void closedNestedSagaKeepsItsRecordUntilItIsForgotten() throws Exception {
         Lra parent = startSaga();
 

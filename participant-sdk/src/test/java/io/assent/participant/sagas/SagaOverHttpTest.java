@@ -132,6 +132,32 @@ class SagaOverHttpTest extends HotelFixture {
     }
 
     @Test
+    void sagaThatIgnoresAFailedStepWhichHasCalledAnotherIsCancelled() {
+        steps.next(() -> {
+            postWithRestClient("/rooms/bob");
+            throw new IllegalStateException("no table");
+        });
+
+        assertThatThrownBy(() -> work.saga(
+                        () -> assertThatThrownBy(() -> steps.meal(ADA)).hasMessage("no table")))
+                .isInstanceOf(SagaCancelledException.class)
+                .hasMessageContaining("step \"meal\" failed after");
+
+        assertThat(guests(hotel)).isEmpty();
+    }
+
+    @Test
+    void sagaMayContinueAfterARequestOfAnAbortedTransactionHasNoResponse() throws Exception {
+        work.saga(() -> {
+            assertThatThrownBy(() -> work.distributed(() -> postAndLoseTheResponse("/missing")))
+                    .hasMessageContaining("lost");
+            postWithRestClient("/rooms/bob");
+        });
+
+        assertThat(guests(hotel)).containsExactly("bob");
+    }
+
+    @Test
     void nestedSagaLetsItsParentContinueAfterARequestWithoutAResponse() throws Exception {
         work.saga(() -> {
             assertThatThrownBy(() -> work.saga(() -> postAndLoseTheResponse("/rooms/ada")))

@@ -1,5 +1,6 @@
 package io.assent.participant.internal.saga;
 
+import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.http.ConnectFailures;
 import io.assent.participant.saga.SagaContext;
 import java.nio.charset.StandardCharsets;
@@ -11,7 +12,9 @@ import java.util.SequencedSet;
 import java.util.Set;
 import java.util.UUID;
 import java.util.WeakHashMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -39,6 +42,11 @@ public final class SentRequests {
 
     private final SequencedSet<Digest> notFailed = new LinkedHashSet<>();
     private final Set<Attempt> unanswered = new LinkedHashSet<>();
+    private final AtomicLong acceptedChanges = new AtomicLong();
+
+    /** The names of the steps that failed after a successful request, by their IDs. A saga limits its steps. */
+    private final Map<String, String> failedSteps = new ConcurrentHashMap<>();
+
     private volatile boolean secondCall;
     private volatile @Nullable String uncancelled;
 
@@ -68,6 +76,7 @@ public final class SentRequests {
         public void onResponse(int status) {
             succeeded = status < 400;
             if (succeeded) {
+                countIfAwaited(this);
                 answer(attempt -> attempt.digest.equals(digest));
             } else if (!GATEWAY_ERRORS.contains(status)) {
                 answer(this::equals);
@@ -111,11 +120,29 @@ public final class SentRequests {
         uncancelled = nestedSaga;
     }
 
+    /** Returns the number of successful requests that may have run a step. */
+    long acceptedChanges() {
+        return acceptedChanges.get();
+    }
+
+    /** Notes that a step has rolled back, whereas a step that it called may be in effect. */
+    void onStepFailedAfterRequest(String id, String name) {
+        failedSteps.put(id, name);
+    }
+
+    /** Notes that a step is in effect, together with the requests of its earlier attempts. */
+    void onStepCommitted(String id) {
+        failedSteps.remove(id);
+    }
+
     /** Describes work that may be in effect although its caller has seen no success. */
     synchronized Optional<String> uncertainWork() {
         return unanswered.stream()
                 .findFirst()
                 .map(attempt -> "its request " + attempt.description + " has no response")
+                .or(() -> failedSteps.values().stream()
+                        .findFirst()
+                        .map(name -> "its step \"" + name + "\" failed after a successful request"))
                 .or(() -> Optional.ofNullable(uncancelled)
                         .map(name -> "its nested saga \"" + name + "\" could not be cancelled"));
     }
@@ -128,7 +155,8 @@ public final class SentRequests {
         // The query and the user information can hold secrets.
         String description = method + " " + url.split("[?#]", 2)[0].replaceFirst("//[^/]*@", "//");
         Attempt attempt = new Attempt(digest, remember(digest), description);
-        if (!SAFE_METHODS.contains(method)) {
+        // A step cannot run in its caller's distributed transaction.
+        if (!SAFE_METHODS.contains(method) && TransactionContext.current() == null) {
             await(attempt);
         }
         return attempt;
@@ -137,6 +165,12 @@ public final class SentRequests {
     private synchronized void await(Attempt attempt) {
         if (unanswered.size() < LIMIT) {
             unanswered.add(attempt);
+        }
+    }
+
+    private synchronized void countIfAwaited(Attempt attempt) {
+        if (unanswered.contains(attempt)) {
+            acceptedChanges.incrementAndGet();
         }
     }
 

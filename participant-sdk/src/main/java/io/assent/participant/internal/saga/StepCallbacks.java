@@ -4,10 +4,12 @@ import io.assent.participant.action.PermanentActionException;
 import io.assent.participant.internal.action.CallerContext;
 import io.assent.participant.internal.action.JsonCodec;
 import io.assent.participant.internal.advice.SpringTransactions;
+import io.assent.participant.internal.jdbc.connection.WriteConfinement;
 import io.assent.participant.internal.saga.StepCatalog.Compensation;
 import io.assent.participant.saga.SagaContext;
 import java.lang.reflect.Method;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
@@ -30,7 +32,8 @@ public final class StepCallbacks {
     /** The compensation whose method this thread is about to call through its proxy. */
     private static final ThreadLocal<@Nullable Pending> PENDING = new ThreadLocal<>();
 
-    private record Pending(StepTable table, StepRecord step) {}
+    /** {@code otherWrite} names a data source to which the method has written outside its transaction. */
+    private record Pending(StepTable table, StepRecord step, AtomicReference<@Nullable String> otherWrite) {}
 
     /** The step that a callback names. */
     public record Target(StepTable table, SagaContext saga, String id) {}
@@ -69,9 +72,19 @@ public final class StepCallbacks {
                 .orElseThrow(() -> new IllegalStateException("This release has no compensation for the step \""
                         + step.step() + "\". Add that name to a @Compensate method."));
         observer.beforeCompensation(step.step());
-        PENDING.set(new Pending(target.table(), step));
+        Pending pending = new Pending(target.table(), step, new AtomicReference<>());
+        PENDING.set(pending);
         try {
             callerContext.runWith(step.argument(), () -> call(compensation, step));
+        } catch (RuntimeException e) {
+            String dataSource = pending.otherWrite().get();
+            if (dataSource == null || e instanceof PermanentActionException) {
+                throw e;
+            }
+            throw new PermanentActionException(
+                    "The compensation failed after writing to \"" + dataSource + "\" outside its transaction. Retry"
+                            + " the step only if that write may be repeated. The failure was " + e,
+                    e);
         } finally {
             PENDING.remove();
         }
@@ -122,8 +135,11 @@ public final class StepCallbacks {
         PENDING.remove();
         try {
             return transaction.run(invocation, () -> {
-                if (pending.table().claim(pending.step().id())) {
-                    proceedInSchema(invocation, pending.table(), pending.step());
+                WriteConfinement confinement = WriteConfinement.begin(pending.otherWrite()::set);
+                try (confinement) {
+                    if (pending.table().claim(pending.step().id())) {
+                        proceedInSchema(invocation, pending.table(), pending.step());
+                    }
                 }
                 return null;
             });

@@ -120,12 +120,15 @@ public final class StepRunner {
         ((ProxyMethodInvocation) invocation).setUserAttribute(CALL, call);
         observer.entered(saga);
         observer.beforeStep(step.name());
+        SentRequests sent = SentRequests.of(saga);
+        long changesBefore = sent.acceptedChanges();
         try {
             Object result = invocation.proceed();
             if (!call.ran) {
                 throw new IllegalStateException("The step \"" + step.name() + "\" was skipped by other advice, so"
                         + " nothing would compensate it. Remove the idempotency key or fallback from the method.");
             }
+            sent.onStepCommitted(call.row.id());
             observer.afterStep(step.name());
             return result;
         } catch (Repeated repeated) {
@@ -133,6 +136,9 @@ public final class StepRunner {
         } catch (RuntimeException | Error failure) {
             if (call.ran) {
                 unkeyedStepsOf(saga).remove(step.name()); // The caller has seen no success, and may retry.
+            }
+            if (sent.acceptedChanges() > changesBefore) {
+                sent.onStepFailedAfterRequest(call.row.id(), step.name());
             }
             throw failure instanceof RecordedTransaction.CheckedFailure checked ? checked.failure() : failure;
         }
@@ -192,7 +198,7 @@ public final class StepRunner {
                     unkeyedStepsOf(call.saga).add(call.step.name());
                 }
                 coordinators.join(call.saga, call.step.name(), table.linkOf(call.row));
-                Object result = MethodOutcomes.proceedToMethod(invocation);
+                Object result = callMethod(call, invocation);
                 requireUnchanged(call, invocation.getArguments()[0]);
                 if (!table.setResult(call.row.id(), call.step.result().write(result))) {
                     throw new UnexpectedRollbackException("The step \"" + call.step.name() + "\" returned normally,"
@@ -202,6 +208,17 @@ public final class StepRunner {
                 return result;
             }
         });
+    }
+
+    /** A step that tells its caller of a failure must not commit. */
+    private static @Nullable Object callMethod(Call call, MethodInvocation invocation) throws Throwable {
+        boolean failedBefore = ErrorResponses.hasErrorStatus();
+        Object result = MethodOutcomes.proceedToMethod(invocation);
+        if (ErrorResponses.isError(result) || (!failedBefore && ErrorResponses.hasErrorStatus())) {
+            throw new IllegalStateException("The step \"" + call.step.name() + "\" set an error status and was rolled"
+                    + " back, because its caller would consider it failed. Throw a ResponseStatusException instead.");
+        }
+        return result;
     }
 
     /** The compensation receives the argument as it was before the step, and a repeated call would not change it. */
