@@ -218,6 +218,10 @@ class SagaNodeTest {
         String saga = startWith("TimeLimit=3600000", "room");
         String renewed = startWith("TimeLimit=3600000", "car");
         lra.put(renewed, "renew?TimeLimit=36000000").expect(200);
+        lra.api()
+                .put(Lra.pathOf(saga) + "?TimeLimit=7200000", "", "Link", shop.links("room", "compensate"))
+                .expect(200);
+        lra.put(saga, "renew?TimeLimit=36000000").expect(412);
 
         TIME.advance(Duration.ofHours(1));
 

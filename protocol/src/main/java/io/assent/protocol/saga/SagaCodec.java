@@ -51,9 +51,14 @@ final class SagaCodec {
         RecordFields.writeAll(out, saga.scopes(), SagaCodec::writeScope);
         RecordFields.writeAll(out, saga.participants(), SagaCodec::writeParticipant);
         writeNullable(out, saga.intervention(), SagaCodec::writeAction);
+        if (saga.scopes().stream().anyMatch(scope -> scope.joinDeadline() != Scope.NO_DEADLINE)) {
+            for (Scope scope : saga.scopes()) {
+                out.writeLong(scope.joinDeadline());
+            }
+        }
     }
 
-    private static Saga read(SagaId id, DataInput in) throws IOException {
+    private static Saga read(SagaId id, DataInputStream in) throws IOException {
         long revision = in.readLong();
         int format = in.readUnsignedByte();
         if (format != FORMAT) {
@@ -61,13 +66,20 @@ final class SagaCodec {
                     + ", but this version reads only format " + FORMAT + ": run a newer version");
         }
         Saga.Stamp stamp = new Saga.Stamp(revision, in.readInt(), SagaPhase.valueOf(in.readUTF()), in.readLong());
-        return new Saga(
+        Saga saga = new Saga(
                 new Saga.Origin(id, in.readUTF(), in.readUTF()),
                 stamp,
                 in.readLong(),
                 RecordFields.readAll(in, SagaCodec::readScope),
                 RecordFields.readAll(in, SagaCodec::readParticipant),
                 in.readBoolean() ? readAction(in) : null);
+        // The deadlines of joins are an optional suffix, which earlier versions ignore.
+        if (in.available() > 0) {
+            for (Scope scope : saga.scopes()) {
+                saga = saga.with(scope.limitedTo(in.readLong()));
+            }
+        }
+        return saga;
     }
 
     private static void writeScope(DataOutput out, Scope scope) throws IOException {

@@ -14,9 +14,12 @@ public enum SagaRejection {
     DUPLICATE_PARTICIPANT,
     /** The participant has already joined with another URL for one of the relations. */
     OTHER_LINK,
+    /** A renewal would outlast the time limit with which a participant has joined. */
+    LIMITED_BY_PARTICIPANT,
+
     /** The participant has neither failed nor a callback that is due. */
     NOTHING_TO_RESOLVE,
-    /** The failed participant is told to forget the saga, so it would report success to another request. */
+    /** The failed participant receives a request to forget the saga, so it would report success to another request. */
     FORGOTTEN,
     /** The operator has completed a participant whose scope is cancelled, or the reverse. */
     OTHER_OUTCOME,

@@ -119,8 +119,8 @@ public final class SagaTransition {
             saga = saga.withParticipants(plus(saga.participants(), joined))
                     .with(new Saga.Stamp(stamp.revision(), number, stamp.phase(), stamp.since()));
         }
-        if (scope.isActive() && join.deadline() < scope.deadline()) {
-            saga = saga.with(scope.withDeadline(join.deadline()));
+        if (scope.isActive()) {
+            saga = saga.with(scope.limitedTo(join.deadline()));
         }
         return null;
     }
@@ -136,10 +136,14 @@ public final class SagaTransition {
         return null;
     }
 
+    /** Replaces the deadline. A participant may be unable to compensate after its own, so that one stands (S5). */
     private @Nullable SagaRejection renew(SagaEvent.Renew renew) {
         Scope scope = saga.scope(renew.scope());
         if (!scope.isActive()) {
             return SagaRejection.WRONG_STATE;
+        }
+        if (renew.deadline() > scope.joinDeadline()) {
+            return SagaRejection.LIMITED_BY_PARTICIPANT;
         }
         saga = saga.with(scope.withDeadline(renew.deadline()));
         return null;

@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
  * @param number 0 for the top-level saga; a nested saga has a higher number than its parent
  * @param parent the number of the parent, or {@link #NONE}
  * @param deadline the time at which the scope is cancelled if it is still active, or {@link #NO_DEADLINE}
+ * @param joinDeadline the earliest deadline with which a participant has joined, or {@link #NO_DEADLINE}
  * @param end the decision to close or cancel, or null while the scope is active
  */
 public record Scope(
@@ -16,6 +17,7 @@ public record Scope(
         String name,
         long startedAt,
         long deadline,
+        long joinDeadline,
         @Nullable End end) {
 
     /** The number of the top-level saga. */
@@ -43,6 +45,11 @@ public record Scope(
      */
     public record End(boolean cancel, Cause cause, long at, boolean provisional) {}
 
+    /** Creates a scope that no participant has limited. */
+    public Scope(int number, int parent, String name, long startedAt, long deadline, @Nullable End end) {
+        this(number, parent, name, startedAt, deadline, NO_DEADLINE, end);
+    }
+
     public boolean isActive() {
         return end == null;
     }
@@ -52,10 +59,16 @@ public record Scope(
     }
 
     Scope withDeadline(long next) {
-        return new Scope(number, parent, name, startedAt, next, end);
+        return new Scope(number, parent, name, startedAt, next, joinDeadline, end);
+    }
+
+    /** Applies the deadline of a join, unless an earlier one applies. */
+    Scope limitedTo(long limit) {
+        return new Scope(
+                number, parent, name, startedAt, Math.min(deadline, limit), Math.min(joinDeadline, limit), end);
     }
 
     Scope withEnd(End next) {
-        return new Scope(number, parent, name, startedAt, deadline, next);
+        return new Scope(number, parent, name, startedAt, deadline, joinDeadline, next);
     }
 }

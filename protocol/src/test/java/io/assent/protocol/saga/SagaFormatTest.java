@@ -89,4 +89,13 @@ class SagaFormatTest {
         assertThat(rows.recipients(rows.nextHost(0).orElseThrow(), null, 10))
                 .containsExactly(new SagaRows.Recipient(ID, 1));
     }
+
+    @Test
+    void deadlinesOfJoinsFollowTheRowOfTheFixture() {
+        Saga limited = SAGA.with(SAGA.root().limitedTo(10_000));
+        Bytes row = SagaCodec.encode(SAGA).concat(Bytes.parse("00000000000027107fffffffffffffff"));
+
+        assertThat(SagaCodec.encode(limited)).isEqualTo(row);
+        assertThat(SagaCodec.decode(ID, row)).isEqualTo(limited);
+    }
 }

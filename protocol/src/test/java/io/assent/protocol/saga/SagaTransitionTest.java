@@ -236,6 +236,17 @@ class SagaTransitionTest {
         assertThat(nest(0).rejection()).isEqualTo(SagaRejection.TOO_MANY_NESTED);
     }
 
+    @Test
+    void renewalCannotOutlastTheTimeLimitOfAParticipant_S5() {
+        on(new SagaEvent.Join(0, links("room", Relation.COMPENSATE), "", DEADLINE + 100));
+
+        assertThat(on(new SagaEvent.Renew(0, DEADLINE + 101)).rejection())
+                .isEqualTo(SagaRejection.LIMITED_BY_PARTICIPANT);
+        assertThat(saga().root().deadline()).isEqualTo(DEADLINE);
+        assertThat(on(new SagaEvent.Renew(0, DEADLINE + 100)).rejection()).isNull();
+        assertThat(saga().root().deadline()).isEqualTo(DEADLINE + 100);
+    }
+
     /** A larger record would be rejected by the log for ever. Each of these characters takes six bytes. */
     @Test
     void largestSagaFitsIntoOneLogEntry() {

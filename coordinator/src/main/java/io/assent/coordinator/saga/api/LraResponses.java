@@ -7,6 +7,7 @@ import io.assent.protocol.saga.SagaLimits;
 import io.assent.protocol.saga.SagaRejection;
 import jakarta.servlet.http.HttpServletRequest;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.Map;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpStatus;
@@ -59,6 +60,12 @@ final class LraResponses {
                         HttpStatus.PRECONDITION_FAILED,
                         "The saga is held, because the cluster was restored from a backup. An operator must release,"
                                 + " close or cancel saga " + saga.id() + ".");
+            case LIMITED_BY_PARTICIPANT ->
+                text(
+                        HttpStatus.PRECONDITION_FAILED,
+                        "The time limit is unchanged, because that of a participant ends at "
+                                + Instant.ofEpochMilli(saga.scope(scope).joinDeadline())
+                                + ". Renew with a TimeLimit that ends by then.");
             case UNKNOWN_PARTICIPANT -> text(HttpStatus.NOT_FOUND, "The saga has no such participant.");
             case DUPLICATE_PARTICIPANT ->
                 throw RefusedRequestException.ofField(HttpHeaders.LINK, "names another participant of the saga");

@@ -31,6 +31,7 @@ final class SagaHistory {
     /** What is known about one scope. */
     private static final class Facts {
         long deadline = Scope.NO_DEADLINE;
+        long joinDeadline = Scope.NO_DEADLINE;
         long cancelledInRevision = NEVER;
         long seenEndedAt = NEVER;
         boolean seenClosed;
@@ -139,11 +140,19 @@ final class SagaHistory {
                 }
             }
         }
-        if (write.event() instanceof SagaEvent.Renew renew) {
+        noteTimeLimit(write.event());
+    }
+
+    private void noteTimeLimit(@Nullable SagaEvent event) {
+        if (event instanceof SagaEvent.Renew renew && renew.deadline() <= facts(renew.scope()).joinDeadline) {
             facts(renew.scope()).deadline = renew.deadline();
-        } else if (write.event() instanceof SagaEvent.Join join && join.deadline() < facts(join.scope()).deadline) {
-            simulation.reach("a join shortened a time limit");
-            facts(join.scope()).deadline = join.deadline();
+        } else if (event instanceof SagaEvent.Join join) {
+            Facts facts = facts(join.scope());
+            facts.joinDeadline = Math.min(facts.joinDeadline, join.deadline());
+            if (join.deadline() < facts.deadline) {
+                simulation.reach("a join shortened a time limit");
+                facts.deadline = join.deadline();
+            }
         }
     }
 
@@ -153,7 +162,10 @@ final class SagaHistory {
             last = restored;
             deleted = false;
             held = restored.root().isActive();
-            restored.scopes().forEach(scope -> facts(scope.number()).deadline = scope.deadline());
+            restored.scopes().forEach(scope -> {
+                facts(scope.number()).deadline = scope.deadline();
+                facts(scope.number()).joinDeadline = scope.joinDeadline();
+            });
         }
     }
 

@@ -54,6 +54,9 @@ enum SagaMutant {
     /** Drops S5: a join replaces the deadline. */
     LATEST_LIMIT_WINS("I34", 5),
 
+    /** Drops S5: a renewal outlasts the time limit of a participant. */
+    UNLIMITED_RENEWAL("I34", 1),
+
     /** Drops S5: only the timer enforces a deadline. */
     CLOSE_AFTER_DEADLINE("I34", 55),
 
@@ -133,6 +136,17 @@ enum SagaMutant {
             return mapScopes(
                     saga,
                     scope -> scope.number() == join.scope() ? with(scope, Scope.NO_DEADLINE, scope.end()) : scope);
+        }
+        if (this == UNLIMITED_RENEWAL && event instanceof SagaEvent.Renew) {
+            return mapScopes(
+                    saga,
+                    scope -> new Scope(
+                            scope.number(),
+                            scope.parent(),
+                            scope.name(),
+                            scope.startedAt(),
+                            scope.deadline(),
+                            scope.end()));
         }
         if (this == RETRY_AFTER_FORGET && event instanceof SagaEvent.Retry retry) {
             return mapParticipants(saga, participant -> {
@@ -248,7 +262,8 @@ enum SagaMutant {
     }
 
     private static Scope with(Scope scope, long deadline, Scope.@Nullable End end) {
-        return new Scope(scope.number(), scope.parent(), scope.name(), scope.startedAt(), deadline, end);
+        return new Scope(
+                scope.number(), scope.parent(), scope.name(), scope.startedAt(), deadline, scope.joinDeadline(), end);
     }
 
     private static Participant with(Participant old, Links links, Progress progress) {
