@@ -11,13 +11,9 @@ import io.assent.participant.internal.http.ProblemResponse;
 import io.assent.protocol.AbortReason;
 import io.assent.protocol.Vote;
 import io.assent.protocol.api.Headers;
-import jakarta.servlet.ServletOutputStream;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
-import jakarta.servlet.http.HttpServletResponseWrapper;
 import java.io.IOException;
-import java.io.PrintWriter;
-import java.io.Writer;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
@@ -33,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>This class is thread-safe, because the body may be written by a thread other than the request thread.
  */
-final class BranchReportingResponse extends HttpServletResponseWrapper {
+final class BranchReportingResponse extends InterceptedResponse {
 
     /** The status of a response that has not been produced yet. */
     static final int UNKNOWN_STATUS = 0;
@@ -64,63 +60,6 @@ final class BranchReportingResponse extends HttpServletResponseWrapper {
     }
 
     @Override
-    public ServletOutputStream getOutputStream() throws IOException {
-        return reportBranches(getStatus()) ? super.getOutputStream() : new DiscardingOutputStream();
-    }
-
-    @Override
-    public PrintWriter getWriter() throws IOException {
-        return reportBranches(getStatus()) ? super.getWriter() : new PrintWriter(Writer.nullWriter());
-    }
-
-    @Override
-    public void flushBuffer() throws IOException {
-        if (reportBranches(getStatus())) {
-            super.flushBuffer();
-        }
-    }
-
-    @Override
-    public void sendError(int status, @Nullable String message) throws IOException {
-        if (reportBranches(status)) {
-            super.sendError(status, message);
-        }
-    }
-
-    @Override
-    public void sendError(int status) throws IOException {
-        if (reportBranches(status)) {
-            super.sendError(status);
-        }
-    }
-
-    // The superclass delegates each overload directly, so all of them must be overridden.
-
-    @Override
-    public void sendRedirect(String location) throws IOException {
-        if (reportBranches(SC_FOUND)) {
-            super.sendRedirect(location); // Servlet 6.0 has no other overload.
-        }
-    }
-
-    @Override
-    public void sendRedirect(String location, int status) throws IOException {
-        sendRedirect(location, status, true);
-    }
-
-    @Override
-    public void sendRedirect(String location, boolean clearBuffer) throws IOException {
-        sendRedirect(location, SC_FOUND, clearBuffer);
-    }
-
-    @Override
-    public void sendRedirect(String location, int status, boolean clearBuffer) throws IOException {
-        if (reportBranches(status)) {
-            super.sendRedirect(location, status, clearBuffer);
-        }
-    }
-
-    @Override
     public void reset() {
         lock.lock();
         try {
@@ -137,11 +76,11 @@ final class BranchReportingResponse extends HttpServletResponseWrapper {
      * @param status the response status, or {@link #UNKNOWN_STATUS}
      */
     void complete(int status) throws IOException {
-        reportBranches(status);
+        beforeSending(status);
     }
 
-    /** Updates the header, and returns whether the application may still write the response. */
-    private boolean reportBranches(int status) throws IOException {
+    @Override
+    protected boolean beforeSending(int status) throws IOException {
         lock.lock();
         try {
             if (!replaced) {
