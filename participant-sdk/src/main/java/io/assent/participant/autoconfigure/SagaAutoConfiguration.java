@@ -1,5 +1,7 @@
 package io.assent.participant.autoconfigure;
 
+import io.assent.participant.StartupRefusedException;
+import io.assent.participant.action.ActionContext;
 import io.assent.participant.internal.http.coordinator.TextRequests;
 import io.assent.participant.internal.saga.DisabledSagas;
 import io.assent.participant.internal.saga.LraClient;
@@ -47,8 +49,19 @@ public final class SagaAutoConfiguration {
             }
             if (mode == SdkMode.ACTIVE && catalog.hasSteps()) {
                 SagaAdviceConfiguration.requireRunner(context.getBeanProvider(StepRunner.class));
+                requireTenantContext(context);
             }
         };
+    }
+
+    /** Without its tenant, a compensation finds none of its step's rows and reports success. */
+    private static void requireTenantContext(ApplicationContext context) {
+        if (context.getBeanNamesForType(ActionContext.class).length == 0
+                && UnitAutoConfiguration.orm(context).get().filtersByTenant(context)) {
+            throw new StartupRefusedException(
+                    "An entity has @TenantId, but compensations would run without the tenant of their step.",
+                    "Declare an ActionContext bean that captures and restores the tenant.");
+        }
     }
 
     @Configuration(proxyBeanMethods = false)

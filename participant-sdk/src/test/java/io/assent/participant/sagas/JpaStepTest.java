@@ -3,6 +3,7 @@ package io.assent.participant.sagas;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.assent.participant.action.ActionContext;
 import io.assent.participant.initiator.DistributedTransactional;
 import io.assent.participant.parity.InProcessCoordinator;
 import io.assent.participant.saga.Compensate;
@@ -19,6 +20,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
+import org.hibernate.annotations.TenantId;
 import org.hibernate.engine.spi.SessionImplementor;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -26,6 +28,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.boot.test.context.runner.WebApplicationContextRunner;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
@@ -247,5 +250,31 @@ class JpaStepTest {
             assertThat(holdsConnection(entities)).isFalse();
             assertThat(entities.contains(flight)).isTrue();
         });
+    }
+
+    @Entity(name = "Voucher")
+    static class Voucher {
+        @Id
+        String id;
+
+        @TenantId
+        String tenant;
+    }
+
+    @Test
+    void stepsWithATenantColumnStartOnlyWithAnActionContext() {
+        WebApplicationContextRunner application = new WebApplicationContextRunner()
+                .withUserConfiguration(SagaStartupTest.Application.class, Seats.class)
+                .withBean(PersistenceManagedTypes.class, () -> PersistenceManagedTypes.of(Voucher.class.getName()))
+                .withPropertyValues(
+                        Hotel.exclusions(".HibernateJpaAutoConfiguration"),
+                        "spring.datasource.url=" + Hotel.newH2Database(),
+                        "assent.coordinators=" + coordinator.url(),
+                        "assent.participant.id=vouchers");
+
+        application.run(context -> assertThat(context).getFailure().hasMessageContaining("@TenantId"));
+        application
+                .withBean(ActionContext.class, new Hotel()::tenant)
+                .run(context -> assertThat(context).hasNotFailed());
     }
 }

@@ -5,11 +5,14 @@ import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.spring.OrmSupport;
 import io.assent.participant.internal.spring.UnitOfWorkTracker;
 import io.assent.protocol.AbortReason;
+import jakarta.persistence.EntityManagerFactory;
 import jakarta.persistence.EntityNotFoundException;
 import java.util.Arrays;
 import java.util.Optional;
 import org.hibernate.Hibernate;
+import org.hibernate.SessionFactory;
 import org.hibernate.UnresolvableObjectException;
+import org.hibernate.binder.internal.TenantIdBinder;
 import org.hibernate.engine.spi.EntityEntry;
 import org.hibernate.engine.spi.SessionFactoryImplementor;
 import org.hibernate.engine.spi.SessionImplementor;
@@ -29,6 +32,7 @@ import org.hibernate.persister.entity.EntityPersister;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.orm.jpa.EntityManagerFactoryInfo;
 import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.transaction.IllegalTransactionStateException;
@@ -64,6 +68,16 @@ public final class HibernateSupport implements OrmSupport {
             session.getJdbcCoordinator().getLogicalConnection().manualDisconnect();
         }
         return session != null;
+    }
+
+    @Override
+    public boolean filtersByTenant(ListableBeanFactory beans) {
+        return beans.getBeansOfType(EntityManagerFactory.class).values().stream()
+                .map(factory -> factory instanceof EntityManagerFactoryInfo proxy
+                        ? proxy.getNativeEntityManagerFactory()
+                        : factory)
+                .anyMatch(factory -> factory instanceof SessionFactory sessions
+                        && sessions.getDefinedFilterNames().contains(TenantIdBinder.FILTER_NAME));
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.assent.participant.internal.spring;
 
 import io.assent.participant.TransactionContext;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.ListableBeanFactory;
 
 /** Integrates the persistence contexts of an object-relational mapper, such as Hibernate, with branches. */
 public interface OrmSupport {
@@ -48,6 +49,11 @@ public interface OrmSupport {
 
     /** Returns whether the resource is a persistence context with changes that have not been flushed. */
     default boolean isDirty(Object resource) {
+        return false;
+    }
+
+    /** Returns whether the mapper restricts an entity to the rows of the current thread's tenant. */
+    default boolean filtersByTenant(ListableBeanFactory beans) {
         return false;
     }
 }
