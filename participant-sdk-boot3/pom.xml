@@ -434,6 +434,7 @@
                                 <include>H2ParityTest</include>
                                 <include>H2StepTest</include>
                                 <include>SagaOverHttpTest</include>
+                                <include>IgnoredFailureTest</include>
                                 <include>RejectedCallTest</include>
                                 <include>SpringBoot*Test</include>
                                 <include>Jackson2ValuesTest</include>

@@ -2,12 +2,14 @@ package io.assent.participant.autoconfigure;
 
 import feign.RequestInterceptor;
 import io.assent.participant.internal.saga.StepCatalog;
+import io.assent.participant.internal.saga.http.HandlerFailureObserver;
+import io.assent.participant.internal.saga.http.SagaCallCapability;
 import io.assent.participant.internal.saga.http.SagaExchangeFilter;
 import io.assent.participant.internal.saga.http.SagaFilter;
 import io.assent.participant.internal.saga.http.SagaHeaderInterceptor;
 import io.assent.participant.internal.saga.http.SagaHeaderOwnership;
-import io.assent.participant.internal.saga.http.SentRequestsCapability;
 import io.assent.participant.saga.SagaContext;
+import jakarta.servlet.DispatcherType;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -22,6 +24,7 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.core.annotation.Order;
 import org.springframework.web.reactive.function.client.WebClient;
+import org.springframework.web.servlet.HandlerExceptionResolver;
 
 /** Propagates sagas from incoming requests to the HTTP clients that Spring Boot and Spring Cloud configure. */
 @AutoConfiguration
@@ -43,7 +46,20 @@ public final class SagaPropagationAutoConfiguration {
             FilterRegistrationBean<SagaFilter> registration = new FilterRegistrationBean<>(new SagaFilter(ownership));
             registration.setName("assentSagaFilter");
             registration.setOrder(InitiatorAutoConfiguration.FILTER_ORDER - 1);
+            registration.setDispatcherTypes(DispatcherType.REQUEST, DispatcherType.ASYNC);
             return registration;
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
+    @ConditionalOnClass(HandlerExceptionResolver.class)
+    static final class Controllers {
+
+        /** Not injectable, because applications inject Spring MVC's own resolver by its type. */
+        @Bean(autowireCandidate = false)
+        HandlerFailureObserver assentSagaHandlerFailures() {
+            return new HandlerFailureObserver();
         }
     }
 
@@ -86,8 +102,8 @@ public final class SagaPropagationAutoConfiguration {
     static final class FeignClients {
 
         @Bean
-        SentRequestsCapability assentSagaFeignCapability() {
-            return new SentRequestsCapability();
+        SagaCallCapability assentSagaFeignCapability() {
+            return new SagaCallCapability();
         }
 
         @Bean

@@ -24,15 +24,20 @@ public interface Sagas {
      */
     String start(String name, Duration timeout);
 
-    /** Runs the work in the saga. The saga stays active, even if the work throws. */
+    /** Runs the work in the saga, as {@link #call} does. */
     default void run(String saga, Runnable work) {
-        SagaContext.Scope bound = SagaContext.of(saga).bind();
-        try (bound) {
+        call(saga, () -> {
             work.run();
-        }
+            return true;
+        });
     }
 
-    /** Runs the work in the saga and returns its result. The saga stays active, even if the work throws. */
+    /**
+     * Runs the work in the saga and returns its result. If the work throws, the saga stays active and any of the work's
+     * steps may be in effect, so repeat the work or cancel the saga.
+     *
+     * @throws SagaCancelledException if the work has ignored a call with an unknown outcome, which cancels the saga
+     */
     default <T extends @Nullable Object> T call(String saga, Supplier<T> work) {
         SagaContext.Scope bound = SagaContext.of(saga).bind();
         try (bound) {

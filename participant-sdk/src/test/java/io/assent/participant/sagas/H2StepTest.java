@@ -399,7 +399,8 @@ class H2StepTest extends StepContract {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"stored/saga-step.sql", "stored/saga-step-without-schema.sql"})
+    @ValueSource(
+            strings = {"stored/saga-step.sql", "stored/saga-step-without-schema.sql", "stored/saga-step-with-call.sql"})
     void compensatesAStepThatWasStoredInAnEarlierFormat(String fixture) {
         new ResourceDatabasePopulator(new ClassPathResource(fixture))
                 .execute(Objects.requireNonNull(hotel.getDataSource()));

@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Queue;
 import java.util.UUID;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.regex.Pattern;
@@ -38,8 +39,10 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
+import org.springframework.web.bind.annotation.ExceptionHandler;
 import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.bind.annotation.RequestBody;
 import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.client.RestClient;
 
@@ -251,6 +254,9 @@ class Hotel {
         private final Steps steps;
         private final RestClient http;
 
+        /** The work of the next requests to {@code /script}. */
+        final Queue<Script> scripts = new ConcurrentLinkedQueue<>();
+
         Routes(Steps steps, RestClient.Builder http) {
             this.steps = steps;
             this.http = http.build();
@@ -259,6 +265,28 @@ class Hotel {
         @PostMapping("/rooms/{guest}")
         String room(@PathVariable("guest") String guest) throws Exception {
             return steps.room(new Stay(guest));
+        }
+
+        @PostMapping("/meals")
+        String meal(@RequestBody String guest) throws Exception {
+            return steps.meal(new Stay(guest));
+        }
+
+        @PostMapping("/script")
+        void script() throws Exception {
+            scripts.remove().run();
+        }
+
+        @PostMapping("/script/async")
+        Callable<ResponseEntity<Void>> scriptWithLateConflict() throws Exception {
+            script();
+            return () -> ResponseEntity.status(409).build();
+        }
+
+        /** Reports this one kind of failure with status 200. */
+        @ExceptionHandler(UnsupportedOperationException.class)
+        String errorCode() {
+            return "code 500";
         }
 
         @PostMapping("/relay/{guest}")

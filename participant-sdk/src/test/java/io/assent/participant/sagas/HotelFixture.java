@@ -14,8 +14,12 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.TestInstance;
+import org.springframework.boot.webclient.WebClientCustomizer;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.http.client.reactive.JdkClientHttpConnector;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.web.client.RestClient;
+import org.springframework.web.reactive.function.client.WebClient;
 
 /** Runs the {@link Hotel} with a {@link StubCoordinator}, whose callbacks a test can repeat or send early. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -92,5 +96,33 @@ abstract class HotelFixture {
                 .isExactlyInstanceOf(IOException.class)
                 .hasMessage("no flight")
                 .hasNoSuppressedExceptions();
+    }
+
+    String url(String path) {
+        return "http://127.0.0.1:" + service.getEnvironment().getRequiredProperty("local.server.port") + path;
+    }
+
+    void postWithRestClient(String path) {
+        RestClient rest = service.getBean(RestClient.Builder.class).build();
+        rest.post().uri(url(path)).retrieve().toBodilessEntity();
+    }
+
+    void postAndLoseTheResponse(String path) {
+        service.getBean(RestClient.Builder.class)
+                .requestInterceptor((request, body, execution) -> {
+                    execution.execute(request, body).close();
+                    throw new IOException("lost");
+                })
+                .build()
+                .post()
+                .uri(url(path))
+                .retrieve()
+                .toBodilessEntity();
+    }
+
+    WebClient.Builder webClient() {
+        WebClient.Builder builder = WebClient.builder().clientConnector(new JdkClientHttpConnector());
+        service.getBeanProvider(WebClientCustomizer.class).forEach(customizer -> customizer.customize(builder));
+        return builder;
     }
 }

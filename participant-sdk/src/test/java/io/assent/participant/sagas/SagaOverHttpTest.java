@@ -19,9 +19,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.restclient.RestTemplateBuilder;
-import org.springframework.boot.webclient.WebClientCustomizer;
 import org.springframework.http.client.ClientHttpResponse;
-import org.springframework.http.client.reactive.JdkClientHttpConnector;
 import org.springframework.web.client.HttpServerErrorException;
 import org.springframework.web.client.RestClient;
 import org.springframework.web.reactive.function.client.WebClient;
@@ -37,15 +35,6 @@ class SagaOverHttpTest extends HotelFixture {
 
     private String post(String path, String saga) {
         return coordinator.send("POST", url(path), SagaContext.HEADER, saga);
-    }
-
-    private String url(String path) {
-        return "http://127.0.0.1:" + service.getEnvironment().getRequiredProperty("local.server.port") + path;
-    }
-
-    private void postWithRestClient(String path) {
-        RestClient rest = service.getBean(RestClient.Builder.class).build();
-        rest.post().uri(url(path)).retrieve().toBodilessEntity();
     }
 
     /** The hotel's routes, for an OpenFeign client. */
@@ -106,19 +95,6 @@ class SagaOverHttpTest extends HotelFixture {
         });
 
         assertThat(guests(hotel)).containsExactly("ada");
-    }
-
-    private void postAndLoseTheResponse(String path) {
-        service.getBean(RestClient.Builder.class)
-                .requestInterceptor((request, body, execution) -> {
-                    execution.execute(request, body).close();
-                    throw new IOException("lost");
-                })
-                .build()
-                .post()
-                .uri(url(path))
-                .retrieve()
-                .toBodilessEntity();
     }
 
     @Test
@@ -184,8 +160,7 @@ class SagaOverHttpTest extends HotelFixture {
 
     @Test
     void secondEqualWebClientRequestToAStepWithoutAKeyFails() {
-        WebClient.Builder builder = WebClient.builder().clientConnector(new JdkClientHttpConnector());
-        service.getBeanProvider(WebClientCustomizer.class).forEach(customizer -> customizer.customize(builder));
+        WebClient.Builder builder = webClient();
         Mono<String> call =
                 builder.build().post().uri(url("/rooms/ada")).retrieve().bodyToMono(String.class);
 
@@ -211,8 +186,7 @@ class SagaOverHttpTest extends HotelFixture {
         String saga = startSaga().url;
         String echo = coordinator.url() + "/echo";
         RestClient rest = service.getBean(RestClient.Builder.class).build();
-        WebClient.Builder builder = WebClient.builder().clientConnector(new JdkClientHttpConnector());
-        service.getBeanProvider(WebClientCustomizer.class).forEach(customizer -> customizer.customize(builder));
+        WebClient.Builder builder = webClient();
         WebClient web = builder.build();
         Mono<String> reactive = web.get().uri(echo).retrieve().bodyToMono(String.class);
         Supplier<List<String>> calls = () -> Arrays.asList(

@@ -1,6 +1,7 @@
 package io.assent.participant.internal.saga;
 
 import jakarta.servlet.http.HttpServletResponse;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpStatusCode;
 import org.springframework.http.ProblemDetail;
@@ -23,8 +24,13 @@ final class ErrorResponses {
         return ClassUtils.isPresent(type, ErrorResponses.class.getClassLoader());
     }
 
-    /** Returns whether a method's result stands for an error response. */
-    static boolean isError(@Nullable Object result) {
+    /** Returns a test of whether the method that this thread calls next has responded with an error, given its result. */
+    static Predicate<@Nullable Object> watch() {
+        boolean failedBefore = hasErrorStatus();
+        return result -> isError(result) || (!failedBefore && hasErrorStatus());
+    }
+
+    private static boolean isError(@Nullable Object result) {
         return result instanceof ProblemDetail
                 || (result instanceof ResponseEntity<?> entity
                         && entity.getStatusCode().isError())
@@ -34,7 +40,7 @@ final class ErrorResponses {
     }
 
     /** Returns whether the servlet response of this thread has an error status. */
-    static boolean hasErrorStatus() {
+    private static boolean hasErrorStatus() {
         return MVC && Mvc.hasErrorStatus();
     }
 

@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -110,6 +111,26 @@ public final class LraClient implements Sagas {
     }
 
     @Override
+    public <T extends @Nullable Object> T call(String saga, Supplier<T> work) {
+        SagaContext context = SagaContext.of(saga);
+        SagaContext current = SagaContext.current();
+        if (current != null && current.id().equals(context.id())) {
+            return work.get(); // The enclosing method or request accounts for this work.
+        }
+        T result;
+        SagaContext.Scope bound = context.bind();
+        try (bound) {
+            result = work.get();
+        }
+        SagaWork.of(context).firstDoubt().ifPresent(doubt -> {
+            cancel(saga);
+            throw new SagaCancelledException(
+                    "The saga " + context + " is cancelled, because " + doubt + ". " + SagaWork.REMEDY);
+        });
+        return result;
+    }
+
+    @Override
     public void close(String saga) {
         SagaContext context = SagaContext.of(saga);
         SagaStatus status = end(context, "close");
@@ -141,6 +162,9 @@ public final class LraClient implements Sagas {
     /** Ends the saga, and keeps the thread's persistence contexts from blocking or reverting its callbacks. */
     private SagaStatus end(SagaContext saga, String operation) {
         sessions.releaseConnections();
+        Optional<SagaWork> parent = parentWork(saga);
+        parent.ifPresent(work ->
+                work.addDoubt(saga.id(), "the request to " + operation + " its nested saga " + saga + " has failed"));
         SagaStatus status;
         try {
             status = requestEnd(saga, operation);
@@ -148,12 +172,20 @@ public final class LraClient implements Sagas {
             sessions.clear();
             throw e;
         }
+        parent.ifPresent(work -> work.onNestedSagaEnded(saga, status));
         if (status == SagaStatus.CANCELLING) {
             sessions.clear();
         } else if (status.isCancelled()) {
             sessions.refresh();
         }
         return status;
+    }
+
+    /** Returns the thread's work if the saga is nested in it. The URL of a nested saga contains that of its parent. */
+    private static Optional<SagaWork> parentWork(SagaContext saga) {
+        return Optional.ofNullable(SagaContext.current())
+                .filter(current -> !current.id().equals(saga.id()) && saga.url().contains(current.id()))
+                .map(SagaWork::of);
     }
 
     /** Requests the end of the saga, and returns its status once it has ended in either way. A rejection names it too. */

@@ -10,6 +10,7 @@ import io.assent.participant.saga.SagaContext;
 import io.assent.participant.saga.Sagas;
 import java.lang.reflect.Method;
 import java.time.Duration;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
@@ -67,7 +68,7 @@ public final class SagaInterceptor implements MethodInterceptor {
                     + " transaction, which could roll back after the saga has closed. Remove @Transactional and"
                     + " @DistributedTransactional from its callers, and make their changes a step.");
         }
-        boolean failedBefore = ErrorResponses.hasErrorStatus();
+        Predicate<@Nullable Object> isError = ErrorResponses.watch();
         String saga = sagas.get().start(method.name(), method.timeout());
         Object result;
         boolean failed;
@@ -77,7 +78,7 @@ public final class SagaInterceptor implements MethodInterceptor {
             result = MethodOutcomes.proceed(invocation);
             SagaMethods.requireFinished(result, "The saga \"" + method.name() + "\"");
             // A controller that reports a failure must not keep the steps. MicroProfile LRA has the same rule.
-            failed = ErrorResponses.isError(result) || (!failedBefore && ErrorResponses.hasErrorStatus());
+            failed = isError.test(result);
             if (!failed) {
                 MethodOutcomes.rejectHiddenFailure(invocation);
                 requireKnownSteps(context, method.name());
@@ -87,7 +88,7 @@ public final class SagaInterceptor implements MethodInterceptor {
             throw failure;
         }
         if (failed) {
-            cancel(saga, method.name());
+            sagas.get().cancel(saga);
         } else {
             sagas.get().close(saga);
         }
@@ -95,30 +96,16 @@ public final class SagaInterceptor implements MethodInterceptor {
     }
 
     private static void requireKnownSteps(SagaContext saga, String name) {
-        SentRequests.of(saga).uncertainWork().ifPresent(cause -> {
-            throw new SagaCancelledException("The saga \"" + name + "\" is cancelled, because " + cause + ". Closing it"
-                    + " could keep a step that the method considers failed. Repeat such a call until it succeeds, or"
-                    + " make it in a nested @Saga method and catch the exception outside that. If the call is not a"
-                    + " step, wrap it in SagaContext.suspend().");
+        SagaWork.of(saga).firstDoubt().ifPresent(doubt -> {
+            throw new SagaCancelledException(
+                    "The saga \"" + name + "\" is cancelled, because " + doubt + ". " + SagaWork.REMEDY);
         });
-    }
-
-    private void cancel(String saga, String name) {
-        try {
-            sagas.get().cancel(saga);
-        } catch (RuntimeException e) {
-            SagaContext parent = SagaContext.current();
-            if (parent != null) {
-                SentRequests.of(parent).onUncancelled(name);
-            }
-            throw e;
-        }
     }
 
     private void cancel(String saga, String name, Throwable failure) {
         boolean interrupted = Thread.interrupted();
         try {
-            cancel(saga, name);
+            sagas.get().cancel(saga);
         } catch (RuntimeException e) {
             LOG.warn("Failed to cancel a saga. If it is still active, its timeout will cancel it: name={}", name, e);
             failure.addSuppressed(e);

@@ -13,13 +13,20 @@ import org.jspecify.annotations.Nullable;
  * A row of {@code assent_saga_step}.
  *
  * @param id a hash of the saga, the step's name and its key
+ * @param call the ID of the request that ran a step without a key, or else the empty string
  * @param schema the schema in which the step ran, as {@link StepTable#currentSchema} returns it, or null if
  *     the record does not say
  * @param argument the argument as JSON, preceded by the values of the caller's context
  * @param result the result as JSON
  */
 record StepRecord(
-        String id, String saga, String step, @Nullable String schema, String argument, String result) {
+        String id,
+        String saga,
+        String step,
+        String call,
+        @Nullable String schema,
+        String argument,
+        String result) {
 
     /** The result of a step that has not returned yet. It is not JSON, so storing any result changes the row. */
     private static final String NO_RESULT = "?";
@@ -27,36 +34,42 @@ record StepRecord(
     /** Starts the line with the schema. An earlier SDK cannot parse it, and leaves the step to an instance that can. */
     private static final String SCHEMA_MARK = "#";
 
+    /** Starts the line with the ID of the request, which precedes that with the schema. */
+    private static final String CALL_MARK = "!";
+
     /** Returns the record of a step that is about to run. */
     static StepRecord of(SagaContext saga, String step, String key, String argument) {
         try {
             // The ID and the name cannot contain a space, so different steps have different texts.
             byte[] hash = MessageDigest.getInstance("SHA-256")
                     .digest(String.join(" ", saga.id(), step, key).getBytes(StandardCharsets.UTF_8));
-            return new StepRecord(HexFormat.of().formatHex(hash), saga.id(), step, null, argument, NO_RESULT);
+            String call = key.isEmpty() ? SagaWork.of(saga).callId() : "";
+            return new StepRecord(HexFormat.of().formatHex(hash), saga.id(), step, call, null, argument, NO_RESULT);
         } catch (NoSuchAlgorithmException e) {
             throw new IllegalStateException(e);
         }
     }
 
     /** Returns the record of a row, whose argument is in the form of {@link #storedArgument}. */
-    static StepRecord read(String id, String saga, String step, String stored, String result) {
+    static StepRecord read(String id, String saga, String step, String text, String result) {
+        String call = text.startsWith(CALL_MARK) ? text.substring(CALL_MARK.length(), text.indexOf('\n')) : "";
+        String stored = call.isEmpty() ? text : text.substring(text.indexOf('\n') + 1);
         if (!stored.startsWith(SCHEMA_MARK)) {
-            return new StepRecord(id, saga, step, null, stored, result);
+            return new StepRecord(id, saga, step, call, null, stored, result);
         }
         int end = stored.indexOf('\n');
         String schema = URLDecoder.decode(stored.substring(SCHEMA_MARK.length(), end), StandardCharsets.UTF_8);
-        return new StepRecord(id, saga, step, schema, stored.substring(end + 1), result);
+        return new StepRecord(id, saga, step, call, schema, stored.substring(end + 1), result);
     }
 
-    /** Returns the argument, preceded by a line with the URL-encoded schema if that is known. */
+    /** Returns the argument, preceded by lines with the ID of the request and the URL-encoded schema if it has them. */
     String storedArgument() {
-        return schema == null
-                ? argument
-                : SCHEMA_MARK + URLEncoder.encode(schema, StandardCharsets.UTF_8) + "\n" + argument;
+        return (call.isEmpty() ? "" : CALL_MARK + call + "\n")
+                + (schema == null ? "" : SCHEMA_MARK + URLEncoder.encode(schema, StandardCharsets.UTF_8) + "\n")
+                + argument;
     }
 
     StepRecord inSchema(String name) {
-        return new StepRecord(id, saga, step, name, argument, result);
+        return new StepRecord(id, saga, step, call, name, argument, result);
     }
 }

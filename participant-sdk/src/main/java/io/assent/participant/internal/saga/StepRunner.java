@@ -12,13 +12,9 @@ import io.assent.participant.internal.saga.StepCatalog.Step;
 import io.assent.participant.saga.SagaContext;
 import io.assent.participant.saga.SagaEndedException;
 import io.assent.participant.saga.SagaStep;
-import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
-import java.util.WeakHashMap;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
@@ -49,9 +45,6 @@ public final class StepRunner {
     private final RecordedTransaction transaction;
     private final MethodCache<Declaration> declarations;
 
-    /** The steps without a key that have run in each request or saga method. An entry ends with its context. */
-    private final Map<SagaContext, Set<String>> unkeyedSteps = Collections.synchronizedMap(new WeakHashMap<>());
-
     private record Declaration(Step step, boolean ownTransaction) {}
 
     /** One invocation, which both advices share. */
@@ -60,12 +53,17 @@ public final class StepRunner {
         private final SagaContext saga;
         private final Step step;
         private final StepRecord row;
+        private final SagaWork work;
         private boolean ran;
+
+        /** The table of the step, once only its commit remains. */
+        private @Nullable StepTable committingIn;
 
         Call(SagaContext saga, Step step, StepRecord row) {
             this.saga = saga;
             this.step = step;
             this.row = row;
+            this.work = SagaWork.of(saga);
         }
     }
 
@@ -112,35 +110,69 @@ public final class StepRunner {
 
     /** The advice outside the method's transaction. */
     public @Nullable Object enter(MethodInvocation invocation) throws Throwable {
+        try {
+            return run(newCall(invocation), invocation);
+        } catch (RuntimeException | Error failure) {
+            SagaContext saga = SagaContext.current();
+            if (saga != null) {
+                SagaWork.of(saga).add(CallEffect.FAILED);
+            }
+            throw failure instanceof RecordedTransaction.CheckedFailure checked ? checked.failure() : failure;
+        }
+    }
+
+    private Call newCall(MethodInvocation invocation) {
         Declaration declaration = declarations.get(invocation);
         Step step = declaration.step();
         SagaContext saga = checkCallSite(declaration);
-        Call call = new Call(
+        return new Call(
                 saga, step, StepRecord.of(saga, step.name(), keyOf(step, invocation), argumentOf(step, invocation)));
+    }
+
+    private @Nullable Object run(Call call, MethodInvocation invocation) throws Throwable {
+        String name = call.step.name();
         ((ProxyMethodInvocation) invocation).setUserAttribute(CALL, call);
-        observer.entered(saga);
-        observer.beforeStep(step.name());
-        SentRequests sent = SentRequests.of(saga);
-        long changesBefore = sent.acceptedChanges();
+        observer.entered(call.saga);
+        observer.beforeStep(name);
+        long appliedBefore = call.work.appliedCalls();
+        Object result;
         try {
-            Object result = invocation.proceed();
+            result = invocation.proceed();
             if (!call.ran) {
-                throw new IllegalStateException("The step \"" + step.name() + "\" was skipped by other advice, so"
+                throw new IllegalStateException("The step \"" + name + "\" was skipped by other advice, so"
                         + " nothing would compensate it. Remove the idempotency key or fallback from the method.");
             }
-            sent.onStepCommitted(call.row.id());
-            observer.afterStep(step.name());
-            return result;
+            observer.afterStep(name);
         } catch (Repeated repeated) {
-            return repeat(call, repeated.table);
+            result = repeat(call, repeated.table);
         } catch (RuntimeException | Error failure) {
             if (call.ran) {
-                unkeyedStepsOf(saga).remove(step.name()); // The caller has seen no success, and may retry.
+                call.work.unkeyedSteps().remove(name); // The caller has seen no success, and may retry.
             }
-            if (sent.acceptedChanges() > changesBefore) {
-                sent.onStepFailedAfterRequest(call.row.id(), step.name());
+            if (call.work.appliedCalls() > appliedBefore) {
+                call.work.addDoubt(call.row.id(), "its step \"" + name + "\" failed after calling another step");
+            } else if (mayHaveCommitted(call, failure)) {
+                call.work.addDoubt(call.row.id(), "its step \"" + name + "\" failed after it may have committed");
             }
-            throw failure instanceof RecordedTransaction.CheckedFailure checked ? checked.failure() : failure;
+            throw failure;
+        }
+        call.work.resolveDoubt(call.row.id());
+        call.work.onApplied();
+        return result;
+    }
+
+    /** An exception can come from the commit, which then rolls back, or from a callback after it. The record tells. */
+    private boolean mayHaveCommitted(Call call, Throwable failure) {
+        StepTable table = call.committingIn;
+        if (table == null) {
+            return false;
+        }
+        try {
+            sessions.releaseConnections();
+            return table.awaitStep(call.row.id()).isPresent();
+        } catch (RuntimeException e) {
+            failure.addSuppressed(e);
+            return true;
         }
     }
 
@@ -195,7 +227,7 @@ public final class StepRunner {
                 }
                 call.ran = true;
                 if (call.step.key() == null) {
-                    unkeyedStepsOf(call.saga).add(call.step.name());
+                    call.work.unkeyedSteps().add(call.step.name());
                 }
                 coordinators.join(call.saga, call.step.name(), table.linkOf(call.row));
                 Object result = callMethod(call, invocation);
@@ -205,6 +237,7 @@ public final class StepRunner {
                             + " but the database has rolled back its transaction, for example after a failed statement."
                             + " Let the exception propagate.");
                 }
+                call.committingIn = table;
                 return result;
             }
         });
@@ -212,9 +245,9 @@ public final class StepRunner {
 
     /** A step that tells its caller of a failure must not commit. */
     private static @Nullable Object callMethod(Call call, MethodInvocation invocation) throws Throwable {
-        boolean failedBefore = ErrorResponses.hasErrorStatus();
+        Predicate<@Nullable Object> isError = ErrorResponses.watch();
         Object result = MethodOutcomes.proceedToMethod(invocation);
-        if (ErrorResponses.isError(result) || (!failedBefore && ErrorResponses.hasErrorStatus())) {
+        if (isError.test(result)) {
             throw new IllegalStateException("The step \"" + call.step.name() + "\" set an error status and was rolled"
                     + " back, because its caller would consider it failed. Throw a ResponseStatusException instead.");
         }
@@ -250,10 +283,6 @@ public final class StepRunner {
         }
     }
 
-    private Set<String> unkeyedStepsOf(SagaContext saga) {
-        return unkeyedSteps.computeIfAbsent(saga, unused -> ConcurrentHashMap.newKeySet());
-    }
-
     /** Returns the stored result of a step that has already run. */
     private @Nullable Object repeat(Call call, StepTable table) {
         Step step = call.step;
@@ -263,14 +292,16 @@ public final class StepRunner {
                 .orElseThrow(() -> new SagaEndedException("The saga of the step \"" + step.name() + "\" has ended."));
         boolean same = step.argument()
                 .isSame(CallerContext.argumentOf(stored.argument()), CallerContext.argumentOf(call.row.argument()));
-        boolean secondCall = unkeyedStepsOf(call.saga).contains(step.name())
-                || (step.key() == null && SentRequests.of(call.saga).isSecondCall());
+        boolean secondCall = step.key() == null
+                && (call.work.unkeyedSteps().contains(step.name())
+                        || !stored.call().equals(call.row.call()));
         if (!same || secondCall) {
             throw new IllegalStateException("The step \"" + step.name() + "\" has already run in this saga"
                     + (same ? "" : ", with a different argument") + ". To run it several times, give @SagaStep a key"
                     + " that differs for each call.");
         }
         if (step.key() == null) {
+            call.work.unkeyedSteps().add(step.name());
             LOG.warn(
                     "Treated a repeated call of a step as a retry, and returned its stored result. If the saga runs the"
                             + " step several times on purpose, give @SagaStep a key: step={}",

@@ -145,7 +145,7 @@ public final class StepTable {
         try {
             return database.transactions().run(connection -> {
                 database.dialect()
-                        .insert(connection, LOCK_TIMEOUT, insert, values(new StepRecord(id, "", "", null, "", "")));
+                        .insert(connection, LOCK_TIMEOUT, insert, values(new StepRecord(id, "", "", "", null, "", "")));
                 connection.rollback();
                 return false;
             });

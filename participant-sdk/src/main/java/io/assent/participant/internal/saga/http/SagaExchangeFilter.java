@@ -1,6 +1,6 @@
 package io.assent.participant.internal.saga.http;
 
-import io.assent.participant.internal.saga.SentRequests;
+import io.assent.participant.internal.saga.SagaCall;
 import io.assent.participant.saga.SagaContext;
 import java.util.UUID;
 import org.reactivestreams.Publisher;
@@ -51,29 +51,18 @@ public final class SagaExchangeFilter implements ExchangeFilterFunction, AutoClo
         });
     }
 
-    /** The body is a stream, so the requests with one method and URL count as equal. */
     private static Mono<ClientResponse> exchange(SagaContext saga, ClientRequest request, ExchangeFunction next) {
-        SentRequests.Attempt attempt = SentRequests.of(saga)
-                .start(request.method().name(), request.url().toString(), null);
-        ClientRequest marked = ClientRequest.from(request)
-                .headers(headers -> {
-                    headers.set(SagaContext.HEADER, saga.url());
-                    if (attempt.isSecondCall()) {
-                        headers.set(SentRequests.HEADER, "?1");
-                    }
-                })
+        ReactiveSagaCall call = new ReactiveSagaCall(
+                SagaCall.to(saga, request.method().name(), request.url().toString()));
+        ClientRequest observed = ClientRequest.from(request)
+                .headers(headers -> headers.set(SagaContext.HEADER, saga.url()))
+                .body((message, context) -> request.body().insert(call.observe(message), context))
                 .build();
         // These run before the signal goes downstream, where it may start a retry.
-        return next.exchange(marked)
-                .doOnNext(response -> {
-                    attempt.onResponse(response.statusCode().value());
-                    attempt.close();
-                })
-                .doOnError(failure -> {
-                    attempt.onFailure(failure);
-                    attempt.close();
-                })
-                .doOnCancel(attempt::close);
+        return next.exchange(observed)
+                .doOnNext(call::onResponse)
+                .doOnError(call::onFailure)
+                .doOnCancel(call::onCancel);
     }
 
     /** Removes the hook. */

@@ -1,7 +1,8 @@
 package io.assent.participant.internal.saga.http;
 
 import io.assent.participant.internal.http.ProblemResponse;
-import io.assent.participant.internal.saga.SentRequests;
+import io.assent.participant.internal.saga.SagaCall;
+import io.assent.participant.internal.saga.SagaWork;
 import io.assent.participant.saga.SagaContext;
 import io.assent.protocol.api.ProblemType;
 import jakarta.servlet.Filter;
@@ -13,8 +14,9 @@ import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 import java.util.Collections;
+import java.util.Objects;
 
-/** Binds the saga of an incoming request to the thread that handles it. */
+/** Binds the saga of an incoming request to the thread that handles it, and reports the request's effects. */
 public final class SagaFilter implements Filter {
 
     private final SagaHeaderOwnership ownership;
@@ -32,6 +34,10 @@ public final class SagaFilter implements Filter {
             chain.doFilter(request, response);
             return;
         }
+        if (request.getAttribute(EffectReportingResponse.ATTRIBUTE) instanceof EffectReportingResponse resumed) {
+            serve(resumed, request, response, chain);
+            return;
+        }
         SagaContext saga;
         try {
             // An LRA client that repeats the header sends the innermost saga last.
@@ -46,12 +52,29 @@ public final class SagaFilter implements Filter {
             new ProblemResponse(ProblemType.INVALID_REQUEST, detail, null).write(http, (HttpServletResponse) response);
             return;
         }
-        if (http.getHeader(SentRequests.HEADER) != null) {
-            SentRequests.of(saga).markSecondCall();
-        }
-        SagaContext.Scope bound = saga.bind();
+        // A caller without the SDK sends no ID, so its requests to one path look like retries.
+        SagaWork.beginRequest(
+                saga,
+                Objects.requireNonNullElse(
+                        http.getHeader(SagaCall.HEADER), http.getMethod() + " " + http.getRequestURI()));
+        EffectReportingResponse reporting = new EffectReportingResponse((HttpServletResponse) response, saga);
+        request.setAttribute(EffectReportingResponse.ATTRIBUTE, reporting);
+        serve(reporting, request, reporting, chain);
+    }
+
+    /** Runs one dispatch of the request. An asynchronous request has several. */
+    private static void serve(
+            EffectReportingResponse reporting, ServletRequest request, ServletResponse response, FilterChain chain)
+            throws IOException, ServletException {
+        int status = HttpServletResponse.SC_INTERNAL_SERVER_ERROR;
+        SagaContext.Scope bound = reporting.saga().bind();
         try (bound) {
             chain.doFilter(request, response);
+            status = reporting.getStatus();
+        } finally {
+            if (!request.isAsyncStarted()) {
+                reporting.complete(status);
+            }
         }
     }
 }

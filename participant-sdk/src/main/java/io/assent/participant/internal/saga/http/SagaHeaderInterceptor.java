@@ -1,6 +1,7 @@
 package io.assent.participant.internal.saga.http;
 
-import io.assent.participant.internal.saga.SentRequests;
+import io.assent.participant.internal.saga.CallEffect;
+import io.assent.participant.internal.saga.SagaCall;
 import io.assent.participant.saga.SagaContext;
 import java.io.IOException;
 import org.springframework.core.Ordered;
@@ -35,18 +36,18 @@ public final class SagaHeaderInterceptor implements ClientHttpRequestInterceptor
             return execution.execute(request, body);
         }
         request.getHeaders().set(SagaContext.HEADER, saga.url());
-        try (SentRequests.Attempt attempt = SentRequests.of(saga)
-                .start(request.getMethod().name(), request.getURI().toString(), body)) {
-            if (attempt.isSecondCall()) {
-                request.getHeaders().set(SentRequests.HEADER, "?1");
-            }
+        try (SagaCall call = SagaCall.to(
+                        saga, request.getMethod().name(), request.getURI().toString())
+                .start(body)) {
+            request.getHeaders().set(SagaCall.HEADER, call.id());
             ClientHttpResponse response = null;
             try {
                 response = execution.execute(request, body);
-                attempt.onResponse(response.getStatusCode().value());
+                call.onResponse(
+                        response.getStatusCode().value(), response.getHeaders().getOrEmpty(CallEffect.HEADER));
                 return response;
             } catch (IOException | RuntimeException e) {
-                attempt.onFailure(e);
+                call.onFailure(e);
                 if (response != null) {
                     response.close();
                 }

@@ -1,0 +1,51 @@
+package io.assent.participant.internal.saga;
+
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.EnumSet;
+import java.util.Locale;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** One fact about the work of a request in a saga. The response lists these in the header {@value #HEADER}. */
+public enum CallEffect {
+
+    /** A step is in effect, in this service or in one that it called. */
+    APPLIED,
+
+    /** A nested saga has closed. Unlike a step, it would run again if the request were repeated. */
+    NESTED,
+
+    /** The last step has failed, or an exception handler has responded with a successful status. */
+    FAILED,
+
+    /** A step may be in effect although its caller has seen no success. */
+    UNCERTAIN;
+
+    /** The name of the response header. */
+    public static final String HEADER = "Assent-Call-Effects";
+
+    private static final String NONE = "none";
+
+    /** Returns the value of the header. */
+    public static String format(Set<CallEffect> effects) {
+        return effects.isEmpty()
+                ? NONE
+                : effects.stream()
+                        .map(effect -> effect.name().toLowerCase(Locale.ROOT))
+                        .collect(Collectors.joining(", "));
+    }
+
+    /** Parses the values of the header. An unknown token counts as {@link #UNCERTAIN}. */
+    static Set<CallEffect> parse(Collection<String> values) {
+        return values.stream()
+                .flatMap(value -> Arrays.stream(value.split(",", -1)))
+                .map(String::strip)
+                .filter(token -> !token.equalsIgnoreCase(NONE))
+                .map(token -> Arrays.stream(values())
+                        .filter(effect -> effect.name().equalsIgnoreCase(token))
+                        .findFirst()
+                        .orElse(UNCERTAIN))
+                .collect(Collectors.toCollection(() -> EnumSet.noneOf(CallEffect.class)));
+    }
+}

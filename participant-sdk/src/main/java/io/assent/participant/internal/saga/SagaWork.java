@@ -1,0 +1,129 @@
+package io.assent.participant.internal.saga;
+
+import io.assent.participant.saga.SagaContext;
+import io.assent.participant.saga.SagaStatus;
+import java.util.Collections;
+import java.util.EnumSet;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.WeakHashMap;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * The work that one {@link SagaContext} has done: a saga method, a call of {@code Sagas.run} or an incoming request.
+ *
+ * <p>Closing a saga keeps every step that has committed, so the application must know which those are. A <i>doubt</i> is
+ * a call whose real effect may differ from the result that the application has seen, such as a request that timed out.
+ * A successful retry resolves it. A request reports its remaining doubts to its caller as a {@link CallEffect}, and a
+ * saga method with a doubt cancels its saga. This class is thread-safe.
+ */
+public final class SagaWork {
+
+    /** The number of doubts, including requests in progress, that can be resolved. Further ones are permanent. */
+    static final int MAX_DOUBTS = 10_000;
+
+    /** The end of the message for a saga that is cancelled because of a doubt. */
+    static final String REMEDY = "Closing it could keep other steps than the application expects. Repeat a failed call"
+            + " until it succeeds, or make it in a nested @Saga method and catch the exception outside that. If the"
+            + " call is not a step, wrap it in SagaContext.suspend().";
+
+    /** An entry ends with its context. */
+    private static final Map<SagaContext, SagaWork> ALL = Collections.synchronizedMap(new WeakHashMap<>());
+
+    private final String callId;
+    private final CallIdAllocator outgoingIds = new CallIdAllocator();
+    private final Set<String> unkeyedSteps = ConcurrentHashMap.newKeySet();
+
+    /** The descriptions of the doubts, by the ID of their request, step or nested saga. */
+    private final Map<String, String> doubts = new LinkedHashMap<>();
+
+    private final EnumSet<CallEffect> effects = EnumSet.noneOf(CallEffect.class);
+    private long appliedCalls;
+
+    private SagaWork(String callId) {
+        this.callId = callId;
+    }
+
+    /** Returns the work of this context. */
+    public static SagaWork of(SagaContext saga) {
+        return ALL.computeIfAbsent(saga, unused -> new SagaWork(""));
+    }
+
+    /**
+     * Begins the work of an incoming request.
+     *
+     * @param identity a text that the request shares only with its retries
+     */
+    public static void beginRequest(SagaContext saga, String identity) {
+        ALL.put(saga, new SagaWork(CallIdAllocator.digest(identity)));
+    }
+
+    /** Returns the ID of the incoming request, or the empty string if the context has none. */
+    String callId() {
+        return callId;
+    }
+
+    CallIdAllocator.Lease acquireId(String request) {
+        return outgoingIds.acquire(callId + " " + request);
+    }
+
+    /** Returns the modifiable set of the steps without a key that have run. */
+    Set<String> unkeyedSteps() {
+        return unkeyedSteps;
+    }
+
+    /** Notes a successful call that has put a step into effect, or may have. */
+    synchronized void onApplied() {
+        appliedCalls++;
+        effects.add(CallEffect.APPLIED);
+        effects.remove(CallEffect.FAILED);
+    }
+
+    synchronized void onNestedSagaEnded(SagaContext nested, SagaStatus status) {
+        resolveDoubt(nested.id());
+        if (status.isClosed()) {
+            onApplied();
+            add(CallEffect.NESTED);
+        }
+    }
+
+    synchronized long appliedCalls() {
+        return appliedCalls;
+    }
+
+    synchronized void add(CallEffect effect) {
+        effects.add(effect);
+    }
+
+    synchronized void addDoubt(String id, String description) {
+        if (doubts.size() < MAX_DOUBTS || doubts.containsKey(id)) {
+            doubts.put(id, description);
+        } else {
+            doubts.put("", "more than " + MAX_DOUBTS + " of its requests had no response at the same time");
+        }
+    }
+
+    synchronized boolean hasDoubt(String id) {
+        return doubts.containsKey(id);
+    }
+
+    synchronized void resolveDoubt(String id) {
+        doubts.remove(id);
+    }
+
+    /** Describes the oldest doubt, as a clause such as "its request POST /rooms has no response". */
+    public synchronized Optional<String> firstDoubt() {
+        return doubts.values().stream().findFirst();
+    }
+
+    /** Returns a modifiable copy of the effects so far. */
+    public synchronized Set<CallEffect> effects() {
+        Set<CallEffect> all = EnumSet.copyOf(effects);
+        if (!doubts.isEmpty()) {
+            all.add(CallEffect.UNCERTAIN);
+        }
+        return all;
+    }
+}

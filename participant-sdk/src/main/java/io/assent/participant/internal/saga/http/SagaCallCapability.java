@@ -1,0 +1,55 @@
+package io.assent.participant.internal.saga.http;
+
+import feign.Capability;
+import feign.Client;
+import feign.Request;
+import feign.Response;
+import io.assent.participant.internal.saga.CallEffect;
+import io.assent.participant.internal.saga.SagaCall;
+import io.assent.participant.saga.SagaContext;
+import java.io.IOException;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** Records each request of an OpenFeign client that carries the current saga as a {@link SagaCall}. */
+public final class SagaCallCapability implements Capability {
+
+    @Override
+    public Client enrich(Client client) {
+        return (request, options) -> {
+            SagaContext saga = SagaContext.current();
+            if (saga == null
+                    || !request.headers()
+                            .getOrDefault(SagaContext.HEADER, List.of())
+                            .contains(saga.url())) {
+                return client.execute(request, options);
+            }
+            try (SagaCall call = SagaCall.to(saga, request.httpMethod().name(), request.url())
+                    .start(request.body())) {
+                try {
+                    Response response = client.execute(withId(request, call.id()), options);
+                    call.onResponse(response.status(), response.headers().getOrDefault(CallEffect.HEADER, List.of()));
+                    return response;
+                } catch (IOException | RuntimeException e) {
+                    call.onFailure(e);
+                    throw e;
+                }
+            }
+        };
+    }
+
+    private static Request withId(Request request, String id) {
+        Map<String, Collection<String>> headers = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+        headers.putAll(request.headers());
+        headers.put(SagaCall.HEADER, List.of(id));
+        return Request.create(
+                request.httpMethod(),
+                request.url(),
+                headers,
+                request.body(),
+                request.charset(),
+                request.requestTemplate());
+    }
+}

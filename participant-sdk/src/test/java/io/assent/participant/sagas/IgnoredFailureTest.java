@@ -1,0 +1,273 @@
+package io.assent.participant.sagas;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.assent.participant.saga.SagaCancelledException;
+import io.assent.participant.sagas.Hotel.Script;
+import java.io.IOException;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.http.HttpStatus;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.web.reactive.function.client.WebClient;
+import org.springframework.web.server.ResponseStatusException;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+
+/**
+ * Tests that a saga closes only with the steps that its application has seen succeed. The hotel calls itself over HTTP,
+ * and so also acts as the intermediate and the called service.
+ */
+class IgnoredFailureTest extends HotelFixture {
+
+    @Override
+    String newDatabase() {
+        return Hotel.newH2Database();
+    }
+
+    private void onNextRequest(Script script) {
+        service.getBean(Hotel.Routes.class).scripts.add(script);
+    }
+
+    /** Runs the work as the handler of a request. */
+    private void remotely(Script script) {
+        onNextRequest(script);
+        postWithRestClient("/script");
+    }
+
+    private static void ignore(String failure, Script script) {
+        assertThatThrownBy(script::run).hasMessageContaining(failure);
+    }
+
+    private void assertCancelled(String cause, Script script) {
+        assertThatThrownBy(() -> work.saga(script))
+                .isInstanceOf(SagaCancelledException.class)
+                .hasMessageContaining(cause);
+        assertThat(guests(hotel)).isEmpty();
+    }
+
+    private void assertClosesWith(String guest, Script script) throws Exception {
+        work.saga(script);
+        assertThat(guests(hotel)).containsExactly(guest);
+    }
+
+    private static void conflict() {
+        throw new ResponseStatusException(HttpStatus.CONFLICT);
+    }
+
+    private WebClient.RequestBodySpec orderMeal(boolean loseResponse) {
+        return webClient()
+                .filter((request, next) -> next.exchange(request)
+                        .flatMap(response -> loseResponse
+                                ? response.releaseBody().then(Mono.error(new IOException("lost")))
+                                : Mono.just(response)))
+                .build()
+                .post()
+                .uri(url("/meals"));
+    }
+
+    private static void send(WebClient.RequestHeadersSpec<?> request) {
+        request.retrieve().toBodilessEntity().block();
+    }
+
+    @Test
+    void webClientRequestWithAnotherBodyIsNoRetry() {
+        assertCancelled("/meals has no response", () -> {
+            ignore("lost", () -> send(orderMeal(true).bodyValue("ada")));
+            send(orderMeal(false).bodyValue("bob"));
+        });
+    }
+
+    @Test
+    void webClientRequestWithAStreamedBodyIsNoRetry() {
+        assertCancelled("/meals has no response", () -> {
+            ignore("lost", () -> send(orderMeal(true).body(Flux.just("a", "da"), String.class)));
+            send(orderMeal(false).body(Flux.just("b", "ob"), String.class));
+        });
+    }
+
+    @Test
+    void webClientRequestWithTheSameBodyIsARetry() throws Exception {
+        assertClosesWith("ada", () -> {
+            ignore("lost", () -> send(orderMeal(true).bodyValue("ada")));
+            send(orderMeal(false).bodyValue("ada"));
+        });
+    }
+
+    @Test
+    void lostResponseThatAnIntermediateServiceIgnoresCancelsTheSaga() {
+        assertCancelled(
+                "ignored a call",
+                () -> remotely(() -> remotely(() -> ignore("lost", () -> postAndLoseTheResponse("/rooms/ada")))));
+    }
+
+    @Test
+    void lostResponseThatTheWorkOfRunIgnoresCancelsTheSaga() {
+        assertThatThrownBy(() ->
+                        sagas.run(startSaga().url, () -> ignore("lost", () -> postAndLoseTheResponse("/rooms/ada"))))
+                .isInstanceOf(SagaCancelledException.class);
+        assertThat(guests(hotel)).isEmpty();
+    }
+
+    @Test
+    void runThatThrowsCanBeRepeated() {
+        String saga = startSaga().url;
+
+        ignore("lost", () -> sagas.run(saga, () -> postAndLoseTheResponse("/relay/ada")));
+        sagas.run(saga, () -> postWithRestClient("/relay/ada"));
+        sagas.close(saga);
+
+        assertThat(guests(hotel)).containsExactly("ada");
+    }
+
+    @Test
+    void ignoredErrorOfAServiceThatHasCalledAStepCancelsTheSaga() {
+        assertCancelled(
+                "status 409 after a step",
+                () -> ignore(
+                        "409",
+                        () -> remotely(() -> {
+                            postWithRestClient("/rooms/ada");
+                            conflict();
+                        })));
+    }
+
+    @Test
+    void ignoredAsynchronousErrorAfterAStepCancelsTheSaga() {
+        onNextRequest(() -> steps.room(ADA));
+
+        assertCancelled("status 409 after a step", () -> ignore("409", () -> postWithRestClient("/script/async")));
+    }
+
+    @Test
+    void sagaMayContinueAfterAnUnhandledExceptionOfARemoteStep() throws Exception {
+        steps.next(() -> {
+            throw new IOException("full");
+        });
+
+        assertClosesWith("bob", () -> {
+            ignore("500", () -> postWithRestClient("/relay/ada"));
+            postWithRestClient("/relay/bob");
+        });
+    }
+
+    @Test
+    void exceptionThatAHandlerReportsWithStatus200CancelsTheSaga() {
+        assertCancelled("status 200 instead of", () -> {
+            steps.room(ADA);
+            remotely(() -> {
+                throw new UnsupportedOperationException();
+            });
+        });
+    }
+
+    @Test
+    void failedStepThatAServiceReportsWithStatus200CancelsTheSaga() {
+        for (Script step : List.<Script>of(() -> steps.room(BOB), () -> postWithRestClient("/rooms/bob"))) {
+            assertCancelled("status 200 instead of", () -> {
+                steps.meal(ADA);
+                steps.next(IgnoredFailureTest::conflict);
+                remotely(() -> ignore("409", step));
+            });
+        }
+    }
+
+    @Test
+    void calledServiceMayReplaceAFailedStepWithAnother() throws Exception {
+        steps.next(IgnoredFailureTest::conflict);
+
+        assertClosesWith(
+                "bob",
+                () -> remotely(() -> {
+                    ignore("409", () -> steps.room(ADA));
+                    steps.room(BOB);
+                }));
+    }
+
+    @Test
+    void calledServiceMayIgnoreAFailedStepOfANestedSaga() throws Exception {
+        assertClosesWith(
+                "bob",
+                () -> remotely(() -> {
+                    steps.room(BOB);
+                    steps.next(IgnoredFailureTest::conflict);
+                    ignore("409", () -> work.saga(() -> steps.meal(ADA)));
+                }));
+    }
+
+    private void ignoreFailureAtTheCommit(boolean afterIt) {
+        steps.next(() -> TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+            @Override
+            public void beforeCommit(boolean readOnly) {
+                if (!afterIt) {
+                    conflict();
+                }
+            }
+
+            @Override
+            public void afterCommit() {
+                conflict();
+            }
+        }));
+        ignore("409", () -> steps.room(ADA));
+    }
+
+    @Test
+    void ignoredExceptionAfterTheCommitOfAStepCancelsTheSaga() {
+        assertCancelled("may have committed", () -> ignoreFailureAtTheCommit(true));
+    }
+
+    @Test
+    void stepThatFailedAfterItsCommitCanBeRetried() throws Exception {
+        assertClosesWith("ada", () -> {
+            ignoreFailureAtTheCommit(true);
+            steps.room(ADA);
+        });
+    }
+
+    @Test
+    void sagaMayContinueAfterTheCommitOfAStepHasRolledBack() throws Exception {
+        assertClosesWith("bob", () -> {
+            ignoreFailureAtTheCommit(false);
+            steps.meal(BOB);
+        });
+    }
+
+    @Test
+    void equalRequestsOfTwoServicesToAStepWithoutAKeyAreNoRetry() {
+        ignore(
+                "500",
+                () -> work.saga(() -> {
+                    postWithRestClient("/relay/ada");
+                    remotely(() -> postWithRestClient("/rooms/ada"));
+                }));
+
+        assertThat(steps.compensated()).containsExactly("booking-ada");
+    }
+
+    @Test
+    void retryOfARequestThatClosesANestedSagaCancelsTheParent() {
+        Script nested = () -> work.saga(() -> {});
+        onNextRequest(nested);
+
+        assertCancelled("each attempt may have closed a nested saga", () -> {
+            ignore("lost", () -> postAndLoseTheResponse("/script"));
+            remotely(nested);
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"close", "cancel"})
+    void nestedSagaWithAnUnknownOutcomeCancelsItsParent(String end) {
+        assertCancelled(
+                "the request to " + end + " its nested saga",
+                () -> ignore(
+                        "is unknown",
+                        () -> work.respond(
+                                end.equals("close") ? 200 : 409, () -> coordinator.last().status = "Unreadable")));
+    }
+}
