@@ -8,6 +8,8 @@ export interface Context {
     reject(message: string): void;
     /** The calls of `outside` that have not ended. Other versions may omit it. */
     readonly independent?: Set<object>;
+    /** The lazy queries that have not been used. Other versions may omit it. */
+    readonly unusedQueries?: Set<() => string | undefined>;
 }
 
 const KEY = Symbol.for("@assent/client.context");

@@ -11,6 +11,8 @@ export interface Database<Db> {
     readonly isolation?: string | undefined;
     /** Calls `check` whenever the application uses the pool. If `check` throws, that use fails. */
     watch(check: Check): void;
+    /** Makes the object of a transaction or nested transaction report its lazy writes to `expectUse`. */
+    watchWrites?(db: Db): Db;
     borrow(): Promise<Lease<Db>>;
 }
 
@@ -20,8 +22,8 @@ export interface Lease<Db> {
     readonly connection: object;
     /** Builds the library's transaction object on the guarded view of the connection. */
     open(guarded: object, misuse: (message: string) => Error): Db | Promise<Db>;
-    /** Registers a listener for a timeout after which the library leaves its query running. */
-    onAbandon?(listener: (error: unknown) => void): void;
+    /** Registers a listener for a timeout after which the library leaves its query running, or tries to cancel it. */
+    onAbandon?(listener: (error: unknown, canceling?: boolean) => void): void;
     /** Runs the library's before-commit hooks. */
     flush?(): Promise<void>;
     /** Returns the connection to the pool, which must discard it if it is closed. */

@@ -31,8 +31,8 @@ export class LocalBranch<Db> {
         private readonly connection: Connection<Db>,
     ) {
         const postgres = participant.database.driver === "pg";
-        this.savepoints = new Savepoints(scope);
-        connection.lease.onAbandon?.((error) => this.savepoints.abandon(error));
+        this.savepoints = new Savepoints(scope, (db) => participant.database.watchWrites?.(db as Db) ?? db);
+        connection.lease.onAbandon?.((error, canceling) => this.savepoints.abandon(error, canceling));
         this.guard = new Guard(connection.lease.connection, postgres, scope, this.savepoints);
         this.dialect = (postgres ? postgresDialect : mysqlDialect)(
             (sql) => connection.query(sql),

@@ -46,14 +46,17 @@ export class Savepoints {
     /** The positions of the queries that have not ended. */
     private readonly unfinished = new Set<number>();
     /** The queries whose result the application did not wait for, and that no rollback has undone. */
-    private abandoned: { position: number; cause: unknown }[] = [];
+    private abandoned: { position: number; cause: unknown; canceling: boolean }[] = [];
 
-    constructor(private readonly scope: Scope) {}
+    constructor(
+        private readonly scope: Scope,
+        private readonly watchWrites: (db: unknown) => unknown,
+    ) {}
 
     /** Returns a view of a library's transaction object whose nested transactions can be told apart. */
     watch<Db>(db: Db): Db {
-        const target = db as object;
-        if (!NESTING_METHODS.some((name) => Reflect.get(target, name as string))) return db;
+        const target = this.watchWrites(db) as object;
+        if (!NESTING_METHODS.some((name) => Reflect.get(target, name as string))) return target as Db;
         return new Proxy(target, {
             get: (_, name) => {
                 const value: unknown = Reflect.get(target, name);
@@ -72,9 +75,13 @@ export class Savepoints {
             typeof arg === "function" ? (inner: unknown) => this.invoke(nested, arg as Method, inner) : arg,
         );
         this.running.add(nested);
+        const { unusedQueries } = this.scope;
+        const earlier = new Set(unusedQueries);
         try {
             return await enclosing.run([...(enclosing.getStore() ?? []), nested], async () => await begin(...watched));
         } catch (error) {
+            // The rollback would have undone the writes that the failure kept from running.
+            for (const query of unusedQueries) if (!earlier.has(query)) unusedQueries.delete(query);
             if (!nested.failure) throw error;
             throw Object.assign(nested.failure, { cause: error });
         } finally {
@@ -96,15 +103,21 @@ export class Savepoints {
         this.unfinished.add(position);
         const failed = this.attribute(statements);
         return (error) => {
-            if (error) failed(error);
+            if (error) {
+                failed(error);
+                this.abandoned = this.abandoned.filter((query) => !query.canceling || query.position !== position);
+            }
             this.unfinished.delete(position);
         };
     }
 
-    /** Records that a library has stopped waiting for a query, which can be any of the unfinished ones. */
-    abandon(cause: unknown): void {
+    /**
+     * Records that a library has stopped waiting for a query, which can be any of the unfinished ones. If the library
+     * is canceling the only such query, that query's error will show that it had no effect.
+     */
+    abandon(cause: unknown, canceling = false): void {
         const [position = this.position] = this.unfinished;
-        this.abandoned.push({ position, cause });
+        this.abandoned.push({ position, cause, canceling: canceling && this.unfinished.size === 1 });
     }
 
     /** Forbids the commit if it would include a query that the application saw fail. */

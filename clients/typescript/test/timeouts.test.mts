@@ -75,3 +75,31 @@ timeoutContract("mysql2", gamma, mysql(mysqlPool), (db, sql, timeout) =>
 timeoutContract("Knex", alpha, knex(builder), (db, sql, timeout) =>
     timeout ? db.raw(sql).timeout(timeout) : db.raw(sql),
 );
+
+it("aborts if a statement succeeds although Knex has tried to cancel it", async () => {
+    const id = randomUUID();
+    const sql = `DO $$ BEGIN PERFORM pg_sleep(20); EXCEPTION WHEN query_canceled THEN ${insert(id)}; END $$`;
+    await assert.rejects(
+        alpha.assent(knex(builder)).transaction(async ({ db }) => {
+            await assert.rejects(db.raw(sql).timeout(200, { cancel: true }), /timeout/);
+            await db.raw("SELECT 1");
+        }),
+        { name: "UsageError", message: /timed out.*savepoint/ },
+    );
+    await alpha.assertAbsent(id);
+});
+
+it("commits the other work on MariaDB after Knex has canceled a statement", async (t) => {
+    const mariadb = createKnex({ client: "mysql2", connection: gamma.url, log: { warn: ignore } });
+    t.after(() => mariadb.destroy());
+    const id = randomUUID();
+    const locked = insert(randomUUID());
+    await mariadb.transaction(async (holder) => {
+        await holder.raw(locked);
+        await gamma.assent(knex(mariadb)).transaction(async ({ db }) => {
+            await assert.rejects(db.raw(locked).timeout(200, { cancel: true }), /timeout/);
+            await db.raw(insert(id));
+        });
+    });
+    await gamma.assertPresent(id);
+});
