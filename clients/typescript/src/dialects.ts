@@ -37,7 +37,12 @@ export function postgresDialect(query: Query, transaction: string, participant: 
     };
 }
 
-export function mysqlDialect(query: Query, transaction: string, participant: string): Dialect {
+export function mysqlDialect(
+    query: Query,
+    transaction: string,
+    participant: string,
+    sent: ReadonlySet<string>,
+): Dialect {
     const ids = `'${transaction}', '${participant}'`;
     // Four digits of base 32 are five of base 16.
     const global = transaction.replace(/.{4}/g, (digits) => parseInt(digits, 32).toString(16).padStart(5, "0"));
@@ -53,7 +58,7 @@ export function mysqlDialect(query: Query, transaction: string, participant: str
         },
         async prepare() {
             await run(`CALL assent_leave(${ids})`);
-            const write = await findIrreversibleWrite(query);
+            const write = await findIrreversibleWrite(query, sent);
             if (write) throw new UsageError(write);
             await run(`XA END ${xid}`, `XA PREPARE ${xid}`);
         },

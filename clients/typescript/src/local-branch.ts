@@ -38,6 +38,7 @@ export class LocalBranch<Db> {
             (sql) => connection.query(sql),
             scope.id,
             participant.id,
+            this.guard.sent,
         );
     }
 
