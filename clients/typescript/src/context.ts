@@ -2,6 +2,8 @@ import { AsyncLocalStorage } from "node:async_hooks";
 
 /** The transaction whose callback is running. Other versions of this package also read it, so no member may change. */
 export interface Context {
+    /** The ID of the transaction. Other versions may omit it. */
+    readonly id?: string;
     /** The service that runs the callback. */
     readonly owner: object;
     /** Forbids the commit and throws, unless the callback has ended. */

@@ -2,6 +2,7 @@ import { begin, rejectHeuristics } from "./begin.js";
 import { context } from "./context.js";
 import { refusal } from "./coordinators.js";
 import { Deadline } from "./deadline.js";
+import { EarlyResponse } from "./early-response.js";
 import { BranchRejectedError, HeuristicOutcomeError, OutcomeUnknownError, TransactionAbortedError } from "./errors.js";
 import type { LocalBranch } from "./local-branch.js";
 import { duration, oneOf, rejectUnknown, type TransactionOptions } from "./options.js";
@@ -39,14 +40,32 @@ export async function initiate<Db, T>(
     const protocol = oneOf("protocol", options.protocol ?? "TWO_PHASE", ["TWO_PHASE", "PAXOS_COMMIT"]);
     const id = await begin(service.coordinators, service.name, { ...options, protocol }, timeout);
     const scope = new Scope(id, new Deadline(timeout), { protocol, waiting: [], branches: "" });
+    const response = EarlyResponse.guard(scope);
+    try {
+        const result = await prepare(service, scope, options, work);
+        await commit(service, scope, new Deadline(commitTimeout));
+        response?.committed();
+        return result;
+    } catch (error) {
+        response?.failed();
+        throw error;
+    }
+}
 
+/** Runs the callback and prepares the service's own branch, or aborts. */
+async function prepare<Db, T>(
+    service: Service<Db>,
+    scope: Scope,
+    options: TransactionOptions,
+    work: Work<Db, T>,
+): Promise<T> {
+    const { id } = scope;
     let local: LocalBranch<Db> | undefined;
-    let result: T;
     try {
         local = await service.enter(scope, options.isolation).catch((error: unknown) => {
             throw error instanceof BranchRejectedError ? scope.abort("INITIATOR", error.message, error) : error;
         });
-        result = await service.run(scope, local, work);
+        const result = await service.run(scope, local, work);
         scope.finish();
         if (local?.used) {
             local.list();
@@ -55,6 +74,7 @@ export async function initiate<Db, T>(
             await local?.rollBack();
         }
         scope.check();
+        return result;
     } catch (error) {
         scope.state = "ended";
         await local?.rollBack();
@@ -64,8 +84,6 @@ export async function initiate<Db, T>(
         if (reply) rejectHeuristics(id, reply);
         throw error;
     }
-    await commit(service, scope, new Deadline(commitTimeout));
-    return result;
 }
 
 async function commit(service: Service<unknown>, scope: Scope, deadline: Deadline): Promise<void> {

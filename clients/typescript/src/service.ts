@@ -62,9 +62,9 @@ export class Service<Db> {
             // A callback that is still running after an abort must not commit anything either.
             if (scope.state === "running" || scope.busy) throw scope.misuse(`${message} ${INDEPENDENT_WORK}`);
         };
-        const { independent, unusedQueries } = scope;
+        const { id, independent, unusedQueries } = scope;
         const result = await scope.inTime(
-            within({ owner: this, reject, independent, unusedQueries }, async () => {
+            within({ id, owner: this, reject, independent, unusedQueries }, async () => {
                 scope.busy = true;
                 try {
                     const value = await work({
