@@ -33,6 +33,7 @@ app.post(
         if (body.fault === "fail") throw new Error("The caller requested a failure");
         if (body.fault === "catch-error") await db.query("SELECT 1 / 0").catch(() => {});
         if (body.fault === "commit") await db.query("COMMIT").catch(() => {});
+        return {};
     }),
 );
 

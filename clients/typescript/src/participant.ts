@@ -14,6 +14,15 @@ const MAX_HEADER = 6 * 1024;
 /** The responses whose latest attempt at a branch has thrown. */
 const failed = new WeakSet<ServerResponse>();
 
+const scopes = new WeakMap<ServerResponse, Scope>();
+
+/** Fails a response's branch with an error that its handler did not throw. A prepared branch requests abort. */
+export function failBranch(response: ServerResponse, error: Error): void {
+    const scope = scopes.get(response);
+    scope?.fail(error);
+    scope?.onLateWork?.(messageOf(error));
+}
+
 /** Runs the callback of a business call, enlists and prepares its branches, and reports them in the response. */
 export async function participate<Db, T>(
     service: Service<Db>,
@@ -25,6 +34,7 @@ export async function participate<Db, T>(
     service.requireOutside("A branch cannot start inside another. Pass the current db instead.");
     rejectUnknown(options, ["isolation"]);
     const scope = scopeOf(headers, service.participant?.id);
+    scopes.set(response, scope);
     // The status that the previous attempt left would roll this one back.
     if (failed.delete(response) && response.statusCode === 500) response.statusCode = 200;
     try {

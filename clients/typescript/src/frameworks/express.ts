@@ -1,10 +1,11 @@
 import type { Request, RequestHandler, Response } from "express";
 import type { Assent } from "../assent.js";
-import { BranchRejectedError } from "../errors.js";
+import { BranchRejectedError, messageOf, UsageError } from "../errors.js";
 import { replace } from "../intercept.js";
 import type { BranchOptions } from "../options.js";
+import { failBranch } from "../participant.js";
 import type { Transaction } from "../service.js";
-import { markHeaders, problem, PROBLEM_JSON } from "./failure.js";
+import { markHeaders, NO_RESPONSE, problem, PROBLEM_JSON } from "./failure.js";
 import { HeldResponse } from "./held-response.js";
 import { unpack } from "./web-response.js";
 
@@ -26,6 +27,15 @@ export function branch<Db, Params = Record<string, string>>(
             held.hold(args);
             return response;
         });
+        let passed: Error | undefined;
+        let holding = true;
+        // Express's own methods, such as render() and format(), also report their errors here.
+        replace(request, "next", (next) => (error) => {
+            if (!error || error === "route" || error === "router") return next(error);
+            passed ??= error instanceof Error ? error : Object.assign(new Error(messageOf(error)), error);
+            failBranch(response, passed);
+            if (!holding) next(error);
+        });
         try {
             await assent
                 .branch(
@@ -38,10 +48,16 @@ export function branch<Db, Params = Record<string, string>>(
                         else if (!held.body && !response.headersSent && result !== undefined && result !== response)
                             response.json(result);
                         held.keepErrorStatus();
+                        if (passed) throw passed;
+                        if (!held.body && !response.headersSent && response.statusCode < 400)
+                            throw new UsageError(NO_RESPONSE);
                     },
                     options,
                 )
-                .finally(() => Reflect.set(response, "end", end));
+                .finally(() => {
+                    holding = false;
+                    Reflect.set(response, "end", end);
+                });
             end.apply(response, held.body ?? []);
         } catch (error) {
             if (response.headersSent) throw error;

@@ -1,9 +1,10 @@
 import type { FastifyReply, FastifyRequest, RouteGenericInterface } from "fastify";
 import type { Assent } from "../assent.js";
-import { BranchRejectedError } from "../errors.js";
+import { BranchRejectedError, UsageError } from "../errors.js";
 import type { BranchOptions } from "../options.js";
+import { failBranch } from "../participant.js";
 import type { Transaction } from "../service.js";
-import { markHeaders, problem, PROBLEM_JSON } from "./failure.js";
+import { markHeaders, NO_RESPONSE, problem, PROBLEM_JSON } from "./failure.js";
 import { HeldResponse } from "./held-response.js";
 import { unpack } from "./web-response.js";
 
@@ -23,7 +24,9 @@ export function branch<Db, Route extends RouteGenericInterface = RouteGenericInt
         const held = new HeldResponse<{ payload: unknown }>(reply, (name, value) => reply.header(name, value));
         let failure: Error | undefined;
         const hold = (payload: unknown) => {
-            if (payload instanceof Error) failure ??= payload;
+            if (payload instanceof Error) failBranch(reply.raw, (failure ??= payload));
+            else if (reply.raw.headersSent && reply.statusCode >= 400)
+                failBranch(reply.raw, new Error(`The handler reported status ${reply.statusCode} after its response.`));
             else held.hold({ payload });
         };
         // A reply is a thenable that waits for the response, so `return reply.send()` would wait for itself.
@@ -41,7 +44,12 @@ export function branch<Db, Route extends RouteGenericInterface = RouteGenericInt
                 request.raw,
                 reply.raw,
                 async (tx) => {
-                    const result = await handler(request, tx.db, { ...tx, reply: holding });
+                    const returned = handler(request, tx.db, { ...tx, reply: holding });
+                    const result = await returned;
+                    // In these two cases, Fastify would wait for a later send().
+                    const deferred = returned === undefined || result === holding;
+                    if (deferred && !held.body && !reply.raw.headersSent && reply.statusCode < 400)
+                        failure ??= new UsageError(NO_RESPONSE);
                     if (result instanceof Response) hold(await unpack(result, reply));
                     else hold(result === holding ? undefined : result);
                     if (failure) throw failure;
