@@ -38,6 +38,7 @@ class Call:
         self.client: Client[Any, Any] | None = None
         self.header: str | None = None
         self._branch: LocalBranch[Any] | None = None
+        self._succeeded = False
 
     @staticmethod
     def current(setup: str) -> "Call":
@@ -101,8 +102,20 @@ class Call:
         if self.client and self._branch:
             await self._finish_branch(self.client, self._branch, scope)
         scope.end()
-        if not (successful and scope.failure):
+        self._succeeded = successful and not scope.failure
+        return self._rejection(scope) if successful and scope.failure else None
+
+    async def confirm(self) -> RejectedError | None:
+        """Aborts if code has broken a rule since a successful `finish`. The response must not have been sent."""
+        scope = self.scope
+        if not (scope and scope.failure and self._succeeded):
             return None
+        if self.client:
+            await self._refuse(self.client, scope)
+        return self._rejection(scope)
+
+    @staticmethod
+    def _rejection(scope: Scope) -> RejectedError:
         log.error("The call in transaction %s was rolled back", scope.id, exc_info=scope.failure)
         if isinstance(scope.failure, RejectedError):
             return scope.failure
@@ -121,8 +134,12 @@ class Call:
             await _enlist(client, scope)
 
         await branch.finish(enlist)
+        if scope.failure:
+            await self._refuse(client, scope)
+
+    async def _refuse(self, client: Client[Any, Any], scope: Scope) -> None:
         # A call that never entered the branch, such as a duplicate, must not vote for the call that did.
-        if scope.failure and (own := scope.branches.get(client.require_participant().id)):
+        if own := scope.branches.get(client.require_participant().id):
             deadlock = getattr(scope.failure, "reason", None) == "DEADLOCK"
             self.header = replace(own, refused=True, reason=describe(scope.failure), deadlock=deadlock).to_header()
             with suppress(HeuristicOutcomeError):  # A late call, whose work the transaction does not include.

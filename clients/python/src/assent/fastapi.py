@@ -4,7 +4,7 @@ import asyncio
 import functools
 import inspect
 from collections.abc import Callable
-from contextlib import suppress
+from contextlib import ExitStack, suppress
 from typing import Any, cast
 
 import anyio
@@ -25,6 +25,7 @@ from ._runtime import run_blocking, uninterrupted
 __all__ = ["branch", "install"]
 
 _CALLS = "assent.calls"
+_CLEANUP = "assent.cleanup"
 _TASKS = "assent_background_tasks"
 
 
@@ -36,7 +37,12 @@ def install(app: FastAPI) -> None:
     # The branch ends inside all other middleware. Its header is added outside, to reach error responses too.
     app.user_middleware.append(Middleware(_BranchMiddleware))
     build = app.build_middleware_stack
-    vars(app)["build_middleware_stack"] = lambda: _HeaderMiddleware(build())
+
+    def build_stack() -> ASGIApp:
+        app.user_middleware.insert(0, Middleware(_ErrorMiddleware))
+        return _HeaderMiddleware(build())
+
+    vars(app)["build_middleware_stack"] = build_stack
 
 
 def branch[F: Callable[..., Any]](assent: Assent[Any] | AsyncAssent[Any]) -> Callable[[F], F]:
@@ -167,6 +173,22 @@ class _BranchMiddleware:
             await send(message)
 
 
+class _ErrorMiddleware:
+    """Applies the rules to the handler for status 500, which runs outside all of the application's middleware."""
+
+    def __init__(self, app: ASGIApp) -> None:
+        self.app = app
+
+    async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
+        calls, cleanup = scope[_CALLS], scope[_CLEANUP]
+        try:
+            await self.app(scope, receive, send)
+        except Exception:
+            if calls:
+                cleanup.enter_context(calls[-1].serving())
+            raise
+
+
 class _HeaderMiddleware:
     def __init__(self, app: ASGIApp) -> None:
         self.app = app
@@ -185,4 +207,6 @@ class _HeaderMiddleware:
                     headers["Connection"] = "close"
             await send(message)
 
-        await self.app(scope, receive, report)
+        with ExitStack() as cleanup:
+            scope[_CLEANUP] = cleanup
+            await self.app(scope, receive, report)

@@ -2,20 +2,28 @@
 
 import functools
 import inspect
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
+from contextvars import ContextVar
 from typing import Any, cast
+from wsgiref.types import StartResponse, WSGIApplication, WSGIEnvironment
 
 from flask import Flask, Response, current_app, request
+from werkzeug.datastructures import EnvironHeaders
+from werkzeug.test import run_wsgi_app
+from werkzeug.wsgi import ClosingIterator
 
+from ._branch import log
 from ._client import Assent
-from ._errors import RejectedError
+from ._errors import RejectedError, UsageError
 from ._handlers import await_handler, check_client, run_blocking_handler
 from ._participant import PROBLEM_TYPE, Call, problem_body
 from ._runtime import run_blocking
+from ._scope import current_scope, using
 
 __all__ = ["branch", "install"]
 
-_FAILED_CALL = "assent.failed_call"
+_CALL = "assent.call"
+_tearing_down = ContextVar("assent.tearing_down", default=False)
 
 
 def install(app: Flask) -> None:
@@ -25,7 +33,11 @@ def install(app: Flask) -> None:
     # This method encloses the request hooks and error handlers, and returns before a teardown closes the session.
     dispatch = functools.partial(_dispatch, app.full_dispatch_request)
     app.extensions["assent"] = vars(app)["full_dispatch_request"] = dispatch
-    vars(app)["process_response"] = functools.partial(_process_response, app.process_response)
+    vars(app)["wsgi_app"] = functools.partial(_serve, app.wsgi_app)
+    for name in ("do_teardown_request", "do_teardown_appcontext"):
+        vars(app)[name] = functools.partial(_tear_down, getattr(app, name))
+    # Flask passes each teardown function through this method.
+    vars(app)["ensure_sync"] = functools.partial(_ensure_sync, app.ensure_sync)
 
 
 def branch[F: Callable[..., Any]](assent: Assent[Any]) -> Callable[[F], F]:
@@ -47,40 +59,67 @@ def branch[F: Callable[..., Any]](assent: Assent[Any]) -> Callable[[F], F]:
     return decorate
 
 
-def _dispatch(dispatch: Callable[..., Response], *args: object) -> Response:
+def _serve(app: WSGIApplication, environ: WSGIEnvironment, start_response: StartResponse) -> Iterable[bytes]:
+    """Applies the rules until the teardown has ended, and holds the response so that a violation still aborts."""
     try:
-        call = Call(request.headers.get)
+        call = environ[_CALL] = Call(EnvironHeaders(environ).get)
     except RejectedError as error:
-        return _problem(error)
+        return _problem(error)(environ, start_response)
+    if not call.scope:
+        return app(environ, start_response)
 
+    try:
+        with call.serving():
+            body, status, headers = run_wsgi_app(app, environ)
+    except UsageError as error:  # Flask does not catch an exception of the handler for status 500.
+        log.exception("The call in transaction %s failed", call.scope.id)
+        call.scope.fail(error)
+        body, status, headers = run_wsgi_app(_problem(RejectedError(500, "about:blank", str(error))), environ)
+    if rejection := run_blocking(call.confirm()):
+        ClosingIterator(body).close()
+        body, status, headers = run_wsgi_app(_problem(rejection), environ)
+    if call.header:
+        headers["Assent-Branch"] = call.header
+    start_response(status, headers.to_wsgi_list())
+    return body
+
+
+def _dispatch(dispatch: Callable[..., Response], *args: object) -> Response:
+    call: Call | None = request.environ.get(_CALL)
+    if not call:
+        return dispatch(*args)
     try:
         with call.serving():
             response = dispatch(*args)
     except BaseException as error:
         run_blocking(call.finish(error))
-        request.environ[_FAILED_CALL] = call
         raise
     if call.client and response.is_streamed and response.status_code < 300:
         call.reject_streaming()
     if rejection := run_blocking(call.finish(response.status_code)):
         response = _problem(rejection)
-    return _report(call, response)
-
-
-def _process_response(process: Callable[..., Response], *args: Any) -> Response:
-    """Applies the rules to the response hooks that Flask runs, or repeats, after an unhandled exception."""
-    if not (call := request.environ.get(_FAILED_CALL)):
-        return process(*args)
-    # Flask sends the original response if a hook fails.
-    _report(call, args[-1])
-    with call.serving():
-        return _report(call, process(*args))
-
-
-def _report(call: Call, response: Response) -> Response:
-    if call.header:
-        response.headers["Assent-Branch"] = call.header
     return response
+
+
+def _tear_down(tear_down: Callable[..., None], *args: object, **kwargs: object) -> None:
+    with using(_tearing_down, True):
+        tear_down(*args, **kwargs)
+
+
+def _ensure_sync(adapt: Callable[..., Callable[..., Any]], func: Callable[..., Any]) -> Callable[..., Any]:
+    """Keeps a rejected teardown function from skipping the others, one of which releases the session."""
+    function = adapt(func)
+    if not (_tearing_down.get() and (scope := current_scope())):
+        return function
+
+    def run(*args: object, **kwargs: object) -> Any:
+        try:
+            return function(*args, **kwargs)
+        except UsageError as error:
+            scope.fail(error)
+            log.exception("A teardown function broke a rule of transaction %s", scope.id)
+
+    return run
 
 
 def _problem(error: RejectedError) -> Response:
