@@ -3,9 +3,10 @@
 import asyncio
 import gc
 from collections.abc import AsyncIterator, Iterator
-from contextlib import nullcontext
+from contextlib import aclosing, nullcontext
 from typing import Any
 
+import httpx
 import pytest
 from services import Service
 from sqlalchemy import text
@@ -89,6 +90,59 @@ def test_unstarted_call_in_a_variable_aborts_unless_its_task_is_canceled(cancele
 
     with nullcontext() if canceled else pytest.raises(TransactionAbortedError, match="never awaited"):
         asyncio.run(run())
+
+
+class Wallet:
+    def __init__(self, http: httpx.AsyncClient) -> None:
+        self._http = http
+
+    async def credit(self) -> None:
+        await self._http.get(COORDINATOR)
+
+
+@pytest.mark.parametrize("route", ["client", "transaction", "attribute"])
+@pytest.mark.parametrize("listed", [False, True])
+def test_held_coroutine_that_needs_the_transaction_aborts(route: str, listed: bool) -> None:
+    client: AsyncAssent[None] = AsyncAssent(COORDINATOR)
+
+    async def credit(owner: Any) -> None:
+        await owner.http.get(COORDINATOR)
+
+    async def run() -> None:
+        pending = []
+        async with aclosing(client), client.transaction() as tx:
+            held = Wallet(tx.http).credit() if route == "attribute" else credit(client if route == "client" else tx)
+            if listed:
+                pending.append(held)
+                del held
+
+    with pytest.raises(TransactionAbortedError, match=r"credit\(\) was never awaited"):
+        asyncio.run(run())
+
+
+def test_coroutines_for_after_the_commit_or_a_later_transaction_do_not_abort() -> None:
+    client: AsyncAssent[None] = AsyncAssent(COORDINATOR)
+
+    async def job() -> None:
+        assert client.http
+
+    async def follow_up() -> None:
+        async with client.transaction():
+            assert client.http
+
+    async def notify(tx: Any) -> None:
+        assert tx.id
+
+    async def run() -> None:
+        jobs = [job(), job()]
+        async with aclosing(client):
+            for current in jobs:
+                async with client.transaction() as tx:
+                    await current
+                    afterwards = [notify(tx), follow_up()]
+                await asyncio.gather(*afterwards)
+
+    asyncio.run(run())
 
 
 def test_closed_independent_and_collected_coroutines_do_not_abort(beta: Assent[Any], counter: Counter) -> None:

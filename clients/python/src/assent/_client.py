@@ -13,6 +13,7 @@ from ._database import AsyncDatabase, BlockingDatabase, Database
 from ._deferred import block, track_methods, watch_coroutines
 from ._errors import UsageError
 from ._headers import PARTICIPANT_ID
+from ._held_coroutines import BlockVariables, needs_transaction
 from ._http import AsyncPropagatingTransport, PropagatingTransport
 from ._initiator import Initiation, TransactionOptions
 from ._runtime import AsyncRuntime, BlockingRuntime, Runtime, run_blocking, uninterrupted
@@ -177,11 +178,16 @@ class AsyncAssent[D](Client[D, httpx.AsyncClient]):
             await initiation.finish(None)
             initiation.after_commit()
 
+        variables = BlockVariables()
         await initiation.begin(self._name, options)
         try:
             await initiation.open_branch()
             with self.working(initiation.scope, initiation.branch):
                 yield self.current
+                handles = [self.http, self.db] if initiation.branch else [self.http]
+                initiation.scope.coroutines.update(
+                    held for held in variables.unstarted() if needs_transaction(held, handles, [self, self.current])
+                )
                 check_tasks(initiation.scope)
         except BaseException as error:
             await uninterrupted(initiation.finish(error))
