@@ -62,6 +62,19 @@
         <finalName>assent-benchmarks</finalName>
         <plugins>
             <plugin>
+                <groupId>com.diffplug.spotless</groupId>
+                <artifactId>spotless-maven-plugin</artifactId>
+                <configuration>
+                    <java>
+                        <!-- The separate project in peers has no formatter of its own. -->
+                        <includes>
+                            <include>src/*/java/**/*.java</include>
+                            <include>peers/src/**/*.java</include>
+                        </includes>
+                    </java>
+                </configuration>
+            </plugin>
+            <plugin>
                 <groupId>org.apache.maven.plugins</groupId>
                 <artifactId>maven-jar-plugin</artifactId>
                 <executions>

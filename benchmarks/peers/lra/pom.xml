@@ -97,6 +97,7 @@
                 <configuration>
                     <includes>
                         <include>**/Journal.java</include>
+                        <include>**/LoopbackServer.java</include>
                         <include>**/LraServer.java</include>
                     </includes>
                 </configuration>
