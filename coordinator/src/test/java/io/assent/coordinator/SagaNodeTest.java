@@ -232,6 +232,19 @@ class SagaNodeTest {
     }
 
     @Test
+    void closeWithoutTheReceiptOfAStepIsRejectedAndLeavesTheSagaActive() {
+        String saga = Lra.pathOf(lra.start(""));
+        String links = shop.links("room", "compensate");
+        lra.api()
+                .put(saga, "", "Link", links, "Narayana-LRA-Participant-Data", "me a")
+                .expect(200);
+
+        lra.api().put(saga + "/close", "", "Assent-Receipts", "me b").expect(409);
+        assertThat(lra.status(saga).response().body()).isEqualTo("Active");
+        lra.api().put(saga + "/close", "", "Assent-Receipts", "me b a").expect(200);
+    }
+
+    @Test
     void retentionDeletesFinishedSagasButNeitherOpenNorFailedOnes() {
         shop.respond("/broken/compensate", 409, "");
         String open = startWith("", "room");

@@ -24,5 +24,8 @@ public final class LraHeaders {
     /** The version of the coordinator's API that the client expects. */
     public static final String API_VERSION = "Narayana-LRA-API-version";
 
+    /** Assent's extension for close, cancel and status requests: an initiator's token, and the receipts that it knows. */
+    public static final String RECEIPTS = "Assent-Receipts";
+
     private LraHeaders() {}
 }

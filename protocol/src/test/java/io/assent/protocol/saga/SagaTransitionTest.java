@@ -247,6 +247,22 @@ class SagaTransitionTest {
         assertThat(saga().root().deadline()).isEqualTo(DEADLINE + 100);
     }
 
+    @Test
+    void receiptsAreRequiredOnlyForTheInitiatorsStepsThatAScopeWouldKeep() {
+        int nested = nest(0).number();
+        on(new SagaEvent.Join(0, links("car", Relation.COMPENSATE), "other a", Scope.NO_DEADLINE));
+        on(new SagaEvent.Join(nested, links("room", Relation.COMPENSATE), "me b c", Scope.NO_DEADLINE));
+        assertThat(KnownReceipts.parse("other").firstUnknown(saga(), nested)).isEmpty();
+        on(new SagaEvent.End(nested, false));
+
+        assertThat(KnownReceipts.parse("me a").firstUnknown(saga(), 0))
+                .map(Participant::data)
+                .contains("me b c");
+        assertThat(KnownReceipts.parse("me b").firstUnknown(saga(), 0)).isEmpty();
+        on(new SagaEvent.End(nested, true));
+        assertThat(KnownReceipts.parse("me").firstUnknown(saga(), 0)).isEmpty();
+    }
+
     /** A larger record would be rejected by the log for ever. Each of these characters takes six bytes. */
     @Test
     void largestSagaFitsIntoOneLogEntry() {

@@ -193,7 +193,7 @@ final class LraController {
 
     @GetMapping("/{id}/status")
     ResponseEntity<?> status(@PathVariable String id, HttpServletRequest request) {
-        return requests.execute(
+        return requests.executeIfStepsAreKnown(
                 SagaHandle.parse(id), request, (saga, scope, now) -> new SagaEvent.Tick(), (leader, change, scope) -> {
                     Saga saga = change.after();
                     // A held saga may have ended after the backup, so it must not be reported as active.
@@ -226,7 +226,7 @@ final class LraController {
                 .orElse(null);
         LraRequests.Responder accepted = LraRequests.ifAccepted((leader, change, scope) ->
                 ended(leader.awaitCallbacks(change.after(), waitUntil).status(scope), request));
-        return requests.execute(
+        return requests.executeIfStepsAreKnown(
                 SagaHandle.parse(id),
                 request,
                 (saga, scope, now) -> new SagaEvent.End(scope, cancel, sender, data),

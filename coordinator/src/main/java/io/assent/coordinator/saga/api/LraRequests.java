@@ -3,7 +3,9 @@ package io.assent.coordinator.saga.api;
 import io.assent.coordinator.routing.IncomingRequest;
 import io.assent.coordinator.saga.SagaLeader;
 import io.assent.coordinator.security.LraProperties;
+import io.assent.protocol.api.LraHeaders;
 import io.assent.protocol.api.ProblemView;
+import io.assent.protocol.saga.KnownReceipts;
 import io.assent.protocol.saga.Saga;
 import io.assent.protocol.saga.SagaChange;
 import io.assent.protocol.saga.SagaEvent;
@@ -94,6 +96,26 @@ final class LraRequests implements HandlerInterceptor, WebMvcConfigurer {
             }
             return responder.respond(leader, change, handle.scope());
         });
+    }
+
+    /** Like {@link #execute}, but rejects the request if it lists {@link KnownReceipts} and a step has another. */
+    ResponseEntity<?> executeIfStepsAreKnown(
+            Optional<SagaHandle> named, HttpServletRequest request, EventFactory event, Responder responder) {
+        String header = request.getHeader(LraHeaders.RECEIPTS);
+        if (header == null) {
+            return execute(named, request, event, responder);
+        }
+        KnownReceipts known = KnownReceipts.parse(header);
+        return execute(
+                named,
+                request,
+                (saga, scope, now) -> known.firstUnknown(saga, scope).isPresent()
+                        ? new SagaEvent.Tick()
+                        : event.create(saga, scope, now),
+                (leader, change, scope) -> known.firstUnknown(change.before(), scope)
+                        .<ResponseEntity<?>>map(step -> LraResponses.text(
+                                HttpStatus.CONFLICT, step.links().identity()))
+                        .orElseGet(() -> responder.respond(leader, change, scope)));
     }
 
     /** Returns a responder that reports a rejection, and otherwise delegates to the given one. */

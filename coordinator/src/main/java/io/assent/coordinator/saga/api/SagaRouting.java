@@ -44,8 +44,12 @@ final class SagaRouting {
 
     private static final int MAX_HOLDS = 10;
 
-    private static final List<String> LRA_HEADERS =
-            List.of(HttpHeaders.LINK, LraHeaders.PARTICIPANT_DATA, LraHeaders.PARTICIPANT_LINK, LraHeaders.API_VERSION);
+    private static final List<String> LRA_HEADERS = List.of(
+            HttpHeaders.LINK,
+            LraHeaders.PARTICIPANT_DATA,
+            LraHeaders.PARTICIPANT_LINK,
+            LraHeaders.API_VERSION,
+            LraHeaders.RECEIPTS);
 
     private final LeaderRouting routing;
     private final ClusterLayout layout;
