@@ -3,16 +3,28 @@ package io.assent.participant.sagas;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import feign.Capability;
+import feign.Feign;
+import feign.RequestInterceptor;
+import feign.hc5.ApacheHttp5Client;
 import io.assent.participant.saga.SagaCancelledException;
+import io.assent.participant.saga.SagaContext;
 import io.assent.participant.sagas.Hotel.Script;
+import io.micrometer.context.ContextSnapshotFactory;
 import java.io.IOException;
 import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpStatus;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.web.client.RestClient;
 import org.springframework.web.reactive.function.client.WebClient;
 import org.springframework.web.server.ResponseStatusException;
 import reactor.core.publisher.Flux;
@@ -269,5 +281,150 @@ class IgnoredFailureTest extends HotelFixture {
                         "is unknown",
                         () -> work.respond(
                                 end.equals("close") ? 200 : 409, () -> coordinator.last().status = "Unreadable")));
+    }
+
+    /** Sends a request to one path and then to another, as a proxy does after a timeout. The SDK sees only the last. */
+    private void postWithHiddenAttempt(String hidden, String path) {
+        service.getBean(RestClient.Builder.class)
+                .requestInterceptor((request, body, execution) -> {
+                    HttpHeaders headers = request.getHeaders();
+                    coordinator.send(
+                            "POST",
+                            url(hidden),
+                            SagaContext.HEADER,
+                            headers.getFirst(SagaContext.HEADER),
+                            "Assent-Call",
+                            headers.getFirst("Assent-Call"));
+                    return execution.execute(request, body);
+                })
+                .build()
+                .post()
+                .uri(url(path))
+                .retrieve()
+                .toBodilessEntity();
+    }
+
+    @Test
+    void hiddenRetryOfAStepClosesTheSaga() throws Exception {
+        assertClosesWith("ada", () -> postWithHiddenAttempt("/relay/ada", "/relay/ada"));
+    }
+
+    @Test
+    void successOfAStepAccountsForItsHiddenAttemptOnAnotherInstance() throws Exception {
+        steps.next(() -> {
+            StubCoordinator.Lra saga = coordinator.last();
+            saga.data.put("http://other-instance", saga.data.remove(saga.links.getFirst()));
+            conflict();
+        });
+
+        assertClosesWith("ada", () -> postWithHiddenAttempt("/rooms/ada", "/rooms/ada"));
+    }
+
+    @Test
+    void hiddenCommitBeforeARejectedAttemptCancelsTheSaga() {
+        Runnable call = () -> ignore("404", () -> postWithHiddenAttempt("/relay/ada", "/missing"));
+
+        assertThatThrownBy(() -> sagas.run(startSaga().url, call)).isInstanceOf(SagaCancelledException.class);
+        assertCancelled("/hotel/room has not reached it", call::run);
+    }
+
+    @Test
+    void hiddenRetryThatRunsANestedSagaTwiceCancelsTheParent() throws Exception {
+        Script nested = () -> work.saga(() -> steps.room(ADA));
+        assertClosesWith("ada", () -> remotely(nested));
+        onNextRequest(nested);
+        onNextRequest(nested);
+
+        ignore("/hotel/room has not reached it", () -> work.saga(() -> postWithHiddenAttempt("/script", "/script")));
+    }
+
+    @Test
+    void stepBehindAServiceWithoutTheSdkNeedsNoReceipt() throws Exception {
+        assertClosesWith(
+                "ada", () -> coordinator.send("POST", url("/relay/ada"), SagaContext.HEADER, coordinator.last().url));
+    }
+
+    @Test
+    void stepThatIsStillRunningCancelsTheSaga() {
+        CountDownLatch running = new CountDownLatch(1);
+        CountDownLatch ended = new CountDownLatch(1);
+        steps.next(() -> {
+            running.countDown();
+            ended.await();
+        });
+        Callable<String> step = () -> steps.room(ADA);
+
+        try (ExecutorService thread = Executors.newSingleThreadExecutor()) {
+            try {
+                assertCancelled("/hotel/room has not reached it", () -> {
+                    var unused = thread.submit(ContextSnapshotFactory.builder()
+                            .build()
+                            .captureAll()
+                            .wrap(step));
+                    running.await();
+                });
+            } finally {
+                ended.countDown();
+            }
+        }
+    }
+
+    @Test
+    void ignoredIncompleteResponseCancelsTheSaga() {
+        String url = coordinator.url() + "/truncated";
+        Feign.Builder feign = Feign.builder()
+                .client(new ApacheHttp5Client())
+                .requestInterceptor(service.getBean(RequestInterceptor.class));
+        service.getBeanProvider(Capability.class).orderedStream().forEach(feign::addCapability);
+        List<Script> calls = List.of(
+                () -> service.getBean(RestClient.Builder.class)
+                        .build()
+                        .post()
+                        .uri(url)
+                        .retrieve()
+                        .body(String.class),
+                () -> send(webClient().build().post().uri(url)),
+                () -> feign.target(SagaOverHttpTest.Rooms.class, url).book());
+
+        for (Script call : calls) {
+            assertCancelled(
+                    "has an incomplete response",
+                    () -> assertThatThrownBy(call::run).isInstanceOf(RuntimeException.class));
+        }
+    }
+
+    @Test
+    void webClientMaySkipTheBodyOfAResponse() throws Exception {
+        assertClosesWith(
+                "ada",
+                () -> orderMeal(false)
+                        .bodyValue("ada")
+                        .retrieve()
+                        .bodyToMono(Void.class)
+                        .block());
+    }
+
+    @Test
+    void webClientMayReadTheBodyInAnExchange() throws Exception {
+        assertClosesWith(
+                "ada",
+                () -> orderMeal(false)
+                        .bodyValue("ada")
+                        .exchangeToMono(response -> response.bodyToMono(String.class))
+                        .block());
+    }
+
+    @Test
+    void interceptorThatReplacesTheIdOfACallCancelsTheSaga() {
+        RestClient copying = service.getBean(RestClient.Builder.class)
+                .requestInterceptor((request, body, execution) -> {
+                    request.getHeaders().set("Assent-Call", "copied");
+                    return execution.execute(request, body);
+                })
+                .build();
+
+        assertCancelled(
+                "must not copy",
+                () -> copying.post().uri(url("/rooms/ada")).retrieve().toBodilessEntity());
     }
 }

@@ -3,6 +3,7 @@ package io.assent.participant.sagas;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.assent.participant.saga.SagaContext;
+import io.assent.protocol.api.LraHeaders;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -12,14 +13,18 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.stream.Stream;
 
 /**
  * A minimal LRA coordinator. It sends one round of callbacks when a saga ends, and lets a test send others. Its path
- * {@code /echo} returns the saga header of the request.
+ * {@code /echo} returns the saga header of the request, and {@code /truncated} an incomplete body.
  */
 final class StubCoordinator implements AutoCloseable {
 
@@ -36,6 +41,7 @@ final class StubCoordinator implements AutoCloseable {
         final String url;
         final String query;
         final List<String> links = new CopyOnWriteArrayList<>();
+        final Map<String, String> data = new ConcurrentHashMap<>();
         volatile String status = "Active";
 
         Lra(String url, String query) {
@@ -55,6 +61,12 @@ final class StubCoordinator implements AutoCloseable {
                         exchange,
                         new Answer(
                                 200, String.valueOf(exchange.getRequestHeaders().get(SagaContext.HEADER)))));
+        server.createContext("/truncated", exchange -> {
+            try (exchange) {
+                exchange.sendResponseHeaders(200, 1_000_000);
+                exchange.getResponseBody().write(new byte[900_000]);
+            }
+        });
         server.start();
     }
 
@@ -78,16 +90,18 @@ final class StubCoordinator implements AutoCloseable {
         return sagas.stream()
                 .filter(saga -> SagaContext.of(saga.url).id().equals(path[2]))
                 .findFirst()
-                .map(saga -> switch (path.length == 3 ? "join" : path[3]) {
-                    case "join" -> join(saga, exchange.getRequestHeaders().getFirst("Link"));
-                    case "close" -> end(saga, "Closed", "complete", 404);
-                    case "cancel" -> end(saga, "Cancelled", "compensate", 412);
-                    default -> new Answer(200, saga.status);
-                })
+                .map(saga -> checkReceipts(saga, exchange)
+                        .orElseGet(() -> switch (path.length == 3 ? "join" : path[3]) {
+                            case "join" -> join(saga, exchange);
+                            case "close" -> end(saga, "Closed", "complete", 404);
+                            case "cancel" -> end(saga, "Cancelled", "compensate", 412);
+                            default -> new Answer(200, saga.status);
+                        }))
                 .orElse(new Answer(404, "The saga is unknown."));
     }
 
-    private static Answer join(Lra saga, String header) {
+    private static Answer join(Lra saga, HttpExchange exchange) {
+        String header = exchange.getRequestHeaders().getFirst("Link");
         if (!saga.status.equals("Active")) {
             return new Answer(412, saga.status);
         }
@@ -95,7 +109,25 @@ final class StubCoordinator implements AutoCloseable {
         if (!saga.links.contains(link)) {
             saga.links.add(link);
         }
+        String data = exchange.getRequestHeaders().getFirst(LraHeaders.PARTICIPANT_DATA);
+        if (!data.isEmpty()) {
+            saga.data.put(link, data);
+        }
         return new Answer(200, "joined");
+    }
+
+    /** Rejects a request whose receipts omit a step of the saga, or of a nested saga that is not cancelled. */
+    private Optional<Answer> checkReceipts(Lra saga, HttpExchange exchange) {
+        String header = exchange.getRequestHeaders().getFirst(LraHeaders.RECEIPTS);
+        return sagas.stream()
+                .filter(scope -> header != null
+                        && scope.url.contains(SagaContext.of(saga.url).id())
+                        && !scope.status.equals("Cancelled"))
+                .flatMap(scope -> scope.data.entrySet().stream())
+                .filter(step -> header.startsWith(step.getValue().substring(0, 8))
+                        && Stream.of(step.getValue().split(" ", -1)).skip(1).noneMatch(header::contains))
+                .map(step -> new Answer(409, step.getKey() + "/compensate"))
+                .findFirst();
     }
 
     private Answer end(Lra saga, String outcome, String relation, int rejection) {

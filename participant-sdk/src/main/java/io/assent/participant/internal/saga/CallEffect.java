@@ -3,9 +3,11 @@ package io.assent.participant.internal.saga;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** One fact about the work of a request in a saga. The response lists these in the header {@value #HEADER}. */
 public enum CallEffect {
@@ -27,21 +29,26 @@ public enum CallEffect {
 
     private static final String NONE = "none";
 
-    /** Returns the value of the header. */
-    public static String format(Set<CallEffect> effects) {
-        return effects.isEmpty()
-                ? NONE
-                : effects.stream()
-                        .map(effect -> effect.name().toLowerCase(Locale.ROOT))
-                        .collect(Collectors.joining(", "));
+    /** Returns the value of the header, which also lists the {@link StepReceipts}. */
+    static String format(Set<CallEffect> effects, List<String> receipts) {
+        String value = Stream.concat(
+                        effects.stream().map(effect -> effect.name().toLowerCase(Locale.ROOT)), receipts.stream())
+                .collect(Collectors.joining(", "));
+        return value.isEmpty() ? NONE : value;
     }
 
-    /** Parses the values of the header. An unknown token counts as {@link #UNCERTAIN}. */
-    static Set<CallEffect> parse(Collection<String> values) {
+    /** Splits the values of the header into tokens. */
+    static List<String> tokensOf(Collection<String> values) {
         return values.stream()
                 .flatMap(value -> Arrays.stream(value.split(",", -1)))
                 .map(String::strip)
-                .filter(token -> !token.equalsIgnoreCase(NONE))
+                .toList();
+    }
+
+    /** Returns the effects among the tokens. An unknown token counts as {@link #UNCERTAIN}. */
+    static Set<CallEffect> parse(List<String> tokens) {
+        return tokens.stream()
+                .filter(token -> !token.equalsIgnoreCase(NONE) && !StepReceipts.isToken(token))
                 .map(token -> Arrays.stream(values())
                         .filter(effect -> effect.name().equalsIgnoreCase(token))
                         .findFirst()

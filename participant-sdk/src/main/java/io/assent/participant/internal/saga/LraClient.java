@@ -11,6 +11,7 @@ import io.assent.participant.saga.SagaException;
 import io.assent.participant.saga.SagaOutcomeUnknownException;
 import io.assent.participant.saga.SagaStatus;
 import io.assent.participant.saga.Sagas;
+import io.assent.protocol.api.LraHeaders;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -94,14 +95,18 @@ public final class LraClient implements Sagas {
      * Registers the callbacks of a step.
      *
      * @param link the URL below which the step's callbacks are
+     * @param data the step's new participant data, or the empty string to keep it
      * @throws SagaEndedException if the saga is not active
      */
-    void join(SagaContext saga, String step, String link) {
+    void join(SagaContext saga, String step, String link, String data) {
         String links = Stream.of("compensate", "complete", "forget")
                 .map(relation -> "<" + link + "/" + relation + ">; rel=\"" + relation + "\"")
                 .collect(Collectors.joining(", "));
-        Reply reply =
-                requests.send(new Request(HttpMethod.PUT, BASE + saga.id(), Map.of(HttpHeaders.LINK, links), false));
+        Reply reply = requests.send(new Request(
+                HttpMethod.PUT,
+                BASE + saga.id(),
+                Map.of(HttpHeaders.LINK, links, LraHeaders.PARTICIPANT_DATA, data),
+                false));
         if (isTooLate(reply)) {
             throw ended("The step \"" + step + "\" cannot join the saga " + saga, reply);
         }
@@ -117,23 +122,50 @@ public final class LraClient implements Sagas {
         if (current != null && current.id().equals(context.id())) {
             return work.get(); // The enclosing method or request accounts for this work.
         }
+        SagaWork done = SagaWork.beginInitiator(context, null);
         T result;
         SagaContext.Scope bound = context.bind();
         try (bound) {
             result = work.get();
         }
-        SagaWork.of(context).firstDoubt().ifPresent(doubt -> {
-            cancel(saga);
-            throw new SagaCancelledException(
-                    "The saga " + context + " is cancelled, because " + doubt + ". " + SagaWork.REMEDY);
-        });
+        done.firstDoubt()
+                .or(() -> unknownStep(requestStatus(context, done.receipts().asHeader())))
+                .ifPresent(doubt -> {
+                    throw cancelBecause(context, doubt);
+                });
         return result;
+    }
+
+    /** Describes the step whose receipt a coordinator has missed, given its response to a request with receipts. */
+    private static Optional<String> unknownStep(Reply reply) {
+        return reply.status() == HttpStatus.CONFLICT.value()
+                ? Optional.of("the result of the step " + reply.body().replaceFirst("/[0-9a-f]{64}/compensate$", "")
+                        + " has not reached it. The step is"
+                        + " still running, an HTTP client or proxy has retried its request or followed a redirect, or a"
+                        + " proxy drops the header " + CallEffect.HEADER)
+                : Optional.empty();
+    }
+
+    private SagaCancelledException cancelBecause(SagaContext saga, String doubt) {
+        cancel(saga.url());
+        return new SagaCancelledException(
+                "The saga " + saga + " is cancelled, because " + doubt + ". " + SagaWork.REMEDY);
     }
 
     @Override
     public void close(String saga) {
-        SagaContext context = SagaContext.of(saga);
-        SagaStatus status = end(context, "close");
+        closeWith(SagaContext.of(saga), Map.of());
+    }
+
+    /** Closes the saga of a saga method, or cancels it if it has a step whose result has not reached that method. */
+    void closeWithReceipts(SagaContext saga) {
+        StepReceipts receipts = SagaWork.of(saga).receipts();
+        closeWith(saga, receipts.asHeader());
+        parentWork(saga).ifPresent(parent -> parent.receipts().addAll(receipts.all()));
+    }
+
+    private void closeWith(SagaContext context, Map<String, String> headers) {
+        SagaStatus status = end(context, "close", headers);
         if (status.isCancelled()) {
             throw new SagaCancelledException("The saga " + context
                     + " was cancelled before it could close, by its timeout, its parent,"
@@ -145,7 +177,7 @@ public final class LraClient implements Sagas {
     @Override
     public void cancel(String saga) {
         SagaContext context = SagaContext.of(saga);
-        SagaStatus status = end(context, "cancel");
+        SagaStatus status = end(context, "cancel", Map.of());
         if (status.isClosed()) {
             throw new SagaEndedException(
                     "The saga " + context + " cannot be cancelled, because it has closed. Its steps stay in effect.");
@@ -160,14 +192,14 @@ public final class LraClient implements Sagas {
     }
 
     /** Ends the saga, and keeps the thread's persistence contexts from blocking or reverting its callbacks. */
-    private SagaStatus end(SagaContext saga, String operation) {
+    private SagaStatus end(SagaContext saga, String operation, Map<String, String> headers) {
         sessions.releaseConnections();
         Optional<SagaWork> parent = parentWork(saga);
         parent.ifPresent(work ->
                 work.addDoubt(saga.id(), "the request to " + operation + " its nested saga " + saga + " has failed"));
         SagaStatus status;
         try {
-            status = requestEnd(saga, operation);
+            status = requestEnd(saga, operation, headers);
         } catch (RuntimeException e) {
             sessions.clear();
             throw e;
@@ -189,12 +221,16 @@ public final class LraClient implements Sagas {
     }
 
     /** Requests the end of the saga, and returns its status once it has ended in either way. A rejection names it too. */
-    private SagaStatus requestEnd(SagaContext saga, String operation) {
+    private SagaStatus requestEnd(SagaContext saga, String operation, Map<String, String> headers) {
         Reply reply;
         try {
-            reply = requests.send(new Request(HttpMethod.PUT, BASE + saga.id() + "/" + operation, Map.of(), true));
+            reply = requests.send(new Request(HttpMethod.PUT, BASE + saga.id() + "/" + operation, headers, true));
         } catch (CoordinatorUnavailableException e) {
             throw unknown(saga, operation, String.valueOf(e.getMessage()), e);
+        }
+        Optional<String> unknownStep = headers.isEmpty() ? Optional.empty() : unknownStep(reply);
+        if (unknownStep.isPresent()) {
+            throw cancelBecause(saga, unknownStep.get());
         }
         if (!isTooLate(reply) && !HttpStatusCode.valueOf(reply.status()).is2xxSuccessful()) {
             throw rejected(operation + " the saga", reply);
@@ -206,11 +242,14 @@ public final class LraClient implements Sagas {
 
     @Override
     public Optional<SagaStatus> status(String saga) {
-        String target = BASE + SagaContext.of(saga).id() + "/status";
-        Reply reply = requests.send(new Request(HttpMethod.GET, target, Map.of(), false));
+        Reply reply = requestStatus(SagaContext.of(saga), Map.of());
         return reply.status() == HttpStatus.NOT_FOUND.value()
                 ? Optional.empty()
                 : Optional.of(parse(reply).orElseThrow(() -> rejected("report the status of the saga", reply)));
+    }
+
+    private Reply requestStatus(SagaContext saga, Map<String, String> headers) {
+        return requests.send(new Request(HttpMethod.GET, BASE + saga.id() + "/status", headers, false));
     }
 
     private static Optional<SagaStatus> parse(Reply reply) {

@@ -4,6 +4,7 @@ import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.http.ConnectFailures;
 import io.assent.participant.saga.SagaContext;
 import java.util.Collection;
+import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -25,6 +26,7 @@ public final class SagaCall implements AutoCloseable {
     private final CallIdAllocator.Lease lease;
     private final boolean earlierAttemptInDoubt;
     private final AtomicBoolean ended = new AtomicBoolean();
+    private final AtomicBoolean applied = new AtomicBoolean();
 
     /**
      * A request whose body is not known yet.
@@ -70,7 +72,8 @@ public final class SagaCall implements AutoCloseable {
 
     /** Returns the value of {@value #HEADER}. */
     public String id() {
-        return lease.id();
+        String initiator = work.receipts().initiator();
+        return initiator.isEmpty() ? lease.id() : lease.id() + ";" + initiator;
     }
 
     /**
@@ -82,22 +85,26 @@ public final class SagaCall implements AutoCloseable {
         if (ended.getAndSet(true) || target.inTransaction()) {
             return;
         }
-        Set<CallEffect> effects = CallEffect.parse(report);
+        List<String> tokens = CallEffect.tokensOf(report);
+        Set<CallEffect> effects = CallEffect.parse(tokens);
         boolean unreported = target.mayRunStep() && (report.isEmpty() || status == 202);
         if (status >= 400) {
             onError(status, effects, unreported);
             lease.release().run();
         } else if (effects.contains(CallEffect.FAILED)) {
-            doubt("failed in the called service, which responded with status " + status + " instead of 4xx or 5xx");
+            doubt("failed in the called service, which responded with status " + status
+                    + " instead of 4xx or 5xx (an optional step needs a nested saga in that service)");
             lease.release().run();
         } else {
             onSuccess(effects, unreported);
         }
+        work.receipts().addAll(tokens);
     }
 
     private void onSuccess(Set<CallEffect> effects, boolean unreported) {
         if (unreported || effects.contains(CallEffect.APPLIED)) {
             work.onApplied();
+            applied.set(true);
         }
         if (effects.contains(CallEffect.NESTED)) {
             work.add(CallEffect.NESTED);
@@ -132,6 +139,22 @@ public final class SagaCall implements AutoCloseable {
                 onNoEffect();
             }
             lease.release().run();
+        }
+    }
+
+    /** Notes that the body of the response is incomplete, so that the application sees a failure despite its status. */
+    public void onBodyFailure() {
+        if (applied.getAndSet(false)) {
+            doubt("has an incomplete response");
+            lease.release().run();
+        }
+    }
+
+    /** Notes, in place of the response, that the request was sent as part of another saga or call. */
+    public void onHeadersReplaced() {
+        if (!ended.getAndSet(true) && target.mayRunStep()) {
+            doubt("passed an interceptor that replaced " + SagaContext.HEADER + " or " + HEADER
+                    + ", which it must not copy");
         }
     }
 

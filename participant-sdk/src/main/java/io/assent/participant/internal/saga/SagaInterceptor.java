@@ -73,6 +73,7 @@ public final class SagaInterceptor implements MethodInterceptor {
         Object result;
         boolean failed;
         SagaContext context = SagaContext.of(saga);
+        SagaWork work = SagaWork.beginInitiator(context, SagaContext.current());
         SagaContext.Scope bound = context.bind();
         try (bound) {
             result = MethodOutcomes.proceed(invocation);
@@ -81,7 +82,7 @@ public final class SagaInterceptor implements MethodInterceptor {
             failed = isError.test(result);
             if (!failed) {
                 MethodOutcomes.rejectHiddenFailure(invocation);
-                requireKnownSteps(context, method.name());
+                requireKnownSteps(work, method.name());
             }
         } catch (Throwable failure) {
             cancel(saga, method.name(), failure);
@@ -89,14 +90,16 @@ public final class SagaInterceptor implements MethodInterceptor {
         }
         if (failed) {
             sagas.get().cancel(saga);
+        } else if (sagas.get() instanceof LraClient coordinators) {
+            coordinators.closeWithReceipts(context);
         } else {
             sagas.get().close(saga);
         }
         return result;
     }
 
-    private static void requireKnownSteps(SagaContext saga, String name) {
-        SagaWork.of(saga).firstDoubt().ifPresent(doubt -> {
+    private static void requireKnownSteps(SagaWork work, String name) {
+        work.firstDoubt().ifPresent(doubt -> {
             throw new SagaCancelledException(
                     "The saga \"" + name + "\" is cancelled, because " + doubt + ". " + SagaWork.REMEDY);
         });

@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The work that one {@link SagaContext} has done: a saga method, a call of {@code Sagas.run} or an incoming request.
@@ -33,6 +34,7 @@ public final class SagaWork {
     private static final Map<SagaContext, SagaWork> ALL = Collections.synchronizedMap(new WeakHashMap<>());
 
     private final String callId;
+    private final StepReceipts receipts;
     private final CallIdAllocator outgoingIds = new CallIdAllocator();
     private final Set<String> unkeyedSteps = ConcurrentHashMap.newKeySet();
 
@@ -42,22 +44,37 @@ public final class SagaWork {
     private final EnumSet<CallEffect> effects = EnumSet.noneOf(CallEffect.class);
     private long appliedCalls;
 
-    private SagaWork(String callId) {
+    private SagaWork(String callId, String initiator) {
+        this.receipts = new StepReceipts(initiator);
         this.callId = callId;
     }
 
     /** Returns the work of this context. */
     public static SagaWork of(SagaContext saga) {
-        return ALL.computeIfAbsent(saga, unused -> new SagaWork(""));
+        return ALL.computeIfAbsent(saga, unused -> new SagaWork("", ""));
     }
 
     /**
      * Begins the work of an incoming request.
      *
-     * @param identity a text that the request shares only with its retries
+     * @param identity a text that the request shares only with its retries, optionally followed by a semicolon and the
+     *     initiator's token
      */
     public static void beginRequest(SagaContext saga, String identity) {
-        ALL.put(saga, new SagaWork(CallIdAllocator.digest(identity)));
+        String[] parts = identity.split(";", 2);
+        ALL.put(saga, new SagaWork(CallIdAllocator.digest(parts[0]), parts.length == 2 ? parts[1] : ""));
+    }
+
+    /** Begins work that presents its receipts to a coordinator. It shares the token of a parent that has one. */
+    static SagaWork beginInitiator(SagaContext saga, @Nullable SagaContext parent) {
+        String inherited = parent == null ? "" : of(parent).receipts.initiator();
+        SagaWork work = new SagaWork("", inherited.isEmpty() ? StepReceipts.newToken() : inherited);
+        ALL.put(saga, work);
+        return work;
+    }
+
+    StepReceipts receipts() {
+        return receipts;
     }
 
     /** Returns the ID of the incoming request, or the empty string if the context has none. */
@@ -118,12 +135,19 @@ public final class SagaWork {
         return doubts.values().stream().findFirst();
     }
 
-    /** Returns a modifiable copy of the effects so far. */
-    public synchronized Set<CallEffect> effects() {
+    /**
+     * Returns the value of the header {@value CallEffect#HEADER}.
+     *
+     * @param failed whether to report a failure even if no step has failed
+     */
+    public synchronized String report(boolean failed) {
         Set<CallEffect> all = EnumSet.copyOf(effects);
         if (!doubts.isEmpty()) {
             all.add(CallEffect.UNCERTAIN);
         }
-        return all;
+        if (failed) {
+            all.add(CallEffect.FAILED);
+        }
+        return CallEffect.format(all, receipts.all());
     }
 }

@@ -56,6 +56,9 @@ public final class StepRunner {
         private final SagaWork work;
         private boolean ran;
 
+        /** The receipt of a failure, until the step has succeeded. */
+        private String receipt = StepReceipts.newToken();
+
         /** The table of the step, once only its commit remains. */
         private @Nullable StepTable committingIn;
 
@@ -111,7 +114,12 @@ public final class StepRunner {
     /** The advice outside the method's transaction. */
     public @Nullable Object enter(MethodInvocation invocation) throws Throwable {
         try {
-            return run(newCall(invocation), invocation);
+            Call call = newCall(invocation);
+            try {
+                return run(call, invocation);
+            } finally {
+                call.work.receipts().addAll(List.of(call.receipt));
+            }
         } catch (RuntimeException | Error failure) {
             SagaContext saga = SagaContext.current();
             if (saga != null) {
@@ -143,6 +151,10 @@ public final class StepRunner {
                         + " nothing would compensate it. Remove the idempotency key or fallback from the method.");
             }
             observer.afterStep(name);
+            StepTable table = call.committingIn;
+            if (table != null) {
+                call.receipt = StepReceipts.ofSuccess(table, call.row);
+            }
         } catch (Repeated repeated) {
             result = repeat(call, repeated.table);
         } catch (RuntimeException | Error failure) {
@@ -229,7 +241,11 @@ public final class StepRunner {
                 if (call.step.key() == null) {
                     call.work.unkeyedSteps().add(call.step.name());
                 }
-                coordinators.join(call.saga, call.step.name(), table.linkOf(call.row));
+                coordinators.join(
+                        call.saga,
+                        call.step.name(),
+                        table.linkOf(call.row),
+                        call.work.receipts().dataOf(StepReceipts.ofSuccess(table, call.row), call.receipt));
                 Object result = callMethod(call, invocation);
                 requireUnchanged(call, invocation.getArguments()[0]);
                 if (!table.setResult(call.row.id(), call.step.result().write(result))) {
@@ -287,7 +303,7 @@ public final class StepRunner {
     private @Nullable Object repeat(Call call, StepTable table) {
         Step step = call.step;
         sessions.releaseConnections(); // Reading the record takes another connection.
-        coordinators.join(call.saga, step.name(), table.linkOf(call.row));
+        coordinators.join(call.saga, step.name(), table.linkOf(call.row), "");
         StepRecord stored = table.find(call.row.id())
                 .orElseThrow(() -> new SagaEndedException("The saga of the step \"" + step.name() + "\" has ended."));
         boolean same = step.argument()
@@ -307,6 +323,8 @@ public final class StepRunner {
                             + " step several times on purpose, give @SagaStep a key: step={}",
                     step.name());
         }
-        return step.result().read(stored.result());
+        Object result = step.result().read(stored.result());
+        call.receipt = StepReceipts.ofSuccess(table, call.row);
+        return result;
     }
 }

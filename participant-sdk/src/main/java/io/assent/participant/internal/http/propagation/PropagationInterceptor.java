@@ -4,15 +4,12 @@ import io.assent.participant.TransactionContext;
 import io.assent.protocol.api.Headers;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.URI;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.springframework.core.Ordered;
-import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpRequest;
-import org.springframework.http.HttpStatusCode;
 import org.springframework.http.client.ClientHttpRequestExecution;
 import org.springframework.http.client.ClientHttpRequestInterceptor;
 import org.springframework.http.client.ClientHttpResponse;
@@ -82,7 +79,7 @@ public final class PropagationInterceptor implements ClientHttpRequestIntercepto
         }
         byte[] problem = response.getBody().readNBytes(ConflictResponse.MAX_BODY_BYTES);
         if (!call.onConflict(problem)) {
-            return new BufferedResponse(response, problem);
+            return new ReplacedBodyResponse(response, () -> new ByteArrayInputStream(problem));
         }
         response.close();
         LockSupport.parkNanos(call.pause().toNanos());
@@ -102,43 +99,6 @@ public final class PropagationInterceptor implements ClientHttpRequestIntercepto
         @Override
         public URI getURI() {
             return uri;
-        }
-    }
-
-    /** A response whose body has already been read into memory. */
-    private static final class BufferedResponse implements ClientHttpResponse {
-
-        private final ClientHttpResponse original;
-        private final byte[] body;
-
-        BufferedResponse(ClientHttpResponse original, byte[] body) {
-            this.original = original;
-            this.body = body;
-        }
-
-        @Override
-        public HttpStatusCode getStatusCode() throws IOException {
-            return original.getStatusCode();
-        }
-
-        @Override
-        public String getStatusText() throws IOException {
-            return original.getStatusText();
-        }
-
-        @Override
-        public HttpHeaders getHeaders() {
-            return original.getHeaders();
-        }
-
-        @Override
-        public InputStream getBody() {
-            return new ByteArrayInputStream(body);
-        }
-
-        @Override
-        public void close() {
-            original.close();
         }
     }
 }

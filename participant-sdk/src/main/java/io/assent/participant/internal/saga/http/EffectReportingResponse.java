@@ -5,7 +5,6 @@ import io.assent.participant.internal.saga.CallEffect;
 import io.assent.participant.internal.saga.SagaWork;
 import io.assent.participant.saga.SagaContext;
 import jakarta.servlet.http.HttpServletResponse;
-import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -36,11 +35,7 @@ final class EffectReportingResponse extends InterceptedResponse {
 
     @Override
     protected boolean beforeSending(int status) {
-        Set<CallEffect> effects = SagaWork.of(saga).effects();
-        if (handlerFailed && status < SC_BAD_REQUEST) {
-            effects.add(CallEffect.FAILED);
-        }
-        setHeader(CallEffect.HEADER, CallEffect.format(effects));
+        setHeader(CallEffect.HEADER, SagaWork.of(saga).report(handlerFailed && status < SC_BAD_REQUEST));
         return true;
     }
 

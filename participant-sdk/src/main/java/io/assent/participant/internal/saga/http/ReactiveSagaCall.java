@@ -3,6 +3,7 @@ package io.assent.participant.internal.saga.http;
 import io.assent.participant.internal.saga.CallEffect;
 import io.assent.participant.internal.saga.SagaCall;
 import java.nio.ByteBuffer;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
@@ -11,6 +12,7 @@ import org.springframework.core.io.buffer.DataBufferUtils;
 import org.springframework.http.client.reactive.ClientHttpRequest;
 import org.springframework.http.client.reactive.ClientHttpRequestDecorator;
 import org.springframework.web.reactive.function.client.ClientResponse;
+import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
@@ -67,9 +69,7 @@ final class ReactiveSagaCall {
 
     /** A connector or a later filter can write the request again, which is a retry. */
     private synchronized String start(Supplier<SagaCall> attempt) {
-        if (call != null) {
-            call.close();
-        }
+        onCancel();
         call = attempt.get();
         return call.id();
     }
@@ -80,23 +80,37 @@ final class ReactiveSagaCall {
         return bytes;
     }
 
-    synchronized void onResponse(ClientResponse response) {
-        started().onResponse(response.statusCode().value(), response.headers().header(CallEffect.HEADER));
+    /** Notes the response, and returns a view of it that reports an incomplete body. */
+    synchronized ClientResponse onResponse(ClientResponse response) {
+        // A later filter may have replaced the body, and sent the request without this class seeing it.
+        SagaCall sent = call == null ? target.startStreaming() : call;
+        sent.onResponse(response.statusCode().value(), response.headers().header(CallEffect.HEADER));
+        AtomicBoolean received = new AtomicBoolean();
+        AtomicBoolean subscribed = new AtomicBoolean();
+        // Spring subscribes again to release a body, and cancels at the first buffer of one that it skips.
+        return response.mutate()
+                .body(body -> Flux.defer(() -> subscribed.getAndSet(true)
+                        ? body
+                        : body.doOnNext(buffer -> received.set(true))
+                                .doOnError(failure -> sent.onBodyFailure())
+                                .doOnComplete(() -> received.set(true))
+                                .doOnCancel(() -> {
+                                    if (!received.get()) {
+                                        sent.onBodyFailure();
+                                    }
+                                })))
+                .build();
     }
 
     synchronized void onFailure(Throwable failure) {
-        started().onFailure(failure);
+        if (call != null) {
+            call.onFailure(failure);
+        }
     }
 
     synchronized void onCancel() {
-        started().close();
-    }
-
-    /** A later filter may have replaced the body, and sent the request without this class seeing it. */
-    private SagaCall started() {
-        if (call == null) {
-            call = target.startStreaming();
+        if (call != null) {
+            call.close();
         }
-        return call;
     }
 }

@@ -7,7 +7,9 @@ import feign.Response;
 import io.assent.participant.internal.saga.CallEffect;
 import io.assent.participant.internal.saga.SagaCall;
 import io.assent.participant.saga.SagaContext;
+import java.io.FilterInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -31,7 +33,7 @@ public final class SagaCallCapability implements Capability {
                 try {
                     Response response = client.execute(withId(request, call.id()), options);
                     call.onResponse(response.status(), response.headers().getOrDefault(CallEffect.HEADER, List.of()));
-                    return response;
+                    return observe(response, call);
                 } catch (IOException | RuntimeException e) {
                     call.onFailure(e);
                     throw e;
@@ -51,5 +53,21 @@ public final class SagaCallCapability implements Capability {
                 request.body(),
                 request.charset(),
                 request.requestTemplate());
+    }
+
+    private static Response observe(Response response, SagaCall call) throws IOException {
+        Response.Body body = response.body();
+        if (body == null || body.isRepeatable()) {
+            return response;
+        }
+        InputStream content = new FilterInputStream(body.asInputStream()) {
+            @Override
+            public void close() throws IOException {
+                body.close();
+            }
+        };
+        return response.toBuilder()
+                .body(new ObservedBody(content, call), body.length())
+                .build();
     }
 }

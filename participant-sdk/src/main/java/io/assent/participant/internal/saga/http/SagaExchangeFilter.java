@@ -60,7 +60,7 @@ public final class SagaExchangeFilter implements ExchangeFilterFunction, AutoClo
                 .build();
         // These run before the signal goes downstream, where it may start a retry.
         return next.exchange(observed)
-                .doOnNext(call::onResponse)
+                .map(call::onResponse)
                 .doOnError(call::onFailure)
                 .doOnCancel(call::onCancel);
     }

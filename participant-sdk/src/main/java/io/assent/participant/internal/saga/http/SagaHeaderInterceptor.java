@@ -1,5 +1,6 @@
 package io.assent.participant.internal.saga.http;
 
+import io.assent.participant.internal.http.propagation.ReplacedBodyResponse;
 import io.assent.participant.internal.saga.CallEffect;
 import io.assent.participant.internal.saga.SagaCall;
 import io.assent.participant.saga.SagaContext;
@@ -43,9 +44,14 @@ public final class SagaHeaderInterceptor implements ClientHttpRequestInterceptor
             ClientHttpResponse response = null;
             try {
                 response = execution.execute(request, body);
+                if (!request.getHeaders().getOrEmpty(SagaContext.HEADER).stream()
+                                .allMatch(saga.url()::equals)
+                        || !call.id().equals(request.getHeaders().getFirst(SagaCall.HEADER))) {
+                    call.onHeadersReplaced();
+                }
                 call.onResponse(
                         response.getStatusCode().value(), response.getHeaders().getOrEmpty(CallEffect.HEADER));
-                return response;
+                return observe(response, call);
             } catch (IOException | RuntimeException e) {
                 call.onFailure(e);
                 if (response != null) {
@@ -54,5 +60,9 @@ public final class SagaHeaderInterceptor implements ClientHttpRequestInterceptor
                 throw e;
             }
         }
+    }
+
+    private static ClientHttpResponse observe(ClientHttpResponse response, SagaCall call) {
+        return new ReplacedBodyResponse(response, () -> new ObservedBody(response.getBody(), call));
     }
 }
