@@ -9,8 +9,8 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** One fact about the work of a request in a saga. The response lists these in the header {@value #HEADER}. */
-public enum CallEffect {
+/** One fact about the work of a request in a saga. The response lists these in {@value SagaCall#EFFECTS_HEADER}. */
+enum CallEffect {
 
     /** A step is in effect, in this service or in one that it called. */
     APPLIED,
@@ -23,9 +23,6 @@ public enum CallEffect {
 
     /** A step may be in effect although its caller has seen no success. */
     UNCERTAIN;
-
-    /** The name of the response header. */
-    public static final String HEADER = "Assent-Call-Effects";
 
     private static final String NONE = "none";
 

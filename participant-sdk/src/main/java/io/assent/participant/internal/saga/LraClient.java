@@ -142,7 +142,7 @@ public final class LraClient implements Sagas {
                 ? Optional.of("the result of the step " + reply.body().replaceFirst("/[0-9a-f]{64}/compensate$", "")
                         + " has not reached it. The step is"
                         + " still running, an HTTP client or proxy has retried its request or followed a redirect, or a"
-                        + " proxy drops the header " + CallEffect.HEADER)
+                        + " proxy drops the header " + SagaCall.EFFECTS_HEADER)
                 : Optional.empty();
     }
 

@@ -19,6 +19,9 @@ public final class SagaCall implements AutoCloseable {
     /** The request header with the call's ID, by which a step without a key distinguishes a retry from another call. */
     public static final String HEADER = "Assent-Call";
 
+    /** The response header that lists the effects of the call. */
+    public static final String EFFECTS_HEADER = "Assent-Call-Effects";
+
     private static final Set<String> SAFE_METHODS = Set.of("GET", "HEAD", "OPTIONS", "TRACE");
 
     private final Target target;
@@ -79,7 +82,7 @@ public final class SagaCall implements AutoCloseable {
     /**
      * Notes the response.
      *
-     * @param report the values of its header {@value CallEffect#HEADER}, which only services with the SDK send
+     * @param report the values of its header {@value #EFFECTS_HEADER}, which only services with the SDK send
      */
     public void onResponse(int status, Collection<String> report) {
         if (ended.getAndSet(true) || target.inTransaction()) {

@@ -136,7 +136,7 @@ public final class SagaWork {
     }
 
     /**
-     * Returns the value of the header {@value CallEffect#HEADER}.
+     * Returns the value of the header {@value SagaCall#EFFECTS_HEADER}.
      *
      * @param failed whether to report a failure even if no step has failed
      */

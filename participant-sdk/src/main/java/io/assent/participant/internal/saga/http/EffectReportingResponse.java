@@ -1,14 +1,14 @@
 package io.assent.participant.internal.saga.http;
 
 import io.assent.participant.internal.http.propagation.InterceptedResponse;
-import io.assent.participant.internal.saga.CallEffect;
+import io.assent.participant.internal.saga.SagaCall;
 import io.assent.participant.internal.saga.SagaWork;
 import io.assent.participant.saga.SagaContext;
 import jakarta.servlet.http.HttpServletResponse;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A response wrapper that reports the work of a request in a saga in the header {@value CallEffect#HEADER}. */
+/** A response wrapper that reports the work of a request in a saga in the header {@value SagaCall#EFFECTS_HEADER}. */
 final class EffectReportingResponse extends InterceptedResponse {
 
     /** The request attribute that holds the wrapper. */
@@ -35,7 +35,7 @@ final class EffectReportingResponse extends InterceptedResponse {
 
     @Override
     protected boolean beforeSending(int status) {
-        setHeader(CallEffect.HEADER, SagaWork.of(saga).report(handlerFailed && status < SC_BAD_REQUEST));
+        setHeader(SagaCall.EFFECTS_HEADER, SagaWork.of(saga).report(handlerFailed && status < SC_BAD_REQUEST));
         return true;
     }
 

@@ -1,6 +1,5 @@
 package io.assent.participant.internal.saga.http;
 
-import io.assent.participant.internal.saga.CallEffect;
 import io.assent.participant.internal.saga.SagaCall;
 import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -84,7 +83,7 @@ final class ReactiveSagaCall {
     synchronized ClientResponse onResponse(ClientResponse response) {
         // A later filter may have replaced the body, and sent the request without this class seeing it.
         SagaCall sent = call == null ? target.startStreaming() : call;
-        sent.onResponse(response.statusCode().value(), response.headers().header(CallEffect.HEADER));
+        sent.onResponse(response.statusCode().value(), response.headers().header(SagaCall.EFFECTS_HEADER));
         AtomicBoolean received = new AtomicBoolean();
         AtomicBoolean subscribed = new AtomicBoolean();
         // Spring subscribes again to release a body, and cancels at the first buffer of one that it skips.

@@ -4,7 +4,6 @@ import feign.Capability;
 import feign.Client;
 import feign.Request;
 import feign.Response;
-import io.assent.participant.internal.saga.CallEffect;
 import io.assent.participant.internal.saga.SagaCall;
 import io.assent.participant.saga.SagaContext;
 import java.io.FilterInputStream;
@@ -32,7 +31,8 @@ public final class SagaCallCapability implements Capability {
                     .start(request.body())) {
                 try {
                     Response response = client.execute(withId(request, call.id()), options);
-                    call.onResponse(response.status(), response.headers().getOrDefault(CallEffect.HEADER, List.of()));
+                    call.onResponse(
+                            response.status(), response.headers().getOrDefault(SagaCall.EFFECTS_HEADER, List.of()));
                     return observe(response, call);
                 } catch (IOException | RuntimeException e) {
                     call.onFailure(e);

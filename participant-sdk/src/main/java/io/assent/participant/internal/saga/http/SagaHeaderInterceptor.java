@@ -1,7 +1,6 @@
 package io.assent.participant.internal.saga.http;
 
 import io.assent.participant.internal.http.propagation.ReplacedBodyResponse;
-import io.assent.participant.internal.saga.CallEffect;
 import io.assent.participant.internal.saga.SagaCall;
 import io.assent.participant.saga.SagaContext;
 import java.io.IOException;
@@ -50,7 +49,7 @@ public final class SagaHeaderInterceptor implements ClientHttpRequestInterceptor
                     call.onHeadersReplaced();
                 }
                 call.onResponse(
-                        response.getStatusCode().value(), response.getHeaders().getOrEmpty(CallEffect.HEADER));
+                        response.getStatusCode().value(), response.getHeaders().getOrEmpty(SagaCall.EFFECTS_HEADER));
                 return observe(response, call);
             } catch (IOException | RuntimeException e) {
                 call.onFailure(e);
