@@ -19,7 +19,7 @@ public record KnownReceipts(String initiator, Set<String> receipts) {
     }
 
     /** Returns a participant of this initiator that closing the active scope would keep without a known receipt. */
-    public Optional<Participant> firstUnknown(Saga saga, int scope) {
+    Optional<Participant> firstUnknown(Saga saga, int scope) {
         if (!saga.scope(scope).isActive()) {
             return Optional.empty();
         }

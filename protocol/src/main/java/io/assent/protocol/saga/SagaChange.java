@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param after the next state, which can differ from {@code before} despite a rejection if a deadline has passed
  * @param rejection the reason why the event had no effect, or null
- * @param number the number of the participant that has joined or of the scope that has started, and otherwise 0
+ * @param number the number of the participant that has joined or lacks a receipt, or of the scope that has started, and
+ *     otherwise 0
  */
 public record SagaChange(Saga before, Saga after, @Nullable SagaRejection rejection, int number) {
 

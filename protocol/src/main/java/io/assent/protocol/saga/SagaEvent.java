@@ -33,6 +33,9 @@ public sealed interface SagaEvent {
         }
     }
 
+    /** Applies a request unless its sender lacks the receipt of a step that closing the scope would keep. */
+    record WithReceipts(int scope, KnownReceipts known, SagaEvent request) implements OfClient {}
+
     /** Replaces the links of a participant that has moved. */
     record Relink(int participant, Links links) implements OfClient {}
 

@@ -16,6 +16,8 @@ public enum SagaRejection {
     OTHER_LINK,
     /** A renewal would outlast the time limit with which a participant has joined. */
     LIMITED_BY_PARTICIPANT,
+    /** A step has none of the sender's {@link KnownReceipts}. */
+    UNKNOWN_RECEIPT,
 
     /** The participant has neither failed nor a callback that is due. */
     NOTHING_TO_RESOLVE,

@@ -47,6 +47,7 @@ public final class SagaTransition {
             case SagaEvent.Leave leave -> leave(leave);
             case SagaEvent.Renew renew -> renew(renew);
             case SagaEvent.End end -> end(end);
+            case SagaEvent.WithReceipts checked -> checkReceipts(checked);
             case SagaEvent.Relink relink -> relink(relink);
             case SagaEvent.Tick tick -> null;
             case SagaEvent.Responded responded -> {
@@ -161,6 +162,17 @@ public final class SagaTransition {
         }
         decide(end.scope(), end.cancel(), Scope.Cause.CLIENT);
         return null;
+    }
+
+    /** Checks in the same change as the request, so that no join can come between the two (S14). */
+    private @Nullable SagaRejection checkReceipts(SagaEvent.WithReceipts checked) {
+        Participant unknown =
+                checked.known().firstUnknown(saga, checked.scope()).orElse(null);
+        if (unknown == null) {
+            return handle(checked.request());
+        }
+        number = unknown.number();
+        return SagaRejection.UNKNOWN_RECEIPT;
     }
 
     /** Ends a scope and its nested scopes. A cancellation also overrides those that have closed (S6). */

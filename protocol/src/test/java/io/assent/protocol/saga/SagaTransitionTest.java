@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -247,20 +248,30 @@ class SagaTransitionTest {
         assertThat(saga().root().deadline()).isEqualTo(DEADLINE + 100);
     }
 
+    private SagaChange withReceipts(int scope, String receipts, SagaEvent request) {
+        return on(new SagaEvent.WithReceipts(scope, KnownReceipts.parse(receipts), request));
+    }
+
     @Test
+    @Tag("S14")
     void receiptsAreRequiredOnlyForTheInitiatorsStepsThatAScopeWouldKeep() {
+        SagaEvent query = new SagaEvent.Tick();
         int nested = nest(0).number();
         on(new SagaEvent.Join(0, links("car", Relation.COMPENSATE), "other a", Scope.NO_DEADLINE));
-        on(new SagaEvent.Join(nested, links("room", Relation.COMPENSATE), "me b c", Scope.NO_DEADLINE));
-        assertThat(KnownReceipts.parse("other").firstUnknown(saga(), nested)).isEmpty();
-        on(new SagaEvent.End(nested, false));
+        int room = on(new SagaEvent.Join(nested, links("room", Relation.COMPENSATE), "me b c", Scope.NO_DEADLINE))
+                .number();
+        assertThat(withReceipts(nested, "other", new SagaEvent.End(nested, false))
+                        .isChanged())
+                .isTrue();
 
-        assertThat(KnownReceipts.parse("me a").firstUnknown(saga(), 0))
-                .map(Participant::data)
-                .contains("me b c");
-        assertThat(KnownReceipts.parse("me b").firstUnknown(saga(), 0)).isEmpty();
+        SagaChange rejected = withReceipts(0, "me a", new SagaEvent.End(0, false));
+
+        assertThat(rejected.rejection()).isEqualTo(SagaRejection.UNKNOWN_RECEIPT);
+        assertThat(rejected.number()).isEqualTo(room);
+        assertThat(rejected.isChanged()).isFalse();
+        assertThat(withReceipts(0, "me b", query).rejection()).isNull();
         on(new SagaEvent.End(nested, true));
-        assertThat(KnownReceipts.parse("me").firstUnknown(saga(), 0)).isEmpty();
+        assertThat(withReceipts(0, "me", query).rejection()).isNull();
     }
 
     /** A larger record would be rejected by the log for ever. Each of these characters takes six bytes. */

@@ -109,13 +109,16 @@ final class LraRequests implements HandlerInterceptor, WebMvcConfigurer {
         return execute(
                 named,
                 request,
-                (saga, scope, now) -> known.firstUnknown(saga, scope).isPresent()
-                        ? new SagaEvent.Tick()
-                        : event.create(saga, scope, now),
-                (leader, change, scope) -> known.firstUnknown(change.before(), scope)
-                        .<ResponseEntity<?>>map(step -> LraResponses.text(
-                                HttpStatus.CONFLICT, step.links().identity()))
-                        .orElseGet(() -> responder.respond(leader, change, scope)));
+                (saga, scope, now) -> new SagaEvent.WithReceipts(scope, known, event.create(saga, scope, now)),
+                (leader, change, scope) -> change.rejection() == SagaRejection.UNKNOWN_RECEIPT
+                        ? LraResponses.text(
+                                HttpStatus.CONFLICT,
+                                change.after()
+                                        .participant(change.number())
+                                        .orElseThrow()
+                                        .links()
+                                        .identity())
+                        : responder.respond(leader, change, scope));
     }
 
     /** Returns a responder that reports a rejection, and otherwise delegates to the given one. */

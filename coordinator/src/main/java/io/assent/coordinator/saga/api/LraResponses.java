@@ -78,7 +78,7 @@ final class LraResponses {
             case TOO_MANY_NESTED -> throw tooLarge(SagaLimits.NESTED + " nested sagas");
             case TOO_DEEP -> throw tooLarge(SagaLimits.DEPTH + " levels of nested sagas");
             case TOO_LARGE -> throw tooLarge(SagaLimits.TOTAL_TEXT + " characters of links and participant data");
-            case WRONG_STATE, NOT_HELD, NOTHING_TO_RESOLVE, FORGOTTEN, OTHER_OUTCOME ->
+            case WRONG_STATE, NOT_HELD, NOTHING_TO_RESOLVE, FORGOTTEN, OTHER_OUTCOME, UNKNOWN_RECEIPT ->
                 text(HttpStatus.PRECONDITION_FAILED, saga.status(scope).wireName());
         };
     }

@@ -1,12 +1,15 @@
 package io.assent.protocol.saga.simulation;
 
+import io.assent.protocol.saga.KnownReceipts;
 import io.assent.protocol.saga.SagaChange;
 import io.assent.protocol.saga.SagaEvent;
 import io.assent.protocol.saga.SagaId;
 import io.assent.protocol.saga.Scope;
 import io.assent.protocol.simulation.Scheduler;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
@@ -21,11 +24,13 @@ final class SagaClient {
 
     private static final int ATTEMPTS = 4;
     private static final long DEFAULT_TIME_LIMIT = 15_000;
+    private static final String TOKEN = "initiator";
 
     private final SagaSimulation simulation;
     private final Scheduler random;
     private final List<Integer> scopes = new ArrayList<>(List.of(Scope.ROOT));
     private final List<Step> steps = new ArrayList<>();
+    private final Set<String> receipts = new HashSet<>();
 
     SagaClient(SagaSimulation simulation) {
         this.simulation = simulation;
@@ -125,11 +130,13 @@ final class SagaClient {
 
     private void join(SagaId id, Step step, Runnable onJoined) {
         LongUnaryOperator deadline = randomDeadline();
+        String data = step.receipt.isEmpty() ? "" : TOKEN + " " + step.receipt;
         request(
                 id,
                 step.scope,
-                now -> new SagaEvent.Join(step.scope, step.links, "", deadline.applyAsLong(now)),
+                now -> new SagaEvent.Join(step.scope, step.links, data, deadline.applyAsLong(now)),
                 change -> {
+                    receipts.add(step.receipt);
                     step.acknowledgedAt = Math.min(step.acknowledgedAt, simulation.now());
                     step.number = change.number();
                     onJoined.run();
@@ -142,7 +149,11 @@ final class SagaClient {
     }
 
     private void end(SagaId id, int scope) {
-        SagaEvent event = new SagaEvent.End(scope, random.chance(scope == Scope.ROOT ? 0.5 : 0.3));
+        SagaEvent.End end = new SagaEvent.End(scope, random.chance(scope == Scope.ROOT ? 0.5 : 0.3));
+        // Only some initiators use the SDK.
+        SagaEvent event = end.cancel() || steps.size() % 2 == 0
+                ? end
+                : new SagaEvent.WithReceipts(scope, new KnownReceipts(TOKEN, Set.copyOf(receipts)), end);
         request(id, scope, now -> event, change -> {});
     }
 

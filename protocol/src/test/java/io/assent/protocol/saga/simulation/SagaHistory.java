@@ -91,6 +91,11 @@ final class SagaHistory {
                         Math.min(facts.cancelledInRevision, saga.stamp().revision());
             }
         }
+        if (event instanceof SagaEvent.WithReceipts close
+                && last.scope(close.scope()).isActive()
+                && !saga.scope(close.scope()).isActive()) {
+            checkReceipts(close, saga);
+        }
         if (event instanceof SagaEvent.Settle settle) {
             saga.participant(settle.participant())
                     .filter(participant -> isSettledBy(participant, settle))
@@ -98,6 +103,21 @@ final class SagaHistory {
         }
         decision = decision == null ? saga.root().end() : decision;
         last = saga;
+    }
+
+    private void checkReceipts(SagaEvent.WithReceipts close, Saga saga) {
+        for (Participant participant : saga.participants()) {
+            Step step = simulation.step(participant.links().identity());
+            if (!step.receipt.isEmpty()
+                    && isWithin(step.scope, close.scope())
+                    && !saga.scope(step.scope).isCancelled()) {
+                simulation.reach("a saga closed with a receipt");
+                check(
+                        close.known().receipts().contains(step.receipt),
+                        "I38",
+                        () -> step + " was kept without a receipt");
+            }
+        }
     }
 
     private static boolean isSettledBy(Participant participant, SagaEvent.Settle settle) {
@@ -313,7 +333,7 @@ final class SagaHistory {
         check(
                 !remembers || step.mayHaveMoved || step.reflects(Relation.FORGET),
                 "I30",
-                () -> step + " was not told to forget");
+                () -> step + " did not receive forget");
     }
 
     /** Returns whether the scope or one of its ancestors has been cancelled. */

@@ -55,7 +55,7 @@ enum SagaMutant {
     LATEST_LIMIT_WINS("I34", 5),
 
     /** Drops S5: a renewal outlasts the time limit of a participant. */
-    UNLIMITED_RENEWAL("I34", 1),
+    UNLIMITED_RENEWAL("I34", 18),
 
     /** Drops S5: only the timer enforces a deadline. */
     CLOSE_AFTER_DEADLINE("I34", 55),
@@ -94,7 +94,10 @@ enum SagaMutant {
     RESTORED_SAGA_CONTINUES("I35", 16),
 
     /** Drops S13: a failed saga is deleted after the retention period. */
-    FAILED_SAGA_EXPIRES("I30", 2);
+    FAILED_SAGA_EXPIRES("I30", 2),
+
+    /** Drops S14: a saga closes whichever receipts its initiator presents. */
+    UNCHECKED_RECEIPTS("I38", 10);
 
     final String invariant;
 
@@ -111,7 +114,7 @@ enum SagaMutant {
         boolean ignoresDeadline = this == CLOSE_AFTER_DEADLINE && event instanceof SagaEvent.End;
         SagaChange change = SagaTransition.on(
                 stateFor(saga, event),
-                event instanceof SagaEvent.Responded responded ? response(saga, responded) : event,
+                eventFor(saga, event),
                 this == RESTORED_SAGA_CONTINUES && event instanceof SagaEvent.OfClient
                         ? saga.incarnation()
                         : incarnation,
@@ -158,6 +161,15 @@ enum SagaMutant {
             });
         }
         return saga;
+    }
+
+    /** Returns the event that the production code sees. */
+    private SagaEvent eventFor(Saga saga, SagaEvent event) {
+        return switch (event) {
+            case SagaEvent.Responded responded -> response(saga, responded);
+            case SagaEvent.WithReceipts checked when this == UNCHECKED_RECEIPTS -> checked.request();
+            default -> event;
+        };
     }
 
     private SagaEvent response(Saga saga, SagaEvent.Responded responded) {

@@ -35,6 +35,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("S11")
 @Tag("S12")
 @Tag("S13")
+@Tag("S14")
 class SagaSimulationTest {
 
     private static final int DEFAULT_SEEDS = 200;
@@ -49,6 +50,7 @@ class SagaSimulationTest {
             "Join was rejected as WRONG_STATE",
             "Relink was rejected as WRONG_STATE",
             "Retry was rejected as FORGOTTEN",
+            "WithReceipts was rejected as UNKNOWN_RECEIPT",
             "a compensation followed a later one",
             "a compensation followed a later one of another scope",
             "a completed step was compensated",
@@ -66,6 +68,7 @@ class SagaSimulationTest {
             "a record was committed twice",
             "a record was lost with its leader",
             "a request overtook the timer",
+            "a saga closed with a receipt",
             "a saga was reported as CANCELLED",
             "a saga was reported as CANCELLING",
             "a saga was reported as CLOSED",

@@ -47,6 +47,9 @@ final class Step {
     final Links links;
     final long firstJoinAt;
 
+    /** The receipt that reaches the initiator with the response to a join. Only a step of the SDK has one. */
+    final String receipt;
+
     /** Whether the participant has disappeared, so that an operator must settle it. */
     final boolean gone;
 
@@ -87,6 +90,7 @@ final class Step {
         this.name = "step" + index;
         this.firstJoinAt = simulation.now();
         this.links = randomLinks(random, name);
+        this.receipt = links.isOfSdk() ? "receipt" + index : "";
         this.gone = random.chance(0.04);
         this.broken = random.chance(0.15);
         this.asynchronous = random.chance(0.25);
