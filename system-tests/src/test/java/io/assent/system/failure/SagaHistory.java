@@ -162,7 +162,7 @@ final class SagaHistory {
         boolean alone = step.scope() == Scope.NESTED && events.contains(new Requested(Scope.NESTED, Outcome.CANCEL));
         steps().filter(later -> later.number() > step.number() && !(alone && later.scope() == Scope.TOP))
                 .filter(later -> !events.subList(0, position).contains(new Finished(later, Outcome.CANCEL)))
-                .forEach(later -> violations.add(step + " was told to compensate before " + later + " had finished"));
+                .forEach(later -> violations.add(step + " received compensate before " + later + " had finished"));
     }
 
     /** Returns the steps whose join was acknowledged. The others may or may not receive callbacks. */

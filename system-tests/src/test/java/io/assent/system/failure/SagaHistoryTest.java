@@ -163,7 +163,7 @@ class SagaHistoryTest {
         report(TOP, "Cancelled");
         report(NESTED, "Cancelled");
 
-        assertViolation(ROOM + " was told to compensate before " + CAR);
+        assertViolation(ROOM + " received compensate before " + CAR);
     }
 
     @Test

@@ -264,7 +264,7 @@ final class SagaController {
                         + " release.";
             case NOTHING_TO_RESOLVE -> "No such step has failed or has a callback that is due.";
             case FORGOTTEN ->
-                "The failed participant is told to forget the saga, so its response to a retry would prove"
+                "The failed participant is asked to forget the saga, so its response to a retry would prove"
                         + " nothing. Correct its data, and then settle the step.";
             case OTHER_OUTCOME ->
                 "The step needs the opposite result. A completed step must be compensated once an enclosing saga is"
