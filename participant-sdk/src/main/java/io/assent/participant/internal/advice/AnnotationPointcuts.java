@@ -5,7 +5,10 @@ import io.assent.participant.initiator.DistributedTransactional;
 import java.lang.annotation.Annotation;
 import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Method;
+import java.util.HashSet;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.aopalliance.intercept.MethodInvocation;
 import org.springframework.aop.Pointcut;
@@ -13,6 +16,8 @@ import org.springframework.aop.support.AopUtils;
 import org.springframework.aop.support.ComposablePointcut;
 import org.springframework.aop.support.annotation.AnnotationMatchingPointcut;
 import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.core.annotation.MergedAnnotations;
+import org.springframework.util.ReflectionUtils;
 
 /** The methods to which the SDK's annotations apply. */
 public final class AnnotationPointcuts {
@@ -23,11 +28,48 @@ public final class AnnotationPointcuts {
     /** Methods with {@code @Branch}, on themselves or on their class. */
     public static final Pointcut BRANCH = of(Branch.class);
 
+    private static final ClassValue<Set<String>> MENTIONED = new ClassValue<>() {
+        @Override
+        protected Set<String> computeValue(Class<?> type) {
+            return findAnnotations(type);
+        }
+    };
+
     private AnnotationPointcuts() {}
 
     private static Pointcut of(Class<? extends Annotation> annotation) {
-        return new ComposablePointcut(new AnnotationMatchingPointcut(annotation, true))
-                .union(new AnnotationMatchingPointcut(null, annotation, true));
+        return inClassesThatMention(
+                annotation,
+                new ComposablePointcut(new AnnotationMatchingPointcut(annotation, true))
+                        .union(new AnnotationMatchingPointcut(null, annotation, true)));
+    }
+
+    /** Returns the methods that have or inherit the annotation. */
+    public static Pointcut methodsWith(Class<? extends Annotation> annotation) {
+        return inClassesThatMention(annotation, new AnnotationMatchingPointcut(null, annotation, true));
+    }
+
+    /** Spares each advisor a search of every method of every bean, which slows the application's startup. */
+    private static Pointcut inClassesThatMention(Class<? extends Annotation> annotation, Pointcut methods) {
+        return new ComposablePointcut(type -> mentions(type, annotation.getName()::equals), methods.getMethodMatcher());
+    }
+
+    /** Returns whether the type, a supertype or one of their methods has an annotation or meta-annotation of such a name. */
+    public static boolean mentions(Class<?> type, Predicate<String> annotation) {
+        return MENTIONED.get(type).stream().anyMatch(annotation);
+    }
+
+    private static Set<String> findAnnotations(Class<?> type) {
+        Set<String> names = new HashSet<>();
+        if (!type.getName().startsWith("java.")) {
+            Stream.<AnnotatedElement>concat(Stream.of(type), Stream.of(ReflectionUtils.getDeclaredMethods(type)))
+                    .filter(element -> element.getDeclaredAnnotations().length > 0)
+                    .flatMap(element -> MergedAnnotations.from(element).stream())
+                    .forEach(found -> names.add(found.getType().getName()));
+            Stream.<Class<?>>concat(Stream.ofNullable(type.getSuperclass()), Stream.of(type.getInterfaces()))
+                    .forEach(supertype -> names.addAll(MENTIONED.get(supertype)));
+        }
+        return Set.copyOf(names);
     }
 
     /** Returns the annotation of the invoked method, which a Spring Data repository has only on its interface. */

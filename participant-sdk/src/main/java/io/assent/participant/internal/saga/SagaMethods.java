@@ -1,6 +1,7 @@
 package io.assent.participant.internal.saga;
 
 import io.assent.participant.StartupRefusedException;
+import io.assent.participant.internal.advice.AnnotationPointcuts;
 import io.assent.participant.internal.advice.Bytecode;
 import io.assent.participant.saga.Compensate;
 import io.assent.participant.saga.Saga;
@@ -20,7 +21,6 @@ import java.util.concurrent.Future;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.Pointcut;
-import org.springframework.aop.support.annotation.AnnotationMatchingPointcut;
 import org.springframework.asm.Opcodes;
 import org.springframework.asm.Type;
 import org.springframework.cache.annotation.Cacheable;
@@ -33,13 +33,13 @@ import org.springframework.util.ClassUtils;
 public final class SagaMethods {
 
     /** Methods with {@link Saga}. */
-    public static final Pointcut SAGAS = new AnnotationMatchingPointcut(null, Saga.class, true);
+    public static final Pointcut SAGAS = AnnotationPointcuts.methodsWith(Saga.class);
 
     /** Methods with {@link SagaStep}. */
-    public static final Pointcut STEPS = new AnnotationMatchingPointcut(null, SagaStep.class, true);
+    public static final Pointcut STEPS = AnnotationPointcuts.methodsWith(SagaStep.class);
 
     /** Methods with {@link Compensate}. */
-    public static final Pointcut COMPENSATIONS = new AnnotationMatchingPointcut(null, Compensate.class, true);
+    public static final Pointcut COMPENSATIONS = AnnotationPointcuts.methodsWith(Compensate.class);
 
     /** Annotations whose advice skips the method or runs it after the call has returned. */
     private static final List<Class<? extends Annotation>> BYPASSING = List.of(Async.class, Cacheable.class);
@@ -71,7 +71,7 @@ public final class SagaMethods {
         }
     }
 
-    private static boolean isAsynchronous(Class<?> type) {
+    static boolean isAsynchronous(Class<?> type) {
         return Future.class.isAssignableFrom(type)
                 || CompletionStage.class.isAssignableFrom(type)
                 || Callable.class.isAssignableFrom(type)
