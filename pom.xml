@@ -112,8 +112,9 @@
 
         <!-- Set by modules whose tests have Mockito on the class path. -->
         <test.agent/>
-        <!-- Most test JVMs are too short-lived to repay the optimising compiler. -->
-        <test.jvm>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xms384m -XX:MetaspaceSize=256m</test.jvm>
+        <!-- Most test JVMs are too short-lived to repay the optimising compiler. Without it, the code cache is so small
+             that the JVM would keep discarding compiled code, each time with a full collection. -->
+        <test.jvm>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=512m -XX:-UseCodeCacheFlushing -XX:+UseSerialGC -Xms1g -XX:MetaspaceSize=512m</test.jvm>
         <!-- Saves page faults, which are expensive in virtual machines. The option exists only on Linux. -->
         <test.hugePages>-XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages</test.hugePages>
         <!-- Loading classes dominates many tests. The servers that tests start as processes still verify theirs. -->
