@@ -545,6 +545,7 @@
                             <configuration>
                                 <systemPropertyVariables>
                                     <assent.sim.seeds>100000</assent.sim.seeds>
+                                    <assent.acceptor.seeds>100000</assent.acceptor.seeds>
                                     <assent.tour>whole</assent.tour>
                                     <assent.test.require-databases>true</assent.test.require-databases>
                                 </systemPropertyVariables>

@@ -8,6 +8,7 @@ import static io.assent.protocol.cluster.Catalogs.survey;
 import static io.assent.protocol.cluster.Catalogs.targets;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.assent.protocol.FullTierTest;
 import io.assent.protocol.state.Catalog;
 import io.assent.protocol.state.ClusterNode;
 import io.assent.protocol.state.ClusterNode.State;
@@ -53,11 +54,17 @@ class PlacementTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"3, 4", "3, 16", "4, 64", "9, 100", "99, 256", "999, 1024"})
+    @CsvSource({"3, 4", "3, 16", "4, 64", "9, 100", "99, 256"})
     void joiningNodeGetsItsShareOfReplicasAndNoOtherReplicaMoves(int nodes, int groups) {
         Catalog before = cluster(nodes, groups, 3);
 
         assertJoinMovesOnlyTheShare(before, node("new"));
+    }
+
+    @Test
+    @FullTierTest
+    void thousandthNodeGetsItsShareOfReplicasAndNoOtherReplicaMoves() {
+        assertJoinMovesOnlyTheShare(cluster(999, 1024, 3), node("new"));
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.assent.protocol.paxoscommit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.protocol.Outcome;
+import io.assent.protocol.Sampled;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Tag;
@@ -21,11 +22,12 @@ import org.junit.jupiter.params.provider.EnumSource;
 class AcceptorSimulationTest {
 
     private static final int EVENTS = 300;
-    private static final long SEEDS = Long.getLong("assent.acceptor.seeds", 10_000);
+    private static final long SEEDS = Long.getLong("assent.acceptor.seeds", 2_000);
     private static final long MIN_MUTANT_SEEDS = Long.getLong("assent.acceptor.mutants", 0);
     private static final long MAX_MUTANT_SEEDS = 20_000;
 
     @Test
+    @Sampled
     void acceptorsAgreeOnOneOutcomeUnderRandomFaults() {
         Map<String, Integer> outcomes = new TreeMap<>();
         for (long seed = 1; seed <= SEEDS; seed++) {

@@ -7,6 +7,7 @@ import static io.assent.protocol.state.GroupFixtures.decide;
 import static io.assent.protocol.state.GroupFixtures.founded;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.assent.protocol.FullTierTest;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.TestIds;
 import io.assent.protocol.TransactionId;
@@ -121,6 +122,7 @@ class FinishedTransactionsTest {
     }
 
     @Test
+    @FullTierTest
     void N8_finishedTransactionUsesAboutFourBytesOfHeap() {
         int count = 1_000_000;
         GroupState state = founded();
