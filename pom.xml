@@ -86,6 +86,7 @@
         <rocksdb.version>10.10.1.1</rocksdb.version>
         <shedlock.version>6.9.2</shedlock.version>
         <spring-cloud.version>5.0.4</spring-cloud.version>
+        <spring-cloud-circuitbreaker.version>5.0.3</spring-cloud-circuitbreaker.version>
         <spring-modulith.version>2.1.1</spring-modulith.version>
         <spring-retry.version>2.0.13</spring-retry.version>
         <springdoc.version>3.1.1</springdoc.version>
@@ -227,9 +228,31 @@
                 <version>${feign.version}</version>
             </dependency>
             <dependency>
+                <groupId>io.github.resilience4j</groupId>
+                <artifactId>resilience4j-spring6</artifactId>
+                <version>${resilience4j.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>org.springframework.cloud</groupId>
+                <artifactId>spring-cloud-commons</artifactId>
+                <version>${spring-cloud.version}</version>
+            </dependency>
+            <dependency>
                 <groupId>org.springframework.cloud</groupId>
                 <artifactId>spring-cloud-openfeign-core</artifactId>
                 <version>${spring-cloud.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>org.springframework.cloud</groupId>
+                <artifactId>spring-cloud-circuitbreaker-resilience4j</artifactId>
+                <version>${spring-cloud-circuitbreaker.version}</version>
+                <exclusions>
+                    <!-- Its beans clash with those of resilience4j-spring-boot4. -->
+                    <exclusion>
+                        <groupId>io.github.resilience4j</groupId>
+                        <artifactId>resilience4j-spring-boot3</artifactId>
+                    </exclusion>
+                </exclusions>
             </dependency>
             <dependency>
                 <groupId>org.springframework.cloud</groupId>

@@ -18,6 +18,7 @@
         <shared.module>participant-sdk</shared.module>
         <boot3.jackson3.version>3.1.7</boot3.jackson3.version>
         <boot3.spring-cloud.version>4.3.0</boot3.spring-cloud.version>
+        <boot3.spring-cloud-circuitbreaker.version>3.3.0</boot3.spring-cloud-circuitbreaker.version>
         <boot3.spring-modulith.version>1.4.3</boot3.spring-modulith.version>
         <boot3.mybatis-spring.version>3.0.5</boot3.mybatis-spring.version>
         <!-- Same values as in the root POM. -->
@@ -147,6 +148,18 @@
             <groupId>io.github.openfeign</groupId>
             <artifactId>feign-core</artifactId>
             <version>${feign.version}</version>
+            <optional>true</optional>
+        </dependency>
+        <dependency>
+            <groupId>io.github.resilience4j</groupId>
+            <artifactId>resilience4j-spring6</artifactId>
+            <version>${resilience4j.version}</version>
+            <optional>true</optional>
+        </dependency>
+        <dependency>
+            <groupId>org.springframework.cloud</groupId>
+            <artifactId>spring-cloud-commons</artifactId>
+            <version>${boot3.spring-cloud.version}</version>
             <optional>true</optional>
         </dependency>
         <dependency>
@@ -356,6 +369,12 @@
                 </dependency>
                 <dependency>
                     <groupId>org.springframework.cloud</groupId>
+                    <artifactId>spring-cloud-circuitbreaker-resilience4j</artifactId>
+                    <version>${boot3.spring-cloud-circuitbreaker.version}</version>
+                    <scope>test</scope>
+                </dependency>
+                <dependency>
+                    <groupId>org.springframework.cloud</groupId>
                     <artifactId>spring-cloud-starter</artifactId>
                     <version>${boot3.spring-cloud.version}</version>
                     <scope>test</scope>
@@ -435,6 +454,9 @@
                                 <include>H2StepTest</include>
                                 <include>SagaOverHttpTest</include>
                                 <include>IgnoredFailureTest</include>
+                                <include>SagaOnOtherThreadsTest</include>
+                                <include>UnreadResponseTest</include>
+                                <include>LostSagaTest</include>
                                 <include>RejectedCallTest</include>
                                 <include>SpringBoot*Test</include>
                                 <include>Jackson2ValuesTest</include>

@@ -139,6 +139,16 @@
             <optional>true</optional>
         </dependency>
         <dependency>
+            <groupId>io.github.resilience4j</groupId>
+            <artifactId>resilience4j-spring6</artifactId>
+            <optional>true</optional>
+        </dependency>
+        <dependency>
+            <groupId>org.springframework.cloud</groupId>
+            <artifactId>spring-cloud-commons</artifactId>
+            <optional>true</optional>
+        </dependency>
+        <dependency>
             <groupId>org.springframework.cloud</groupId>
             <artifactId>spring-cloud-openfeign-core</artifactId>
             <optional>true</optional>
@@ -376,6 +386,11 @@
                 <dependency>
                     <groupId>io.github.openfeign</groupId>
                     <artifactId>feign-slf4j</artifactId>
+                    <scope>test</scope>
+                </dependency>
+                <dependency>
+                    <groupId>org.springframework.cloud</groupId>
+                    <artifactId>spring-cloud-circuitbreaker-resilience4j</artifactId>
                     <scope>test</scope>
                 </dependency>
                 <dependency>

@@ -14,6 +14,7 @@ public final class OptionalLibraries implements AutoConfigurationImportFilter, E
 
     private static final List<String> PREFIXES = List.of(
             "org.springframework.cloud",
+            "org.springframework.cloud.circuitbreaker",
             "org.springframework.modulith",
             "io.github.resilience4j",
             "org.springframework.boot.webclient",

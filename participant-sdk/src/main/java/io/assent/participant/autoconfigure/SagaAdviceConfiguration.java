@@ -15,6 +15,7 @@ import org.springframework.aop.support.DefaultPointcutAdvisor;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Role;
@@ -28,9 +29,8 @@ final class SagaAdviceConfiguration {
 
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-    static Advisor assentSagaAdvisor(ObjectProvider<Sagas> sagas, ConfigurableBeanFactory beans) {
-        return new TransactionalPositionAdvisor(
-                SagaMethods.SAGAS, new SagaInterceptor(sagas::getObject, beans::resolveEmbeddedValue), beans);
+    static Advisor assentSagaAdvisor(ObjectProvider<Sagas> sagas, ConfigurableListableBeanFactory beans) {
+        return new TransactionalPositionAdvisor(SagaMethods.SAGAS, new SagaInterceptor(sagas::getObject, beans), beans);
     }
 
     @Bean

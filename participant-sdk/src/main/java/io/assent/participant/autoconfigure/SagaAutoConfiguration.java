@@ -15,7 +15,6 @@ import org.springframework.aop.Advisor;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.BeanDefinition;
-import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
@@ -91,7 +90,7 @@ public final class SagaAutoConfiguration {
 
         @Bean
         @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-        static Advisor assentSagaAdvisor(ObjectProvider<Sagas> sagas, ConfigurableBeanFactory beans) {
+        static Advisor assentSagaAdvisor(ObjectProvider<Sagas> sagas, ConfigurableListableBeanFactory beans) {
             return SagaAdviceConfiguration.assentSagaAdvisor(sagas, beans);
         }
     }

@@ -2,15 +2,24 @@ package io.assent.participant.autoconfigure;
 
 import feign.RequestInterceptor;
 import io.assent.participant.internal.saga.StepCatalog;
+import io.assent.participant.internal.saga.async.FallbackPropagation;
+import io.assent.participant.internal.saga.async.ResilientMethods;
+import io.assent.participant.internal.saga.async.SagaCircuitBreaker;
 import io.assent.participant.internal.saga.http.HandlerFailureObserver;
+import io.assent.participant.internal.saga.http.HandlerWatch;
+import io.assent.participant.internal.saga.http.ReadFailureObserver;
 import io.assent.participant.internal.saga.http.SagaCallCapability;
 import io.assent.participant.internal.saga.http.SagaExchangeFilter;
 import io.assent.participant.internal.saga.http.SagaFilter;
 import io.assent.participant.internal.saga.http.SagaHeaderInterceptor;
 import io.assent.participant.internal.saga.http.SagaHeaderOwnership;
 import io.assent.participant.saga.SagaContext;
+import io.github.resilience4j.spring6.fallback.FallbackDecorators;
+import io.micrometer.observation.ObservationRegistry;
 import jakarta.servlet.DispatcherType;
+import org.springframework.aop.Advisor;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -19,14 +28,18 @@ import org.springframework.boot.restclient.RestClientCustomizer;
 import org.springframework.boot.restclient.RestTemplateCustomizer;
 import org.springframework.boot.web.servlet.FilterRegistrationBean;
 import org.springframework.boot.webclient.WebClientCustomizer;
+import org.springframework.cloud.client.circuitbreaker.CircuitBreakerFactory;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
+import org.springframework.context.annotation.Role;
+import org.springframework.core.Ordered;
 import org.springframework.core.annotation.Order;
 import org.springframework.web.reactive.function.client.WebClient;
 import org.springframework.web.servlet.HandlerExceptionResolver;
+import org.springframework.web.servlet.handler.MappedInterceptor;
 
-/** Propagates sagas from incoming requests to the HTTP clients that Spring Boot and Spring Cloud configure. */
+/** Propagates sagas from incoming requests to other threads, and to the HTTP clients of Spring Boot and Spring Cloud. */
 @AutoConfiguration
 @ConditionalOnSdkMode(SdkMode.ACTIVE)
 public final class SagaPropagationAutoConfiguration {
@@ -35,6 +48,36 @@ public final class SagaPropagationAutoConfiguration {
     SagaHeaderOwnership assentSagaHeaderOwnership(
             ObjectProvider<StepCatalog> catalog, ConfigurableListableBeanFactory beans) {
         return () -> catalog.getObject().anyUser().isPresent() || beans.getDependentBeans("assentSagas").length > 0;
+    }
+
+    @Bean
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    static ResilientMethods assentSagaResilientMethods() {
+        return new ResilientMethods();
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    @ConditionalOnClass(CircuitBreakerFactory.class)
+    static final class CircuitBreakers {
+
+        @Bean
+        @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+        static Advisor assentSagaCircuitBreakerAdvisor() {
+            return SagaCircuitBreaker.advisor();
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    @ConditionalOnClass(FallbackDecorators.class)
+    static final class Fallbacks {
+
+        @Bean
+        @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+        static Advisor assentSagaFallbackAdvisor() {
+            return FallbackPropagation.advisor();
+        }
     }
 
     @Configuration(proxyBeanMethods = false)
@@ -61,11 +104,40 @@ public final class SagaPropagationAutoConfiguration {
         HandlerFailureObserver assentSagaHandlerFailures() {
             return new HandlerFailureObserver();
         }
+
+        /** Not injectable, for the same reason. */
+        @Bean(autowireCandidate = false)
+        MappedInterceptor assentSagaHandlerWatch(ConfigurableListableBeanFactory beans) {
+            return new MappedInterceptor(null, new HandlerWatch(beans));
+        }
     }
 
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(RestClientCustomizer.class)
     static final class RestClients {
+
+        /** Spring Boot adds this to the application's registry, if there is one. */
+        @Bean
+        ReadFailureObserver assentSagaReadFailures() {
+            return new ReadFailureObserver();
+        }
+
+        /** The first customizer, so that the application's registry replaces this one. */
+        @Bean
+        @Order(Ordered.HIGHEST_PRECEDENCE)
+        RestClientCustomizer assentSagaRestClientObservations(ReadFailureObserver observer) {
+            return builder -> builder.observationRegistry(observer.asRegistry());
+        }
+
+        @Bean
+        @Order(Ordered.HIGHEST_PRECEDENCE)
+        RestTemplateCustomizer assentSagaRestTemplateObservations(ReadFailureObserver observer) {
+            return template -> {
+                if (template.getObservationRegistry() == ObservationRegistry.NOOP) {
+                    template.setObservationRegistry(observer.asRegistry());
+                }
+            };
+        }
 
         @Bean
         @Order(SagaHeaderInterceptor.ORDER)

@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
  * The saga in which the current thread works, either started by this service or received with a request. The HTTP
  * clients that the SDK configures send its URL in the {@value #HEADER} header.
  *
- * <p>A context reaches another thread through {@link #bind} or Micrometer's context propagation. It is immutable.
+ * <p>The SDK carries a context to circuit breakers and to {@code @Async} methods that return a future. It reaches any
+ * other thread through {@link #bind} or Micrometer's context propagation. It is immutable.
  */
 public final class SagaContext {
 
@@ -19,7 +20,6 @@ public final class SagaContext {
     private static final int MAX_URL_LENGTH = 8_192;
     private static final Pattern URL =
             Pattern.compile("https?://[!-~&&[^?#]]+/lra-coordinator/(\\w[\\w.~-]{0,199})(\\?[!-~]*)?");
-    private static final ThreadLocal<@Nullable SagaContext> CURRENT = new ThreadLocal<>();
 
     private final String url;
     private final String id;
@@ -53,12 +53,12 @@ public final class SagaContext {
 
     /** Returns the context of the current thread, or null if the thread is not in a saga. */
     public static @Nullable SagaContext current() {
-        return CURRENT.get();
+        return SagaBinding.current();
     }
 
     /** Binds this context to the current thread. Closing the returned scope restores the previous context. */
     public Scope bind() {
-        return replace(this);
+        return SagaBinding.bind(this);
     }
 
     /**
@@ -66,21 +66,7 @@ public final class SagaContext {
      * saga, and its writes are not part of a step.
      */
     public static Scope suspend() {
-        return replace(null);
-    }
-
-    private static Scope replace(@Nullable SagaContext context) {
-        SagaContext before = CURRENT.get();
-        set(context);
-        return () -> set(before);
-    }
-
-    static void set(@Nullable SagaContext context) {
-        if (context == null) {
-            CURRENT.remove();
-        } else {
-            CURRENT.set(context);
-        }
+        return SagaBinding.suspend();
     }
 
     /** Returns the URL that identifies the saga. It may suffice to end the saga, so do not publish it. */

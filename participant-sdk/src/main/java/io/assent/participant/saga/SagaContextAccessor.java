@@ -23,11 +23,11 @@ public final class SagaContextAccessor implements ThreadLocalAccessor<SagaContex
 
     @Override
     public void setValue(SagaContext context) {
-        SagaContext.set(context);
+        SagaBinding.set(context);
     }
 
     @Override
     public void setValue() {
-        SagaContext.set(null);
+        SagaBinding.set(null);
     }
 }

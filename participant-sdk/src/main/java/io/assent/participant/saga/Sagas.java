@@ -37,6 +37,7 @@ public interface Sagas {
      * steps may be in effect, so repeat the work or cancel the saga.
      *
      * @throws SagaCancelledException if the work has ignored a call with an unknown outcome, which cancels the saga
+     * @throws SagaException if no coordinator has confirmed the work's steps; repeat the work or cancel the saga
      */
     default <T extends @Nullable Object> T call(String saga, Supplier<T> work) {
         SagaContext.Scope bound = SagaContext.of(saga).bind();

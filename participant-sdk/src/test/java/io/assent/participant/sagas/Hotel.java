@@ -163,6 +163,11 @@ class Hotel {
             work.run();
         }
 
+        @Saga(timeout = "100ms")
+        public void brief(Script work) throws Exception {
+            work.run();
+        }
+
         @Saga
         public ResponseEntity<Void> respond(int status, Script work) throws Exception {
             work.run();
@@ -283,6 +288,14 @@ class Hotel {
             return () -> ResponseEntity.status(409).build();
         }
 
+        @PostMapping("/script/callable")
+        Callable<String> scriptOnAnotherThread() {
+            return () -> {
+                script();
+                return "done";
+            };
+        }
+
         /** Reports this one kind of failure with status 200. */
         @ExceptionHandler(UnsupportedOperationException.class)
         String errorCode() {
@@ -345,6 +358,10 @@ class Hotel {
     }
 
     static ConfigurableApplicationContext start(String coordinator, String hotelUrl, String spaUrl) {
+        return builder(coordinator, hotelUrl, spaUrl).run();
+    }
+
+    static SpringApplicationBuilder builder(String coordinator, String hotelUrl, String spaUrl) {
         return new SpringApplicationBuilder(Hotel.class)
                 .web(WebApplicationType.SERVLET)
                 .properties(
@@ -368,7 +385,6 @@ class Hotel {
                         "assent.participant.database-timeout=60s",
                         "assent.participant.databases.spa.id=spa",
                         "assent.participant.databases.spa.data-source=spaDataSource",
-                        "assent.participant.databases.spa.transaction-manager=spaManager")
-                .run();
+                        "assent.participant.databases.spa.transaction-manager=spaManager");
     }
 }

@@ -1,7 +1,12 @@
 package io.assent.participant.sagas;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import feign.Capability;
+import feign.Feign;
+import feign.RequestInterceptor;
+import io.assent.participant.saga.SagaCancelledException;
 import io.assent.participant.saga.SagaContext;
 import io.assent.participant.saga.Sagas;
 import io.assent.participant.sagas.Hotel.Script;
@@ -14,6 +19,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.TestInstance;
+import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.webclient.WebClientCustomizer;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.http.client.reactive.JdkClientHttpConnector;
@@ -38,11 +44,16 @@ abstract class HotelFixture {
 
     abstract String newDatabase();
 
+    /** Lets a test add to the application. */
+    void customize(SpringApplicationBuilder application) {}
+
     @BeforeAll
     void start() throws IOException {
         String hotelUrl = newDatabase();
         coordinator = new StubCoordinator();
-        service = Hotel.start(coordinator.url(), hotelUrl, newDatabase());
+        SpringApplicationBuilder application = Hotel.builder(coordinator.url(), hotelUrl, newDatabase());
+        customize(application);
+        service = application.run();
         steps = service.getBean(Hotel.Steps.class);
         work = service.getBean(Hotel.Work.class);
         sagas = service.getBean(Sagas.class);
@@ -96,6 +107,39 @@ abstract class HotelFixture {
                 .isExactlyInstanceOf(IOException.class)
                 .hasMessage("no flight")
                 .hasNoSuppressedExceptions();
+    }
+
+    void onNextRequest(Script script) {
+        service.getBean(Hotel.Routes.class).scripts.add(script);
+    }
+
+    /** Runs the work as the handler of a request. */
+    void remotely(Script script) {
+        onNextRequest(script);
+        postWithRestClient("/script");
+    }
+
+    static void ignore(String failure, Script script) {
+        assertThatThrownBy(script::run).hasMessageContaining(failure);
+    }
+
+    void assertCancelled(String cause, Script script) {
+        assertThatThrownBy(() -> work.saga(script))
+                .isInstanceOf(SagaCancelledException.class)
+                .hasMessageContaining(cause);
+        assertThat(guests(hotel)).isEmpty();
+    }
+
+    void assertClosesWith(String guest, Script script) throws Exception {
+        work.saga(script);
+        assertThat(guests(hotel)).containsExactly(guest);
+    }
+
+    /** Returns an OpenFeign builder with the SDK's beans, as Spring Cloud configures it. */
+    Feign.Builder feign() {
+        Feign.Builder builder = Feign.builder().requestInterceptor(service.getBean(RequestInterceptor.class));
+        service.getBeanProvider(Capability.class).orderedStream().forEach(builder::addCapability);
+        return builder;
     }
 
     String url(String path) {

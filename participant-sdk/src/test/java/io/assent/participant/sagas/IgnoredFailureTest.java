@@ -3,10 +3,6 @@ package io.assent.participant.sagas;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import feign.Capability;
-import feign.Feign;
-import feign.RequestInterceptor;
-import feign.hc5.ApacheHttp5Client;
 import io.assent.participant.saga.SagaCancelledException;
 import io.assent.participant.saga.SagaContext;
 import io.assent.participant.sagas.Hotel.Script;
@@ -19,6 +15,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpStatus;
@@ -39,32 +36,6 @@ class IgnoredFailureTest extends HotelFixture {
     @Override
     String newDatabase() {
         return Hotel.newH2Database();
-    }
-
-    private void onNextRequest(Script script) {
-        service.getBean(Hotel.Routes.class).scripts.add(script);
-    }
-
-    /** Runs the work as the handler of a request. */
-    private void remotely(Script script) {
-        onNextRequest(script);
-        postWithRestClient("/script");
-    }
-
-    private static void ignore(String failure, Script script) {
-        assertThatThrownBy(script::run).hasMessageContaining(failure);
-    }
-
-    private void assertCancelled(String cause, Script script) {
-        assertThatThrownBy(() -> work.saga(script))
-                .isInstanceOf(SagaCancelledException.class)
-                .hasMessageContaining(cause);
-        assertThat(guests(hotel)).isEmpty();
-    }
-
-    private void assertClosesWith(String guest, Script script) throws Exception {
-        work.saga(script);
-        assertThat(guests(hotel)).containsExactly(guest);
     }
 
     private static void conflict() {
@@ -370,48 +341,29 @@ class IgnoredFailureTest extends HotelFixture {
     }
 
     @Test
-    void ignoredIncompleteResponseCancelsTheSaga() {
-        String url = coordinator.url() + "/truncated";
-        Feign.Builder feign = Feign.builder()
-                .client(new ApacheHttp5Client())
-                .requestInterceptor(service.getBean(RequestInterceptor.class));
-        service.getBeanProvider(Capability.class).orderedStream().forEach(feign::addCapability);
-        List<Script> calls = List.of(
-                () -> service.getBean(RestClient.Builder.class)
-                        .build()
-                        .post()
-                        .uri(url)
-                        .retrieve()
-                        .body(String.class),
-                () -> send(webClient().build().post().uri(url)),
-                () -> feign.target(SagaOverHttpTest.Rooms.class, url).book());
+    void requestToAThirdPartyDoesNotReplaceAFailedStep() {
+        RestClient rest = service.getBean(RestClient.Builder.class).build();
+        steps.next(IgnoredFailureTest::conflict);
 
-        for (Script call : calls) {
-            assertCancelled(
-                    "has an incomplete response",
-                    () -> assertThatThrownBy(call::run).isInstanceOf(RuntimeException.class));
-        }
+        assertCancelled(
+                "status 200 instead of",
+                () -> remotely(() -> {
+                    ignore("409", () -> steps.room(ADA));
+                    rest.post().uri(coordinator.url() + "/echo").retrieve().toBodilessEntity();
+                }));
     }
 
-    @Test
-    void webClientMaySkipTheBodyOfAResponse() throws Exception {
-        assertClosesWith(
-                "ada",
-                () -> orderMeal(false)
-                        .bodyValue("ada")
-                        .retrieve()
-                        .bodyToMono(Void.class)
-                        .block());
-    }
+    @ParameterizedTest
+    @CsvSource({"403, so repeat the work or cancel the saga", "200, Unable to check the steps", "404, is unknown"})
+    void runThrowsIfNoCoordinatorHasCheckedItsReceipts(int status, String message) {
+        StubCoordinator.Lra saga = startSaga();
 
-    @Test
-    void webClientMayReadTheBodyInAnExchange() throws Exception {
-        assertClosesWith(
-                "ada",
-                () -> orderMeal(false)
-                        .bodyValue("ada")
-                        .exchangeToMono(response -> response.bodyToMono(String.class))
-                        .block());
+        ignore(
+                message,
+                () -> sagas.run(saga.url, () -> {
+                    postWithRestClient("/rooms/ada");
+                    saga.rejection = status;
+                }));
     }
 
     @Test

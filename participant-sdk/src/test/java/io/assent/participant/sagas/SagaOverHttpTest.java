@@ -2,15 +2,15 @@ package io.assent.participant.sagas;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
-import feign.Capability;
-import feign.Feign;
 import feign.FeignException;
 import feign.RequestLine;
 import io.assent.participant.saga.SagaCancelledException;
 import io.assent.participant.saga.SagaContext;
 import io.assent.participant.sagas.StubCoordinator.Lra;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
@@ -18,7 +18,10 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.restclient.RestTemplateBuilder;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.http.client.ClientHttpResponse;
 import org.springframework.web.client.HttpServerErrorException;
 import org.springframework.web.client.RestClient;
@@ -60,9 +63,7 @@ class SagaOverHttpTest extends HotelFixture {
 
     @Test
     void secondEqualFeignRequestToAStepWithoutAKeyFails() {
-        Feign.Builder builder = Feign.builder().requestInterceptor(service.getBean(feign.RequestInterceptor.class));
-        service.getBeanProvider(Capability.class).orderedStream().forEach(builder::addCapability);
-        Rooms rooms = builder.target(Rooms.class, url(""));
+        Rooms rooms = feign().target(Rooms.class, url(""));
 
         assertThatThrownBy(() -> work.saga(() -> {
                     assertThat(rooms.book()).isEqualTo("booking-ada");
@@ -167,6 +168,22 @@ class SagaOverHttpTest extends HotelFixture {
         assertThatThrownBy(() -> work.saga(() -> call.then(call).block())).hasMessageContaining("500");
 
         assertThat(steps.compensated()).containsExactly("booking-ada");
+    }
+
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void expiredTimeoutIsLoggedWhenALateStepRespondsWithAConflict(CapturedOutput output) {
+        ignore(
+                "409",
+                () -> work.brief(() -> {
+                    await().pollDelay(Duration.ofMillis(101))
+                            .atMost(Duration.ofMinutes(1))
+                            .until(() -> true);
+                    coordinator.last().status = "Cancelled";
+                    postWithRestClient("/rooms/ada");
+                }));
+
+        assertThat(output).contains("A saga has failed after its timeout expired", "name=Work.brief");
     }
 
     @Test

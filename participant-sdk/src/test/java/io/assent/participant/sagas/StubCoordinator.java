@@ -44,6 +44,9 @@ final class StubCoordinator implements AutoCloseable {
         final Map<String, String> data = new ConcurrentHashMap<>();
         volatile String status = "Active";
 
+        /** If set, the status of every response about the saga, as from a proxy. */
+        volatile int rejection;
+
         Lra(String url, String query) {
             this.url = url;
             this.query = query;
@@ -90,8 +93,9 @@ final class StubCoordinator implements AutoCloseable {
         return sagas.stream()
                 .filter(saga -> SagaContext.of(saga.url).id().equals(path[2]))
                 .findFirst()
-                .map(saga -> checkReceipts(saga, exchange)
-                        .orElseGet(() -> switch (path.length == 3 ? "join" : path[3]) {
+                .map(saga -> saga.rejection != 0
+                        ? new Answer(saga.rejection, "Sign in")
+                        : checkReceipts(saga, exchange).orElseGet(() -> switch (path.length == 3 ? "join" : path[3]) {
                             case "join" -> join(saga, exchange);
                             case "close" -> end(saga, "Closed", "complete", 404);
                             case "cancel" -> end(saga, "Cancelled", "compensate", 412);

@@ -66,6 +66,9 @@ public final class Bytecode {
     /** Treats lambdas and method references as calls. */
     public abstract static class CallVisitor extends MethodVisitor {
 
+        /** The opcode with which a lambda or a method reference is visited. */
+        protected static final int REFERENCE = 0;
+
         protected CallVisitor() {
             super(SpringAsmInfo.ASM_VERSION);
         }
@@ -75,7 +78,8 @@ public final class Bytecode {
                 String name, String descriptor, Handle bootstrap, Object... arguments) {
             for (Object argument : arguments) {
                 if (argument instanceof Handle target) {
-                    visitMethodInsn(0, target.getOwner(), target.getName(), target.getDesc(), target.isInterface());
+                    visitMethodInsn(
+                            REFERENCE, target.getOwner(), target.getName(), target.getDesc(), target.isInterface());
                 }
             }
         }

@@ -77,6 +77,12 @@ public final class LraClient implements Sagas {
     public String start(String name, Duration timeout) {
         checkSettings(name, timeout);
         SagaContext parent = SagaContext.current();
+        if (parent == null) {
+            UnpropagatedWork.checkStart(name);
+        } else {
+            SagaTask.requireNotAbandoned(parent);
+            UnpropagatedWork.onCallWithSaga();
+        }
         String target = BASE + "start?ClientID=" + encode(name) + "&TimeLimit=" + timeout.toMillis()
                 + (parent == null ? "" : "&ParentLRA=" + encode(parent.url()));
         Reply reply = requests.send(new Request(HttpMethod.POST, target, Map.of(), false));
@@ -128,12 +134,24 @@ public final class LraClient implements Sagas {
         try (bound) {
             result = work.get();
         }
-        done.firstDoubt()
-                .or(() -> unknownStep(requestStatus(context, done.receipts().asHeader())))
-                .ifPresent(doubt -> {
-                    throw cancelBecause(context, doubt);
-                });
+        Map<String, String> receipts = done.receipts().asHeader();
+        done.firstDoubt().or(() -> checkReceipts(context, receipts)).ifPresent(doubt -> {
+            throw cancelBecause(context, doubt);
+        });
         return result;
+    }
+
+    /** Describes a step without a receipt. Only a status of the saga shows that there is none. */
+    private Optional<String> checkReceipts(SagaContext saga, Map<String, String> receipts) {
+        Reply reply = requestStatus(saga, receipts);
+        if (isTooLate(reply)) {
+            throw ended("The work has run in the saga " + saga, reply);
+        }
+        Optional<String> unknownStep = unknownStep(reply);
+        if (unknownStep.isEmpty() && parse(reply).isEmpty()) {
+            throw rejected("check the steps of the saga " + saga + ", so repeat the work or cancel the saga", reply);
+        }
+        return unknownStep;
     }
 
     /** Describes the step whose receipt a coordinator has missed, given its response to a request with receipts. */
@@ -148,8 +166,7 @@ public final class LraClient implements Sagas {
 
     private SagaCancelledException cancelBecause(SagaContext saga, String doubt) {
         cancel(saga.url());
-        return new SagaCancelledException(
-                "The saga " + saga + " is cancelled, because " + doubt + ". " + SagaWork.REMEDY);
+        return SagaWork.cancelled(saga.toString(), doubt);
     }
 
     @Override
@@ -158,10 +175,12 @@ public final class LraClient implements Sagas {
     }
 
     /** Closes the saga of a saga method, or cancels it if it has a step whose result has not reached that method. */
-    void closeWithReceipts(SagaContext saga) {
-        StepReceipts receipts = SagaWork.of(saga).receipts();
-        closeWith(saga, receipts.asHeader());
-        parentWork(saga).ifPresent(parent -> parent.receipts().addAll(receipts.all()));
+    void closeWithReceipts(SagaContext saga, Map<String, String> receipts) {
+        closeWith(saga, receipts);
+        parentOf(saga)
+                .ifPresent(parent -> SagaWork.of(parent)
+                        .receipts()
+                        .addAll(SagaWork.of(saga).receipts().all()));
     }
 
     private void closeWith(SagaContext context, Map<String, String> headers) {
@@ -194,9 +213,10 @@ public final class LraClient implements Sagas {
     /** Ends the saga, and keeps the thread's persistence contexts from blocking or reverting its callbacks. */
     private SagaStatus end(SagaContext saga, String operation, Map<String, String> headers) {
         sessions.releaseConnections();
-        Optional<SagaWork> parent = parentWork(saga);
-        parent.ifPresent(work ->
-                work.addDoubt(saga.id(), "the request to " + operation + " its nested saga " + saga + " has failed"));
+        Optional<SagaContext> parent = parentOf(saga);
+        parent.map(SagaWork::of)
+                .ifPresent(work -> work.addDoubt(
+                        saga.id(), "the request to " + operation + " its nested saga " + saga + " has failed"));
         SagaStatus status;
         try {
             status = requestEnd(saga, operation, headers);
@@ -204,7 +224,7 @@ public final class LraClient implements Sagas {
             sessions.clear();
             throw e;
         }
-        parent.ifPresent(work -> work.onNestedSagaEnded(saga, status));
+        parent.ifPresent(context -> onNestedSagaEnded(context, saga, status));
         if (status == SagaStatus.CANCELLING) {
             sessions.clear();
         } else if (status.isCancelled()) {
@@ -213,11 +233,20 @@ public final class LraClient implements Sagas {
         return status;
     }
 
-    /** Returns the thread's work if the saga is nested in it. The URL of a nested saga contains that of its parent. */
-    private static Optional<SagaWork> parentWork(SagaContext saga) {
+    private static void onNestedSagaEnded(SagaContext parent, SagaContext nested, SagaStatus status) {
+        SagaWork work = SagaWork.of(parent);
+        if (status.isClosed()) {
+            work.add(CallEffect.NESTED);
+            TrackedCall.addSuccess(parent, nested.id(), "its nested saga " + nested, () -> {});
+        } else {
+            work.resolveDoubt(nested.id());
+        }
+    }
+
+    /** Returns the thread's context if the saga is nested in it. The URL of a nested saga contains that of its parent. */
+    private static Optional<SagaContext> parentOf(SagaContext saga) {
         return Optional.ofNullable(SagaContext.current())
-                .filter(current -> !current.id().equals(saga.id()) && saga.url().contains(current.id()))
-                .map(SagaWork::of);
+                .filter(current -> !current.id().equals(saga.id()) && saga.url().contains(current.id()));
     }
 
     /** Requests the end of the saga, and returns its status once it has ended in either way. A rejection names it too. */

@@ -7,7 +7,6 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,8 +27,7 @@ public final class SagaCall implements AutoCloseable {
     private final SagaWork work;
     private final CallIdAllocator.Lease lease;
     private final boolean earlierAttemptInDoubt;
-    private final AtomicBoolean ended = new AtomicBoolean();
-    private final AtomicBoolean applied = new AtomicBoolean();
+    private final TrackedCall result;
 
     /**
      * A request whose body is not known yet.
@@ -54,13 +52,21 @@ public final class SagaCall implements AutoCloseable {
     }
 
     private SagaCall(Target target, UUID body) {
+        if (target.mayRunStep()) {
+            SagaTask.requireNotAbandoned(target.saga());
+            UnpropagatedWork.onCallWithSaga();
+        }
         this.target = target;
         work = SagaWork.of(target.saga());
         lease = work.acquireId(target.method() + " " + target.url() + " " + body);
         earlierAttemptInDoubt = work.hasDoubt(lease.id());
+        // The query and the user information can hold secrets.
+        String url = target.url().split("[?#]", 2)[0].replaceFirst("//[^/]*@", "//");
+        String subject = "its request " + target.method() + " " + url;
         if (target.mayRunStep()) {
-            doubt("has no response");
+            work.addDoubt(lease.id(), subject + " has no response");
         }
+        result = TrackedCall.begin(target.saga(), lease.id(), subject, lease.release());
     }
 
     /** Describes a request that the current thread is about to send. */
@@ -85,9 +91,14 @@ public final class SagaCall implements AutoCloseable {
      * @param report the values of its header {@value #EFFECTS_HEADER}, which only services with the SDK send
      */
     public void onResponse(int status, Collection<String> report) {
-        if (ended.getAndSet(true) || target.inTransaction()) {
-            return;
-        }
+        result.end(() -> {
+            if (!target.inTransaction()) {
+                evaluate(status, report);
+            }
+        });
+    }
+
+    private void evaluate(int status, Collection<String> report) {
         List<String> tokens = CallEffect.tokensOf(report);
         Set<CallEffect> effects = CallEffect.parse(tokens);
         boolean unreported = target.mayRunStep() && (report.isEmpty() || status == 202);
@@ -106,8 +117,10 @@ public final class SagaCall implements AutoCloseable {
 
     private void onSuccess(Set<CallEffect> effects, boolean unreported) {
         if (unreported || effects.contains(CallEffect.APPLIED)) {
-            work.onApplied();
-            applied.set(true);
+            result.onApplied();
+        }
+        if (effects.contains(CallEffect.APPLIED)) {
+            work.onStepSucceeded();
         }
         if (effects.contains(CallEffect.NESTED)) {
             work.add(CallEffect.NESTED);
@@ -137,36 +150,38 @@ public final class SagaCall implements AutoCloseable {
 
     /** Notes that the request has failed without a response. */
     public void onFailure(Throwable failure) {
-        if (!ended.getAndSet(true)) {
+        result.end(() -> {
             if (ConnectFailures.isConnectFailure(failure)) {
                 onNoEffect();
             }
             lease.release().run();
-        }
+        });
     }
 
     /** Notes that the body of the response is incomplete, so that the application sees a failure despite its status. */
     public void onBodyFailure() {
-        if (applied.getAndSet(false)) {
-            doubt("has an incomplete response");
-            lease.release().run();
-        }
+        result.onResultLost("has an incomplete response");
+    }
+
+    /** Notes that the client has failed while it converted or handled the response. */
+    public void onReadFailure() {
+        result.onResultLost("succeeded, but the client failed to read its response");
     }
 
     /** Notes, in place of the response, that the request was sent as part of another saga or call. */
     public void onHeadersReplaced() {
-        if (!ended.getAndSet(true) && target.mayRunStep()) {
-            doubt("passed an interceptor that replaced " + SagaContext.HEADER + " or " + HEADER
-                    + ", which it must not copy");
-        }
+        result.end(() -> {
+            if (target.mayRunStep()) {
+                doubt("passed an interceptor that replaced " + SagaContext.HEADER + " or " + HEADER
+                        + ", which it must not copy");
+            }
+        });
     }
 
     /** Gives up waiting for a response. */
     @Override
     public void close() {
-        if (!ended.getAndSet(true)) {
-            lease.release().run();
-        }
+        result.end(lease.release());
     }
 
     private void onNoEffect() {
@@ -176,8 +191,6 @@ public final class SagaCall implements AutoCloseable {
     }
 
     private void doubt(String problem) {
-        // The query and the user information can hold secrets.
-        String url = target.url().split("[?#]", 2)[0].replaceFirst("//[^/]*@", "//");
-        work.addDoubt(lease.id(), "its request " + target.method() + " " + url + " " + problem);
+        result.addDoubt(problem);
     }
 }

@@ -5,11 +5,11 @@ import io.assent.participant.internal.advice.AnnotationPointcuts;
 import io.assent.participant.internal.advice.MethodCache;
 import io.assent.participant.internal.advice.SpringTransactions;
 import io.assent.participant.saga.Saga;
-import io.assent.participant.saga.SagaCancelledException;
 import io.assent.participant.saga.SagaContext;
 import io.assent.participant.saga.Sagas;
 import java.lang.reflect.Method;
 import java.time.Duration;
+import java.util.Map;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInterceptor;
@@ -17,6 +17,8 @@ import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.convert.DurationStyle;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -30,6 +32,7 @@ public final class SagaInterceptor implements MethodInterceptor {
 
     private final Supplier<Sagas> sagas;
     private final MethodCache<Settings> settings;
+    private final MethodCache<UnpropagatedWork.WatchedMethod> lambdas;
 
     /** The settings of one method, with placeholders resolved. */
     record Settings(String name, Duration timeout) {
@@ -49,13 +52,16 @@ public final class SagaInterceptor implements MethodInterceptor {
      *
      * @param sagas resolved when a method is first called
      */
-    public SagaInterceptor(Supplier<Sagas> sagas, StringValueResolver placeholders) {
+    public SagaInterceptor(Supplier<Sagas> sagas, ConfigurableListableBeanFactory beans) {
         this.sagas = SingletonSupplier.of(sagas);
         this.settings = new MethodCache<>(invocation -> Settings.of(
                 AnnotationPointcuts.require(invocation, Saga.class),
                 SpringTransactions.targetClass(invocation),
                 invocation.getMethod(),
-                placeholders));
+                beans::resolveEmbeddedValue));
+        this.lambdas = new MethodCache<>(invocation -> UnpropagatedWork.watch(
+                AopUtils.getMostSpecificMethod(invocation.getMethod(), SpringTransactions.targetClass(invocation)),
+                beans));
     }
 
     @Override
@@ -69,29 +75,47 @@ public final class SagaInterceptor implements MethodInterceptor {
                     + " @DistributedTransactional from its callers, and make their changes a step.");
         }
         Predicate<@Nullable Object> isError = ErrorResponses.watch();
+        UnpropagatedWork.WatchedMethod watched = lambdas.get(invocation);
+        int rejections = watched.rejections();
+        long startedAt = System.nanoTime();
         String saga = sagas.get().start(method.name(), method.timeout());
         Object result;
         boolean failed;
+        Map<String, String> receipts;
         SagaContext context = SagaContext.of(saga);
         SagaWork work = SagaWork.beginInitiator(context, SagaContext.current());
         SagaContext.Scope bound = context.bind();
-        try (bound) {
+        SagaContext.Scope running = watched.enter(context);
+        try (bound;
+                running) {
             result = MethodOutcomes.proceed(invocation);
             SagaMethods.requireFinished(result, "The saga \"" + method.name() + "\"");
             // A controller that reports a failure must not keep the steps. MicroProfile LRA has the same rule.
             failed = isError.test(result);
+            receipts = work.receipts().asHeader();
             if (!failed) {
                 MethodOutcomes.rejectHiddenFailure(invocation);
+                if (watched.rejections() != rejections) {
+                    work.addDoubt("", "it has passed work to a thread without the saga, as the log shows");
+                }
                 requireKnownSteps(work, method.name());
             }
         } catch (Throwable failure) {
+            if (Duration.ofNanos(System.nanoTime() - startedAt).compareTo(method.timeout()) > 0) {
+                // A step that arrives too late responds with 409, which looks like a rejection by the application.
+                LOG.warn(
+                        "A saga has failed after its timeout expired: saga={} name={} timeout={}",
+                        context,
+                        method.name(),
+                        method.timeout());
+            }
             cancel(saga, method.name(), failure);
             throw failure;
         }
         if (failed) {
             sagas.get().cancel(saga);
         } else if (sagas.get() instanceof LraClient coordinators) {
-            coordinators.closeWithReceipts(context);
+            coordinators.closeWithReceipts(context, receipts);
         } else {
             sagas.get().close(saga);
         }
@@ -100,8 +124,7 @@ public final class SagaInterceptor implements MethodInterceptor {
 
     private static void requireKnownSteps(SagaWork work, String name) {
         work.firstDoubt().ifPresent(doubt -> {
-            throw new SagaCancelledException(
-                    "The saga \"" + name + "\" is cancelled, because " + doubt + ". " + SagaWork.REMEDY);
+            throw SagaWork.cancelled("\"" + name + "\"", doubt);
         });
     }
 

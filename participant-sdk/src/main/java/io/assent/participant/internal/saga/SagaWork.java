@@ -1,7 +1,7 @@
 package io.assent.participant.internal.saga;
 
+import io.assent.participant.saga.SagaCancelledException;
 import io.assent.participant.saga.SagaContext;
-import io.assent.participant.saga.SagaStatus;
 import java.util.Collections;
 import java.util.EnumSet;
 import java.util.LinkedHashMap;
@@ -25,10 +25,10 @@ public final class SagaWork {
     /** The number of doubts, including requests in progress, that can be resolved. Further ones are permanent. */
     static final int MAX_DOUBTS = 10_000;
 
-    /** The end of the message for a saga that is cancelled because of a doubt. */
-    static final String REMEDY = "Closing it could keep other steps than the application expects. Repeat a failed call"
-            + " until it succeeds, or make it in a nested @Saga method and catch the exception outside that. If the"
-            + " call is not a step, wrap it in SagaContext.suspend().";
+    private static final String REMEDY =
+            "Closing it could keep other steps than the application expects. Repeat a failed call"
+                    + " until it succeeds, or make it in a nested @Saga method and catch the exception outside that. If the"
+                    + " call is not a step, wrap it in SagaContext.suspend().";
 
     /** An entry ends with its context. */
     private static final Map<SagaContext, SagaWork> ALL = Collections.synchronizedMap(new WeakHashMap<>());
@@ -43,6 +43,10 @@ public final class SagaWork {
 
     private final EnumSet<CallEffect> effects = EnumSet.noneOf(CallEffect.class);
     private long appliedCalls;
+    private TimeoutScan.Risk risk = TimeoutScan.Risk.NONE;
+
+    /** The ID of the saga method's or controller's thread. The thread itself could keep the context alive. */
+    private long owner;
 
     private SagaWork(String callId, String initiator) {
         this.receipts = new StepReceipts(initiator);
@@ -73,6 +77,18 @@ public final class SagaWork {
         return work;
     }
 
+    /** Lets another context of the same saga contribute to the work of this one, and returns that work. */
+    static SagaWork share(SagaContext saga, SagaContext other) {
+        SagaWork work = of(saga);
+        ALL.put(other, work);
+        return work;
+    }
+
+    /** Returns the exception for a saga that is cancelled because of a doubt. */
+    static SagaCancelledException cancelled(String saga, String doubt) {
+        return new SagaCancelledException("The saga " + saga + " is cancelled, because " + doubt + ". " + REMEDY);
+    }
+
     StepReceipts receipts() {
         return receipts;
     }
@@ -91,19 +107,30 @@ public final class SagaWork {
         return unkeyedSteps;
     }
 
+    /** Notes that this thread runs the method of this work, whose code has the given risk. */
+    synchronized void onMethodEntered(TimeoutScan.Risk risk) {
+        this.risk = risk;
+        this.owner = Thread.currentThread().threadId();
+    }
+
+    /** Returns whether the method could abandon a call that this thread makes in the context, without the SDK noticing. */
+    synchronized boolean mayAbandonUnnoticed(SagaContext saga) {
+        return switch (risk) {
+            case NONE -> false;
+            case OWN_FUTURES -> SagaTask.originOf(saga) != owner;
+            case ALL_FUTURES -> Thread.currentThread().threadId() != owner;
+        };
+    }
+
     /** Notes a successful call that has put a step into effect, or may have. */
     synchronized void onApplied() {
         appliedCalls++;
         effects.add(CallEffect.APPLIED);
-        effects.remove(CallEffect.FAILED);
     }
 
-    synchronized void onNestedSagaEnded(SagaContext nested, SagaStatus status) {
-        resolveDoubt(nested.id());
-        if (status.isClosed()) {
-            onApplied();
-            add(CallEffect.NESTED);
-        }
+    /** Notes a call that is known to have run a step, which may replace one that has failed. */
+    synchronized void onStepSucceeded() {
+        effects.remove(CallEffect.FAILED);
     }
 
     synchronized long appliedCalls() {

@@ -70,7 +70,10 @@ final class StepReceipts {
         return List.copyOf(known);
     }
 
-    /** Returns the header that presents the receipts to a coordinator. */
+    /**
+     * Returns the header that presents the receipts to a coordinator. Call this before checking for doubts, because a
+     * call on another thread adds its doubt before its receipt.
+     */
     Map<String, String> asHeader() {
         return Map.of(LraHeaders.RECEIPTS, (initiator + " " + String.join(" ", all())).strip());
     }

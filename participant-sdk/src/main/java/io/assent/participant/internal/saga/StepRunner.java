@@ -14,6 +14,7 @@ import io.assent.participant.saga.SagaEndedException;
 import io.assent.participant.saga.SagaStep;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInvocation;
@@ -133,6 +134,7 @@ public final class StepRunner {
         Declaration declaration = declarations.get(invocation);
         Step step = declaration.step();
         SagaContext saga = checkCallSite(declaration);
+        SagaTask.requireNotAbandoned(saga);
         return new Call(
                 saga, step, StepRecord.of(saga, step.name(), keyOf(step, invocation), argumentOf(step, invocation)));
     }
@@ -168,8 +170,8 @@ public final class StepRunner {
             }
             throw failure;
         }
-        call.work.resolveDoubt(call.row.id());
-        call.work.onApplied();
+        Set<String> unkeyed = call.work.unkeyedSteps();
+        TrackedCall.addSuccess(call.saga, call.row.id(), "its step \"" + name + "\"", () -> unkeyed.remove(name));
         return result;
     }
 

@@ -1,32 +1,37 @@
 package io.assent.participant.internal.http.propagation;
 
-import io.assent.participant.TransactionContext;
 import java.util.concurrent.Callable;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.web.context.request.NativeWebRequest;
 import org.springframework.web.context.request.async.CallableProcessingInterceptor;
 
 /**
- * Binds a request's transaction to the thread on which Spring MVC runs a {@code Callable} or streams the response.
- * Calls from that thread then take part in the transaction, and its writes are rejected instead of committing
+ * Binds a request's context to the thread on which Spring MVC runs a {@code Callable} or streams the response. With a
+ * transaction, calls from that thread then take part in it, and its writes are rejected instead of committing
  * independently.
  */
-final class CallablePropagation implements CallableProcessingInterceptor {
+public final class CallablePropagation implements CallableProcessingInterceptor {
 
-    private final TransactionContext context;
-    private TransactionContext.Scope bound = () -> {};
+    private final Supplier<Runnable> bind;
+    private Runnable unbind = () -> {};
 
-    CallablePropagation(TransactionContext context) {
-        this.context = context;
+    /**
+     * Creates the interceptor of one request.
+     *
+     * @param bind binds the context to the current thread, and returns the action that unbinds it
+     */
+    public CallablePropagation(Supplier<Runnable> bind) {
+        this.bind = bind;
     }
 
     @Override
     public <T> void preProcess(NativeWebRequest request, Callable<T> task) {
-        bound = context.bind();
+        unbind = bind.get();
     }
 
     @Override
     public <T> void postProcess(NativeWebRequest request, Callable<T> task, @Nullable Object result) {
-        bound.close();
+        unbind.run();
     }
 }

@@ -133,7 +133,8 @@ public final class TransactionFilter extends OncePerRequestFilter {
         BranchReportingResponse reporting = new BranchReportingResponse(
                 request, response, context, branches, new Enlistment(coordinators, context));
         WebAsyncUtils.getAsyncManager(request)
-                .registerCallableInterceptor(CallablePropagation.class, new CallablePropagation(context));
+                .registerCallableInterceptor(
+                        CallablePropagation.class, new CallablePropagation(() -> context.bind()::close));
         TransactionContext.Scope bound = context.bind();
         int status = HttpServletResponse.SC_INTERNAL_SERVER_ERROR;
         try {

@@ -18,6 +18,7 @@ final class EffectReportingResponse extends InterceptedResponse {
 
     private final SagaContext saga;
     private volatile boolean handlerFailed;
+    private volatile SagaContext.Scope handling = () -> {};
 
     EffectReportingResponse(HttpServletResponse response, SagaContext saga) {
         super(response);
@@ -33,6 +34,11 @@ final class EffectReportingResponse extends InterceptedResponse {
         handlerFailed = true;
     }
 
+    /** Keeps the scope open until the request has ended, which may be after its handler has returned. */
+    void closeAtEnd(SagaContext.Scope scope) {
+        handling = scope;
+    }
+
     @Override
     protected boolean beforeSending(int status) {
         setHeader(SagaCall.EFFECTS_HEADER, SagaWork.of(saga).report(handlerFailed && status < SC_BAD_REQUEST));
@@ -41,6 +47,8 @@ final class EffectReportingResponse extends InterceptedResponse {
 
     /** Sets the header at the end of the request, unless it has been sent. */
     void complete(int status) {
+        handling.close();
+        handling = () -> {};
         beforeSending(status);
         if (status < SC_BAD_REQUEST) {
             SagaWork.of(saga)

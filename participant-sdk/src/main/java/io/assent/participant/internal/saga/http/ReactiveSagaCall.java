@@ -79,7 +79,7 @@ final class ReactiveSagaCall {
         return bytes;
     }
 
-    /** Notes the response, and returns a view of it that reports an incomplete body. */
+    /** Notes the response, and returns a view of it that reports an incomplete or unreadable body. */
     synchronized ClientResponse onResponse(ClientResponse response) {
         // A later filter may have replaced the body, and sent the request without this class seeing it.
         SagaCall sent = call == null ? target.startStreaming() : call;
@@ -87,7 +87,7 @@ final class ReactiveSagaCall {
         AtomicBoolean received = new AtomicBoolean();
         AtomicBoolean subscribed = new AtomicBoolean();
         // Spring subscribes again to release a body, and cancels at the first buffer of one that it skips.
-        return response.mutate()
+        ClientResponse observed = response.mutate()
                 .body(body -> Flux.defer(() -> subscribed.getAndSet(true)
                         ? body
                         : body.doOnNext(buffer -> received.set(true))
@@ -99,6 +99,7 @@ final class ReactiveSagaCall {
                                     }
                                 })))
                 .build();
+        return new ObservedClientResponse(observed, sent);
     }
 
     synchronized void onFailure(Throwable failure) {

@@ -2,14 +2,21 @@ package io.assent.participant.internal.saga.http;
 
 import feign.Capability;
 import feign.Client;
+import feign.Feign;
+import feign.InvocationHandlerFactory;
+import feign.InvocationHandlerFactory.MethodHandler;
 import feign.Request;
 import feign.Response;
 import io.assent.participant.internal.saga.SagaCall;
+import io.assent.participant.internal.saga.SagaTask;
+import io.assent.participant.internal.saga.UnpropagatedWork;
 import io.assent.participant.saga.SagaContext;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.lang.reflect.Method;
 import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -21,6 +28,10 @@ public final class SagaCallCapability implements Capability {
     public Client enrich(Client client) {
         return (request, options) -> {
             SagaContext saga = SagaContext.current();
+            if (saga == null
+                    && UnpropagatedWork.checkRequest(request.httpMethod().name())) {
+                return client.execute(withId(request, UnpropagatedWork.MARK), options);
+            }
             if (saga == null
                     || !request.headers()
                             .getOrDefault(SagaContext.HEADER, List.of())
@@ -40,6 +51,20 @@ public final class SagaCallCapability implements Capability {
                 }
             }
         };
+    }
+
+    /** Runs each method as a task, because its decoder can throw after a successful response. */
+    @Override
+    public InvocationHandlerFactory enrich(InvocationHandlerFactory factory) {
+        return (target, handlers) -> {
+            Map<Method, MethodHandler> tasks = new LinkedHashMap<>(handlers);
+            tasks.replaceAll((method, handler) -> asTask(Feign.configKey(target.type(), method), handler));
+            return factory.create(target, tasks);
+        };
+    }
+
+    private static MethodHandler asTask(String name, MethodHandler handler) {
+        return arguments -> SagaTask.runBlocking(name, () -> handler.invoke(arguments));
     }
 
     private static Request withId(Request request, String id) {

@@ -1,6 +1,7 @@
 package io.assent.participant.internal.saga.http;
 
 import io.assent.participant.internal.saga.SagaCall;
+import io.assent.participant.internal.saga.UnpropagatedWork;
 import io.assent.participant.saga.SagaContext;
 import java.util.UUID;
 import org.reactivestreams.Publisher;
@@ -45,6 +46,11 @@ public final class SagaExchangeFilter implements ExchangeFilterFunction, AutoClo
     public Mono<ClientResponse> filter(ClientRequest request, ExchangeFunction next) {
         return Mono.deferContextual(reactor -> {
             SagaContext saga = reactor.getOrDefault(SagaContext.class, SagaContext.current());
+            if (saga == null && UnpropagatedWork.checkRequest(request.method().name())) {
+                return next.exchange(ClientRequest.from(request)
+                        .headers(headers -> headers.set(SagaCall.HEADER, UnpropagatedWork.MARK))
+                        .build());
+            }
             return saga == null || !ownership.setsHeader(request.headers().getFirst(SagaContext.HEADER) != null)
                     ? next.exchange(request)
                     : exchange(saga, request, next);

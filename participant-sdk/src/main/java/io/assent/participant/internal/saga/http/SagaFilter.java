@@ -1,8 +1,10 @@
 package io.assent.participant.internal.saga.http;
 
 import io.assent.participant.internal.http.ProblemResponse;
+import io.assent.participant.internal.http.propagation.CallablePropagation;
 import io.assent.participant.internal.saga.SagaCall;
 import io.assent.participant.internal.saga.SagaWork;
+import io.assent.participant.internal.saga.UnpropagatedWork;
 import io.assent.participant.saga.SagaContext;
 import io.assent.protocol.api.ProblemType;
 import jakarta.servlet.Filter;
@@ -15,6 +17,7 @@ import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 import java.util.Collections;
 import java.util.Objects;
+import org.springframework.web.context.request.async.WebAsyncUtils;
 
 /** Binds the saga of an incoming request to the thread that handles it, and reports the request's effects. */
 public final class SagaFilter implements Filter {
@@ -31,7 +34,12 @@ public final class SagaFilter implements Filter {
             throws IOException, ServletException {
         HttpServletRequest http = (HttpServletRequest) request;
         if (http.getHeader(SagaContext.HEADER) == null) {
-            chain.doFilter(request, response);
+            SagaContext.Scope marked = UnpropagatedWork.MARK.equals(http.getHeader(SagaCall.HEADER))
+                    ? UnpropagatedWork.enterMarkedRequest()
+                    : () -> {};
+            try (marked) {
+                chain.doFilter(request, response);
+            }
             return;
         }
         if (request.getAttribute(EffectReportingResponse.ATTRIBUTE) instanceof EffectReportingResponse resumed) {
@@ -59,6 +67,8 @@ public final class SagaFilter implements Filter {
                         http.getHeader(SagaCall.HEADER), http.getMethod() + " " + http.getRequestURI()));
         EffectReportingResponse reporting = new EffectReportingResponse((HttpServletResponse) response, saga);
         request.setAttribute(EffectReportingResponse.ATTRIBUTE, reporting);
+        WebAsyncUtils.getAsyncManager(request)
+                .registerCallableInterceptor(SagaFilter.class, new CallablePropagation(() -> saga.bind()::close));
         serve(reporting, request, reporting, chain);
     }
 

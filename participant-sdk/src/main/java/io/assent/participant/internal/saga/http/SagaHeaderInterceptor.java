@@ -2,6 +2,7 @@ package io.assent.participant.internal.saga.http;
 
 import io.assent.participant.internal.http.propagation.ReplacedBodyResponse;
 import io.assent.participant.internal.saga.SagaCall;
+import io.assent.participant.internal.saga.UnpropagatedWork;
 import io.assent.participant.saga.SagaContext;
 import java.io.IOException;
 import org.springframework.core.Ordered;
@@ -32,6 +33,9 @@ public final class SagaHeaderInterceptor implements ClientHttpRequestInterceptor
     public ClientHttpResponse intercept(HttpRequest request, byte[] body, ClientHttpRequestExecution execution)
             throws IOException {
         SagaContext saga = SagaContext.current();
+        if (saga == null && UnpropagatedWork.checkRequest(request.getMethod().name())) {
+            request.getHeaders().set(SagaCall.HEADER, UnpropagatedWork.MARK);
+        }
         if (saga == null || !ownership.setsHeader(request.getHeaders().getFirst(SagaContext.HEADER) != null)) {
             return execution.execute(request, body);
         }
@@ -40,6 +44,7 @@ public final class SagaHeaderInterceptor implements ClientHttpRequestInterceptor
                         saga, request.getMethod().name(), request.getURI().toString())
                 .start(body)) {
             request.getHeaders().set(SagaCall.HEADER, call.id());
+            request.getAttributes().put(ReadFailureObserver.CALL, call);
             ClientHttpResponse response = null;
             try {
                 response = execution.execute(request, body);

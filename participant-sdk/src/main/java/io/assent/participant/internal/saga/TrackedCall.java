@@ -1,0 +1,97 @@
+package io.assent.participant.internal.saga;
+
+import io.assent.participant.saga.SagaContext;
+
+/**
+ * A request, step or nested saga whose result can be lost on the way to the application. That makes it a doubt of its
+ * {@link SagaWork} if it is in effect or still in progress, and lets an equal call count as its retry. This class is
+ * thread-safe.
+ */
+final class TrackedCall {
+
+    private final SagaWork work;
+    private final String id;
+    private final String subject;
+    private final Runnable allowRetry;
+    private final boolean unattended;
+    private State state = State.IN_PROGRESS;
+
+    private enum State {
+        IN_PROGRESS,
+        APPLIED,
+        WITHOUT_EFFECT,
+        LOST
+    }
+
+    private TrackedCall(SagaContext saga, String id, String subject, Runnable allowRetry) {
+        this.work = SagaWork.of(saga);
+        this.unattended = work.mayAbandonUnnoticed(saga);
+        this.id = id;
+        this.subject = subject;
+        this.allowRetry = allowRetry;
+    }
+
+    /**
+     * Adds a call in progress to the context's tasks.
+     *
+     * @param id the ID of the call's doubt
+     * @param subject the start of the description of a doubt, such as "its request POST /rooms"
+     * @param allowRetry lets an equal call count as a retry; must not refer to the context, which it would keep alive
+     */
+    static TrackedCall begin(SagaContext saga, String id, String subject, Runnable allowRetry) {
+        TrackedCall call = new TrackedCall(saga, id, subject, allowRetry);
+        SagaTask.add(saga, call);
+        return call;
+    }
+
+    /** Adds a call that has succeeded to the context's work and tasks. It resolves the doubt about earlier attempts. */
+    static void addSuccess(SagaContext saga, String id, String subject, Runnable allowRetry) {
+        TrackedCall call = new TrackedCall(saga, id, subject, allowRetry);
+        call.onApplied();
+        call.work.onStepSucceeded();
+        SagaTask.add(saga, call);
+        call.resolveDoubtUnlessLost();
+    }
+
+    private synchronized void resolveDoubtUnlessLost() {
+        if (state != State.LOST) {
+            work.resolveDoubt(id);
+        }
+    }
+
+    /** Ends the call by running the handler of its outcome. Does nothing if the call has ended or is lost. */
+    synchronized void end(Runnable handler) {
+        if (state == State.IN_PROGRESS) {
+            state = State.WITHOUT_EFFECT;
+            handler.run();
+        }
+    }
+
+    /** Notes that the call has put a step into effect, or may have. */
+    synchronized void onApplied() {
+        state = State.APPLIED;
+        work.onApplied();
+        if (unattended) {
+            work.addDoubt(
+                    "",
+                    subject + " ran on another thread, and its code can continue without the result of a"
+                            + " future, after a timeout or another future's result. Wait for every call, and let the exception"
+                            + " of a timeout leave the method");
+        }
+    }
+
+    /** Notes that the application does not receive the result. A call in progress keeps the doubt of its start. */
+    synchronized void onResultLost(String problem) {
+        if (state == State.APPLIED) {
+            addDoubt(problem);
+        }
+        if (state == State.APPLIED || state == State.IN_PROGRESS) {
+            state = State.LOST;
+            allowRetry.run();
+        }
+    }
+
+    void addDoubt(String problem) {
+        work.addDoubt(id, subject + " " + problem);
+    }
+}

@@ -1,0 +1,199 @@
+package io.assent.participant.internal.saga.async;
+
+import io.assent.participant.internal.saga.SagaTask;
+import io.assent.participant.saga.SagaContext;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The future of a {@link SagaTask}, or one that depends on it. It abandons the tasks behind it when the application stops
+ * waiting: by a timeout, a cancellation, or a result of its own, as {@code orTimeout} and {@code completeOnTimeout} set.
+ *
+ * <p>A stage without an executor runs on whichever thread completes the future. It is a task of the saga that has added
+ * it, which differs from the future's own saga if the application shares the future.
+ */
+final class TaskFuture<T extends @Nullable Object> extends CompletableFuture<T> {
+
+    private volatile List<SagaTask> tasks;
+
+    TaskFuture(List<SagaTask> tasks) {
+        this.tasks = tasks;
+    }
+
+    /** Completes the future with the task's own outcome. */
+    void deliver(T result, @Nullable Throwable failure) {
+        if (failure == null) {
+            super.complete(result);
+        } else {
+            super.completeExceptionally(failure);
+        }
+    }
+
+    @Override
+    public T get(long timeout, TimeUnit unit) throws InterruptedException, ExecutionException, TimeoutException {
+        try {
+            return super.get(timeout, unit);
+        } catch (TimeoutException e) {
+            tasks.forEach(SagaTask::abandon);
+            throw e;
+        }
+    }
+
+    @Override
+    public boolean complete(T value) {
+        abandonUnlessDone();
+        return super.complete(value);
+    }
+
+    @Override
+    public boolean completeExceptionally(Throwable failure) {
+        abandonUnlessDone();
+        return super.completeExceptionally(failure);
+    }
+
+    @Override
+    public boolean cancel(boolean interrupt) {
+        abandonUnlessDone();
+        return super.cancel(interrupt);
+    }
+
+    private void abandonUnlessDone() {
+        if (!isDone()) {
+            tasks.forEach(SagaTask::abandon);
+        }
+    }
+
+    @Override
+    public <U> CompletableFuture<U> newIncompleteFuture() {
+        return new TaskFuture<>(tasks);
+    }
+
+    /**
+     * The context of one stage. It surrounds only the application's function, because the thread that has run a stage
+     * goes on to run others.
+     */
+    private record Stage(Supplier<SagaContext.Scope> bind, List<SagaTask> tasks) {
+
+        static Stage inCurrentSaga() {
+            SagaContext saga = SagaContext.current();
+            if (saga == null) {
+                return new Stage(Handoff.capture()::bind, List.of());
+            }
+            SagaTask task = SagaTask.beginOptional(saga, "a stage of a future");
+            return new Stage(task::bind, List.of(task));
+        }
+
+        <R extends @Nullable Object> R call(Supplier<R> action) {
+            SagaContext.Scope bound = bind.get();
+            try (bound) {
+                return action.get();
+            }
+        }
+
+        void run(Runnable action) {
+            SagaContext.Scope bound = bind.get();
+            try (bound) {
+                action.run();
+            }
+        }
+    }
+
+    /** Adds the tasks of a stage and of a future on which it depends to the stage's future. */
+    private static <U> CompletableFuture<U> behind(
+            CompletableFuture<U> result, Stage stage, CompletionStage<?> source) {
+        if (result instanceof TaskFuture<U> future) {
+            List<SagaTask> earlier = source instanceof TaskFuture<?> known ? known.tasks : List.of();
+            future.tasks = Stream.of(future.tasks, stage.tasks(), earlier)
+                    .flatMap(List::stream)
+                    .distinct()
+                    .toList();
+        }
+        return result;
+    }
+
+    @Override
+    public <U> CompletableFuture<U> thenApply(Function<? super T, ? extends U> action) {
+        Stage stage = Stage.inCurrentSaga();
+        return behind(super.thenApply(value -> stage.call(() -> action.apply(value))), stage, this);
+    }
+
+    @Override
+    public CompletableFuture<Void> thenAccept(Consumer<? super T> action) {
+        Stage stage = Stage.inCurrentSaga();
+        return behind(super.thenAccept(value -> stage.run(() -> action.accept(value))), stage, this);
+    }
+
+    @Override
+    public CompletableFuture<Void> thenRun(Runnable action) {
+        Stage stage = Stage.inCurrentSaga();
+        return behind(super.thenRun(() -> stage.run(action)), stage, this);
+    }
+
+    @Override
+    public <U> CompletableFuture<U> thenCompose(Function<? super T, ? extends CompletionStage<U>> action) {
+        Stage stage = Stage.inCurrentSaga();
+        return behind(super.thenCompose(value -> stage.call(() -> action.apply(value))), stage, this);
+    }
+
+    @Override
+    public <U> CompletableFuture<U> handle(BiFunction<? super T, Throwable, ? extends U> action) {
+        Stage stage = Stage.inCurrentSaga();
+        return behind(super.handle((value, failure) -> stage.call(() -> action.apply(value, failure))), stage, this);
+    }
+
+    @Override
+    public CompletableFuture<T> whenComplete(BiConsumer<? super T, ? super Throwable> action) {
+        Stage stage = Stage.inCurrentSaga();
+        return behind(
+                super.whenComplete((value, failure) -> stage.run(() -> action.accept(value, failure))), stage, this);
+    }
+
+    @Override
+    public CompletableFuture<T> exceptionally(Function<Throwable, ? extends T> action) {
+        Stage stage = Stage.inCurrentSaga();
+        return behind(super.exceptionally(failure -> stage.call(() -> action.apply(failure))), stage, this);
+    }
+
+    @Override
+    public CompletableFuture<T> exceptionallyCompose(Function<Throwable, ? extends CompletionStage<T>> action) {
+        Stage stage = Stage.inCurrentSaga();
+        return behind(super.exceptionallyCompose(failure -> stage.call(() -> action.apply(failure))), stage, this);
+    }
+
+    @Override
+    public <U, V> CompletableFuture<V> thenCombine(
+            CompletionStage<? extends U> other, BiFunction<? super T, ? super U, ? extends V> action) {
+        Stage stage = Stage.inCurrentSaga();
+        return behind(
+                super.thenCombine(other, (first, second) -> stage.call(() -> action.apply(first, second))),
+                stage,
+                other);
+    }
+
+    @Override
+    public <U> CompletableFuture<Void> thenAcceptBoth(
+            CompletionStage<? extends U> other, BiConsumer<? super T, ? super U> action) {
+        Stage stage = Stage.inCurrentSaga();
+        return behind(
+                super.thenAcceptBoth(other, (first, second) -> stage.run(() -> action.accept(first, second))),
+                stage,
+                other);
+    }
+
+    @Override
+    public CompletableFuture<Void> runAfterBoth(CompletionStage<?> other, Runnable action) {
+        Stage stage = Stage.inCurrentSaga();
+        return behind(super.runAfterBoth(other, () -> stage.run(action)), stage, other);
+    }
+}
