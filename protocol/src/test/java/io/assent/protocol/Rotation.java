@@ -8,7 +8,7 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 public final class Rotation implements ExecutionCondition {
 
     /** The number of turns, among which {@code .ci/run} chooses. */
-    public static final int TURNS = 4;
+    public static final int TURNS = 5;
 
     /** The reason for a skip, by which the report of {@code .ci/run} accepts it. */
     public static final String OUT_OF_TURN = "Not in the rotation of this commit";

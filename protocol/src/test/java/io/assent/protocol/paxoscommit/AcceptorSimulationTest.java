@@ -3,7 +3,9 @@ package io.assent.protocol.paxoscommit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.protocol.Outcome;
+import io.assent.protocol.Rotating;
 import io.assent.protocol.Sampled;
+import io.assent.protocol.SystemTest;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Tag;
@@ -19,6 +21,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("Q6")
 @Tag("3.1")
 @Tag("3.3")
+@Rotating(turn = 5)
 class AcceptorSimulationTest {
 
     private static final int EVENTS = 300;
@@ -61,6 +64,7 @@ class AcceptorSimulationTest {
     }
 
     @ParameterizedTest
+    @SystemTest
     @EnumSource
     void detectsEveryMutantThatBreaksAProtocolRule(Mutant mutant) {
         Map<String, Integer> caught = new TreeMap<>();

@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * violations in that many seeds. {@code -Dassent.sim.mutant=M7.} selects mutants by a regular expression.
  */
 @SystemTest
-@Rotating(turn = 4)
+@Rotating(turn = 5)
 class MutantTest {
 
     private static final int BATCH_SIZE = 50;

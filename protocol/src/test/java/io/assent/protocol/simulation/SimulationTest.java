@@ -2,6 +2,7 @@ package io.assent.protocol.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.assent.protocol.Rotating;
 import io.assent.protocol.Sampled;
 import io.assent.protocol.SystemTest;
 import io.assent.protocol.coordinator.IntentLog;
@@ -36,6 +37,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("2")
 @Tag("V")
 @Tag("Q3")
+@Rotating(turn = 5)
 class SimulationTest {
 
     private static final String ONE_SEED = "assent.sim.seed";
@@ -156,6 +158,7 @@ class SimulationTest {
 
     /** Real leaders delay these records. The other tests do not, so that their seeds keep producing the same runs. */
     @Test
+    @SystemTest
     @DisabledIfSystemProperty(named = ONE_SEED, matches = ".+")
     void invariantsHoldWhenNonUrgentLogRecordsAreDelayedForBatching() {
         List<Runs.Outcome> outcomes = Runs.all(FIRST, 2_000, () -> new Hooks() {

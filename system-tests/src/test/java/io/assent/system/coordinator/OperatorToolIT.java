@@ -34,7 +34,7 @@ import tools.jackson.databind.json.JsonMapper;
  * endpoint.
  */
 @SystemTest
-@Rotating(turn = 4)
+@Rotating(turn = 5)
 class OperatorToolIT {
 
     private static final String SECRET = "0123456789abcdef0123456789abcdef";

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("U5")
 @SystemTest
-@Rotating(turn = 4)
+@Rotating(turn = 5)
 @Sampled
 class NetworkPartitionIT {
 
