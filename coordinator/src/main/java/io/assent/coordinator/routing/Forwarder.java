@@ -17,11 +17,9 @@ import java.net.http.HttpTimeoutException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
@@ -65,7 +63,8 @@ public final class Forwarder implements DisposableBean {
     private static final Duration STREAM_HEADERS_TIMEOUT = Duration.ofSeconds(5);
 
     private final Tls tls;
-    private final HttpClient client;
+    private final HttpClient plain;
+    private final HttpClient secure;
     private final int limit;
     private final Semaphore permits;
     private final AtomicLong nextWarning = new AtomicLong(System.nanoTime());
@@ -74,11 +73,11 @@ public final class Forwarder implements DisposableBean {
         this.tls = tls;
         limit = properties.maxForwarded();
         permits = new Semaphore(limit);
-        client = tls.httpClient()
-                .version(HttpClient.Version.HTTP_1_1)
-                .connectTimeout(properties.connectTimeout())
-                .executor(Executors.newVirtualThreadPerTaskExecutor())
-                .build();
+        HttpClient.Builder builder =
+                tls.httpClient().version(HttpClient.Version.HTTP_1_1).connectTimeout(properties.connectTimeout());
+        // A thread handoff costs more than reading a plain response. Only TLS benefits from several threads.
+        plain = builder.executor(Runnable::run).build();
+        secure = builder.executor(Executors.newVirtualThreadPerTaskExecutor()).build();
     }
 
     /**
@@ -106,8 +105,8 @@ public final class Forwarder implements DisposableBean {
                             + " leader.");
         }
         try {
-            return toResponseEntity(exchange(
-                    toHttpRequest(request, url, timeout), head -> new BoundedBody(MAX_RESPONSE_BYTES), timeout));
+            return toResponseEntity(
+                    exchange(toHttpRequest(request, url), head -> new BoundedBody(MAX_RESPONSE_BYTES), timeout));
         } finally {
             permits.release();
         }
@@ -121,19 +120,18 @@ public final class Forwarder implements DisposableBean {
      * @throws IOException if the node did not respond
      */
     public Stream<String> follow(IncomingRequest request, String url) throws IOException {
-        HttpResponse<Stream<String>> response = exchange(
-                toHttpRequest(request, url, STREAM_HEADERS_TIMEOUT), BodyHandlers.ofLines(), STREAM_HEADERS_TIMEOUT);
+        HttpResponse<Stream<String>> response =
+                exchange(toHttpRequest(request, url), BodyHandlers.ofLines(), STREAM_HEADERS_TIMEOUT);
         return response.statusCode() == HttpStatus.OK.value()
                 ? response.body()
                 : response.body().limit(0);
     }
 
-    /** Sends a request. Unlike the HTTP client's own timeout, which ends with the headers, this one covers the body. */
     private <T> HttpResponse<T> exchange(HttpRequest request, HttpResponse.BodyHandler<T> body, Duration timeout)
             throws IOException {
-        CompletableFuture<HttpResponse<T>> exchange = client.sendAsync(request, body);
+        HttpClient client = "https".equalsIgnoreCase(request.uri().getScheme()) ? secure : plain;
         try {
-            HttpResponse<T> response = exchange.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+            HttpResponse<T> response = TimedExchange.send(client, request, body, timeout);
             if (response.statusCode() == HttpStatus.UNAUTHORIZED.value()) {
                 warnOfRejection(request.uri());
             }
@@ -146,10 +144,6 @@ public final class Forwarder implements DisposableBean {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IOException("Interrupted while waiting for another node", e);
-        } finally {
-            if (!exchange.isDone()) {
-                exchange.cancel(true);
-            }
         }
     }
 
@@ -176,10 +170,9 @@ public final class Forwarder implements DisposableBean {
                 .body(JsonMapper.shared().writeValueAsBytes(body.removeNulls()));
     }
 
-    private HttpRequest toHttpRequest(IncomingRequest request, String url, Duration timeout) {
+    private HttpRequest toHttpRequest(IncomingRequest request, String url) {
         byte[] body = request.content().get();
         HttpRequest.Builder builder = HttpRequest.newBuilder(URI.create(url + request.target()))
-                .timeout(timeout)
                 .method(request.method(), body.length == 0 ? BodyPublishers.noBody() : BodyPublishers.ofByteArray(body))
                 .header(Headers.FORWARDED, "1");
         request.headers().forEach(builder::header);
@@ -197,6 +190,7 @@ public final class Forwarder implements DisposableBean {
 
     @Override
     public void destroy() {
-        client.shutdownNow();
+        plain.shutdownNow();
+        secure.shutdownNow();
     }
 }

@@ -1,6 +1,7 @@
 package io.assent.coordinator.saga;
 
 import io.assent.coordinator.delivery.DeliveryProperties;
+import io.assent.coordinator.routing.TimedExchange;
 import io.assent.coordinator.security.AllowedLinks;
 import io.assent.protocol.api.LraHeaders;
 import io.assent.protocol.saga.Callback;
@@ -23,9 +24,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.time.Duration;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -149,10 +148,8 @@ final class CallbackClient implements AutoCloseable {
 
     private Reply exchange(HttpRequest request, Relation link, Function<HttpResponse<String>, Reply> reader) {
         used = true;
-        CompletableFuture<HttpResponse<String>> exchange =
-                http.obtain().sendAsync(request, head -> BodyStart.subscriber());
         try {
-            return reader.apply(exchange.get(timeout.toNanos(), TimeUnit.NANOSECONDS));
+            return reader.apply(TimedExchange.send(http.obtain(), request, head -> BodyStart.subscriber(), timeout));
         } catch (TimeoutException e) {
             return unknown(
                     true,
@@ -170,10 +167,6 @@ final class CallbackClient implements AutoCloseable {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return unknown(true, link, "was interrupted");
-        } finally {
-            if (!exchange.isDone()) {
-                exchange.cancel(true);
-            }
         }
     }
 
