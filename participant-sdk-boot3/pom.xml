@@ -457,6 +457,7 @@
                                 <include>SagaOnOtherThreadsTest</include>
                                 <include>UnreadResponseTest</include>
                                 <include>LostSagaTest</include>
+                                <include>ReactiveChainTest</include>
                                 <include>RejectedCallTest</include>
                                 <include>SpringBoot*Test</include>
                                 <include>Jackson2ValuesTest</include>

@@ -6,9 +6,9 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
 import java.util.WeakHashMap;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,7 +23,9 @@ public final class SagaTask {
     /** An entry ends with its context. */
     private static final Map<SagaContext, TaskCalls> ALL = Collections.synchronizedMap(new WeakHashMap<>());
 
-    private final String id = UUID.randomUUID().toString();
+    private static final AtomicLong IDS = new AtomicLong();
+
+    private final String id = "task " + IDS.incrementAndGet();
     private final SagaContext context;
     private final SagaWork work;
     private final TaskCalls calls;
@@ -36,13 +38,16 @@ public final class SagaTask {
         private final @Nullable TaskCalls parent;
         private final List<TrackedCall> made = new ArrayList<>();
         private final long starter = Thread.currentThread().threadId();
+        private final boolean attended;
+        private int delivered;
         private boolean overflowed;
         private volatile boolean abandoned;
 
-        TaskCalls(String name, SagaWork work, @Nullable TaskCalls parent) {
+        TaskCalls(String name, SagaWork work, @Nullable TaskCalls parent, boolean attended) {
             this.name = name;
             this.work = work;
             this.parent = parent;
+            this.attended = attended;
         }
 
         synchronized void add(TrackedCall call) {
@@ -59,9 +64,18 @@ public final class SagaTask {
             abandoned = true;
             made.forEach(this::lose);
             made.clear();
+            delivered = 0;
             if (overflowed) {
                 work.addDoubt("", name + " failed after more than " + SagaWork.MAX_DOUBTS + " calls");
             }
+        }
+
+        synchronized void onDelivery() {
+            delivered = made.size();
+        }
+
+        synchronized void loseUndelivered() {
+            made.subList(delivered, made.size()).forEach(this::lose);
         }
 
         private void lose(TrackedCall call) {
@@ -70,9 +84,13 @@ public final class SagaTask {
     }
 
     private SagaTask(SagaContext saga, String name) {
+        this(saga, name, true);
+    }
+
+    private SagaTask(SagaContext saga, String name, boolean attended) {
         context = SagaContext.of(saga.url());
         work = SagaWork.share(saga, context);
-        calls = new TaskCalls(name, work, ALL.get(saga));
+        calls = new TaskCalls(name, work, ALL.get(saga), attended);
         ALL.put(context, calls);
     }
 
@@ -94,6 +112,14 @@ public final class SagaTask {
         return new SagaTask(saga, name);
     }
 
+    /**
+     * Begins an optional task that the application can also stop waiting for without the SDK noticing. It may be shared
+     * with other callers, so its calls are still made, and lost, after it has been abandoned.
+     */
+    public static SagaTask beginUnattended(SagaContext saga, String name) {
+        return new SagaTask(saga, name, false);
+    }
+
     /** Begins an optional task within this one. */
     public SagaTask beginPart() {
         return new SagaTask(context, calls.name);
@@ -102,24 +128,25 @@ public final class SagaTask {
     /** Runs the work on this thread, as a task if the thread has a saga. An exception abandons the task. */
     public static @Nullable Object runBlocking(String name, ThrowingCall work) throws Throwable {
         SagaContext saga = SagaContext.current();
-        if (saga == null) {
-            return work.run();
-        }
-        SagaTask task = new SagaTask(saga, name);
-        SagaContext.Scope bound = task.bind();
+        return saga == null ? work.run() : new SagaTask(saga, name).run(work);
+    }
+
+    /** Runs the work on this thread. An exception abandons the task. */
+    public @Nullable Object run(ThrowingCall work) throws Throwable {
+        SagaContext.Scope bound = bind();
         try (bound) {
             return work.run();
         } catch (Throwable failure) {
-            task.abandon();
+            abandon();
             throw failure;
         }
     }
 
-    /** Returns the ID of the thread that began the outermost task of this context, or else of the current one. */
+    /** Returns the ID of the thread that began the outermost attended task of this context, or else of the current one. */
     static long originOf(SagaContext saga) {
         long origin = Thread.currentThread().threadId();
         for (TaskCalls task = ALL.get(saga); task != null; task = task.parent) {
-            origin = task.starter;
+            origin = task.attended ? task.starter : origin;
         }
         return origin;
     }
@@ -134,15 +161,20 @@ public final class SagaTask {
     /**
      * Checks that a call in this context would have a receiver for its result.
      *
-     * @throws CancellationException if an enclosing task is abandoned
+     * @throws CancellationException if an enclosing attended task is abandoned
      */
     static void requireNotAbandoned(SagaContext saga) {
         for (TaskCalls task = ALL.get(saga); task != null; task = task.parent) {
-            if (task.abandoned) {
+            if (task.abandoned && task.attended) {
                 throw new CancellationException("The call was not made, because " + task.name + " has failed or timed"
                         + " out, and the saga " + saga + " continues without it.");
             }
         }
+    }
+
+    /** Returns the context by which calls find this task. */
+    public SagaContext context() {
+        return context;
     }
 
     /** Binds the task to the current thread. */
@@ -153,6 +185,16 @@ public final class SagaTask {
     /** Notes that the result is available to the application, which can still abandon it. */
     public void complete() {
         work.resolveDoubt(id);
+    }
+
+    /** Notes that the application receives one of several results, which stands for the calls so far. */
+    public void onDelivery() {
+        calls.onDelivery();
+    }
+
+    /** Notes that the application wants no further result. */
+    public void loseUndelivered() {
+        calls.loseUndelivered();
     }
 
     /** Notes that the application continues without the result. */

@@ -4,6 +4,7 @@ import io.assent.participant.internal.saga.SagaCall;
 import io.assent.participant.internal.saga.UnpropagatedWork;
 import io.assent.participant.saga.SagaContext;
 import java.util.UUID;
+import java.util.function.Function;
 import org.reactivestreams.Publisher;
 import org.springframework.web.reactive.function.client.ClientRequest;
 import org.springframework.web.reactive.function.client.ClientResponse;
@@ -12,21 +13,25 @@ import org.springframework.web.reactive.function.client.ExchangeFunction;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Hooks;
 import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Schedulers;
 import reactor.util.context.Context;
 
 /**
  * Propagates the current saga in calls of a {@code WebClient}. Later calls of a reactive chain start on an event loop,
- * so a Reactor hook copies the saga into the context of every subscription that starts inside it.
+ * so a Reactor hook copies the saga into the context of every subscription that starts inside it. Two others give each
+ * operator a {@link SubscriptionTask}.
  */
 public final class SagaExchangeFilter implements ExchangeFilterFunction, AutoCloseable {
 
     private final String hook = "assent-saga-" + UUID.randomUUID();
     private final SagaHeaderOwnership ownership;
 
-    /** Creates the filter and installs the hook. */
+    /** Creates the filter and installs the hooks. */
     public SagaExchangeFilter(SagaHeaderOwnership ownership) {
         this.ownership = ownership;
         Hooks.onLastOperator(hook, SagaExchangeFilter::withCurrentSaga);
+        Hooks.onEachOperator(hook, SubscriptionTask::observe);
+        Schedulers.onScheduleHook(hook, SubscriptionTask::onSchedule);
     }
 
     private static Publisher<Object> withCurrentSaga(Publisher<Object> publisher) {
@@ -34,7 +39,12 @@ public final class SagaExchangeFilter implements ExchangeFilterFunction, AutoClo
         if (saga == null) {
             return publisher;
         }
-        Context context = Context.of(SagaContext.class, saga);
+        // An inner subscription keeps the task of the operator that has started it.
+        Function<Context, Context> context = outer -> outer.<SagaContext>getOrEmpty(SagaContext.class)
+                        .filter(task -> task.url().equals(saga.url()))
+                        .isPresent()
+                ? outer
+                : outer.put(SagaContext.class, saga);
         return switch (publisher) {
             case Mono<Object> mono -> mono.contextWrite(context);
             case Flux<Object> flux -> flux.contextWrite(context);
@@ -71,9 +81,11 @@ public final class SagaExchangeFilter implements ExchangeFilterFunction, AutoClo
                 .doOnCancel(call::onCancel);
     }
 
-    /** Removes the hook. */
+    /** Removes the hooks. */
     @Override
     public void close() {
         Hooks.resetOnLastOperator(hook);
+        Hooks.resetOnEachOperator(hook);
+        Schedulers.resetOnScheduleHook(hook);
     }
 }
