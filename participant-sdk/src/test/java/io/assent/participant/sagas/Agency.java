@@ -8,6 +8,7 @@ import io.assent.participant.sagas.Hotel.Script;
 import io.github.resilience4j.bulkhead.annotation.Bulkhead;
 import io.github.resilience4j.circuitbreaker.CircuitBreakerRegistry;
 import io.github.resilience4j.circuitbreaker.annotation.CircuitBreaker;
+import io.github.resilience4j.common.retry.configuration.RetryConfigCustomizer;
 import io.github.resilience4j.retry.annotation.Retry;
 import io.github.resilience4j.timelimiter.TimeLimiterConfig;
 import io.github.resilience4j.timelimiter.TimeLimiterRegistry;
@@ -99,6 +100,22 @@ class Agency {
         public String blocking(Script work) {
             run(work);
             return "done";
+        }
+
+        /** Retries while the result is empty, and falls back after the last attempt. */
+        @Retry(name = "polling", fallbackMethod = "giveUp")
+        public String polling(Supplier<String> attempt) {
+            return attempt.get();
+        }
+
+        @Saga
+        @Retry(name = "polling")
+        public String pollingSaga(Supplier<String> attempt) {
+            return attempt.get();
+        }
+
+        public String giveUp(Supplier<String> attempt, Throwable failure) {
+            return "nothing";
         }
 
         public String nothing(Script work, Throwable failure) {
@@ -247,6 +264,13 @@ class Agency {
     @Bean
     ObservationRegistry observations() {
         return ObservationRegistry.create();
+    }
+
+    @Bean
+    @SuppressWarnings("unchecked") // The customizer receives a raw builder.
+    RetryConfigCustomizer polling() {
+        return RetryConfigCustomizer.of(
+                "polling", retry -> retry.retryOnResult(""::equals).failAfterMaxAttempts(true));
     }
 
     /** Only the circuit breaker "impatient" reaches its time limit. */

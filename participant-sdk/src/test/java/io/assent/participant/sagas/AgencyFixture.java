@@ -39,6 +39,7 @@ abstract class AgencyFixture extends HotelFixture {
                                 ".RestClientObservationAutoConfiguration"),
                         "test.libraries=org.springframework.cloud io.github.resilience4j",
                         "resilience4j.retry.instances.hotel.wait-duration=1ms",
+                        "resilience4j.retry.instances.polling.wait-duration=1ms",
                         "spring.cloud.openfeign.circuitbreaker.enabled=true");
     }
 

@@ -241,6 +241,48 @@ class SagaOnOtherThreadsTest extends AgencyFixture {
                         .isEqualTo("done"));
     }
 
+    /** Returns an attempt that posts to the next path, and returns a result to retry unless that is the last one. */
+    private Supplier<String> attempts(String... paths) {
+        Iterator<String> remaining = List.of(paths).iterator();
+        return () -> {
+            postWithRestClient(remaining.next());
+            return remaining.hasNext() ? "" : "done";
+        };
+    }
+
+    @Test
+    void attemptThatIsRetriedBecauseOfItsResultIsInDoubt() {
+        assertCancelled(
+                "/rooms/ada succeeded, but",
+                () -> futures.polling(() -> {
+                    if (guests(hotel).isEmpty()) {
+                        postWithRestClient("/rooms/ada");
+                        return "";
+                    }
+                    Agency.run(() -> steps.meal(BOB));
+                    return "done";
+                }));
+    }
+
+    @Test
+    void nestedSagaThatIsRetriedBecauseOfItsResultIsInDoubt() {
+        ignore("its nested saga", () -> work.saga(() -> futures.pollingSaga(attempts("/rooms/ada", "/rooms/bob"))));
+    }
+
+    @Test
+    void retryBecauseOfAResultRepeatsItsCallsAsRetries() throws Exception {
+        assertClosesWith("ada", () -> futures.polling(attempts("/rooms/ada", "/rooms/ada")));
+    }
+
+    @Test
+    void fallbackThatReplacesTheResultOfTheLastAttemptCancelsTheSaga() {
+        Supplier<String> neverDone = attempts("/rooms/ada", "/rooms/ada", "/rooms/ada", "/unreached");
+
+        assertCancelled(
+                "/rooms/ada succeeded, but",
+                () -> assertThat(futures.polling(neverDone)).isEqualTo("nothing"));
+    }
+
     @Test
     void attemptThatARetryReplacesIsInDoubt() {
         Iterator<String> guests = List.of("ada", "bob").iterator();

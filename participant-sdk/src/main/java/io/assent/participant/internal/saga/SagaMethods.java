@@ -71,7 +71,8 @@ public final class SagaMethods {
         }
     }
 
-    static boolean isAsynchronous(Class<?> type) {
+    /** Returns whether a value of this type stands for work that may be unfinished. */
+    public static boolean isAsynchronous(Class<?> type) {
         return Future.class.isAssignableFrom(type)
                 || CompletionStage.class.isAssignableFrom(type)
                 || Callable.class.isAssignableFrom(type)

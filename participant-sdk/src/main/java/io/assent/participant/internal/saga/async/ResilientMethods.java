@@ -6,6 +6,7 @@ import io.assent.participant.saga.SagaContext;
 import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Method;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
@@ -13,6 +14,8 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.Pointcut;
 import org.springframework.aop.ProxyMethodInvocation;
+import org.springframework.aop.aspectj.AbstractAspectJAdvice;
+import org.springframework.aop.aspectj.InstantiationModelAwarePointcutAdvisor;
 import org.springframework.aop.framework.Advised;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.aop.support.DefaultPointcutAdvisor;
@@ -26,7 +29,7 @@ import org.springframework.util.ClassUtils;
  * Runs a method as a {@link SagaTask} if its advice can change the thread or replace its result: a method with an
  * annotation of Resilience4j, or one with {@link Async} that returns a future. Any advisor of such a method may continue
  * on another thread. This class therefore puts an advisor of its own before and after each one of the finished proxy,
- * and passes the {@link FutureCall} in an attribute of the invocation.
+ * and passes the {@link FutureCall} in an attribute of the invocation. A blocking method has a {@link BlockingAttempt}.
  */
 public final class ResilientMethods implements SmartInstantiationAwareBeanPostProcessor {
 
@@ -54,7 +57,8 @@ public final class ResilientMethods implements SmartInstantiationAwareBeanPostPr
     private static final Advisor FIRST = advisor(FUTURES, ResilientMethods::begin);
     private static final Advisor BETWEEN = advisor(FUTURES, ResilientMethods::resume);
     private static final Advisor LAST = advisor(FUTURES, ResilientMethods::attempt);
-    private static final Advisor LAST_OF_BLOCKING = advisor(BLOCKING, ResilientMethods::attemptBlocking);
+    private static final Advisor FIRST_OF_BLOCKING = advisor(BLOCKING, BlockingAttempt::observeAdvice);
+    private static final Advisor LAST_OF_BLOCKING = advisor(BLOCKING, BlockingAttempt::run);
 
     private static Advisor advisor(Pointcut methods, MethodInterceptor advice) {
         return new DefaultPointcutAdvisor(methods, advice);
@@ -92,9 +96,28 @@ public final class ResilientMethods implements SmartInstantiationAwareBeanPostPr
             }
             proxy.addAdvisor(0, FIRST);
             proxy.addAdvisor(LAST);
-            proxy.addAdvisor(LAST_OF_BLOCKING);
+            surroundResilience4j(proxy);
         }
         return bean;
+    }
+
+    /** The advice of a saga or a step runs further inside, so that it is part of an attempt. */
+    private static void surroundResilience4j(Advised proxy) {
+        Advisor[] advisors = proxy.getAdvisors();
+        int[] positions = IntStream.range(0, advisors.length)
+                .filter(position -> isOfResilience4j(advisors[position]))
+                .toArray();
+        if (positions.length > 0) {
+            proxy.addAdvisor(positions[positions.length - 1] + 1, LAST_OF_BLOCKING);
+            proxy.addAdvisor(positions[0], FIRST_OF_BLOCKING);
+        }
+    }
+
+    /** The first check keeps the classes of AspectJ from loading in an application without aspects. */
+    private static boolean isOfResilience4j(Advisor advisor) {
+        return advisor instanceof InstantiationModelAwarePointcutAdvisor
+                && advisor.getAdvice() instanceof AbstractAspectJAdvice advice
+                && advice.getAspectJAdviceMethod().getDeclaringClass().getName().startsWith(RESILIENCE4J);
     }
 
     /** Returns the call whose advice this thread runs, if it has a saga. */
@@ -142,10 +165,6 @@ public final class ResilientMethods implements SmartInstantiationAwareBeanPostPr
                     ? call.attempt(invocation)
                     : resume(invocation);
         }
-    }
-
-    private static @Nullable Object attemptBlocking(MethodInvocation invocation) throws Throwable {
-        return SagaTask.runBlocking(ClassUtils.getQualifiedMethodName(invocation.getMethod()), invocation::proceed);
     }
 
     private static SagaContext.Scope advise(@Nullable FutureCall call) {
