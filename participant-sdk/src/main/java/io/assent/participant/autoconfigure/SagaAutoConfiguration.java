@@ -19,6 +19,7 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.ApplicationContext;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
@@ -104,7 +105,7 @@ public final class SagaAutoConfiguration {
                 InitiatorProperties properties,
                 ServiceSecurity security,
                 ObjectProvider<SagaObserver> observer,
-                ApplicationContext context) {
+                ConfigurableApplicationContext context) {
             InitiatorProperties.Initiator limits = properties.initiator();
             TextRequests requests = new TextRequests(
                     security.forCoordinators(),
@@ -115,7 +116,8 @@ public final class SagaAutoConfiguration {
             Supplier<StepCatalog> catalog = SingletonSupplier.of(() -> context.getBean(StepCatalog.class));
             RequestSessions sessions = new RequestSessions(
                     UnitAutoConfiguration.orm(context), () -> catalog.get().hasSteps());
-            return new LraClient(requests, observer.getIfAvailable(() -> SagaObserver.NONE), sessions);
+            return new LraClient(
+                    requests, observer.getIfAvailable(() -> SagaObserver.NONE), sessions, context.getBeanFactory());
         }
     }
 }

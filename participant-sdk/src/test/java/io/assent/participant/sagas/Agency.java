@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.assent.participant.saga.Saga;
 import io.assent.participant.saga.SagaContext;
+import io.assent.participant.saga.Sagas;
 import io.assent.participant.sagas.Hotel.Script;
 import io.github.resilience4j.bulkhead.annotation.Bulkhead;
 import io.github.resilience4j.circuitbreaker.CircuitBreakerRegistry;
@@ -21,6 +22,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
+import java.util.concurrent.RecursiveAction;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.IntSupplier;
@@ -156,6 +158,50 @@ class Agency {
         }
     }
 
+    record Errand(Script work) implements Supplier<String> {
+
+        @Override
+        public String get() {
+            run(work);
+            return "done";
+        }
+    }
+
+    @SuppressWarnings("serial")
+    static final class Fork extends RecursiveAction {
+
+        private final Script work;
+
+        Fork(Script work) {
+            this.work = work;
+        }
+
+        @Override
+        protected void compute() {
+            run(work);
+        }
+    }
+
+    /** Code that continues a long-running saga on other threads. */
+    record Resumption(Sagas sagas, String saga) {
+
+        void awaitLambda(Script work) {
+            sagas.run(
+                    saga,
+                    () -> CompletableFuture.runAsync(() -> run(work), NEW_THREAD)
+                            .join());
+        }
+
+        private Object inSaga(Supplier<Object> work) {
+            return sagas.call(saga, work);
+        }
+
+        Object continueAfterTimeout(Supplier<CompletableFuture<String>> start) {
+            return inSaga(() ->
+                    start.get().completeOnTimeout("late", 1, TimeUnit.MINUTES).join());
+        }
+    }
+
     /** Saga methods whose code shows that they use other threads. */
     static class Trips {
 
@@ -168,6 +214,41 @@ class Agency {
         @Saga
         public void awaitLambda(Script work) {
             CompletableFuture.runAsync(() -> run(work), NEW_THREAD).join();
+        }
+
+        @Saga
+        @SuppressWarnings("Convert2Lambda")
+        public void awaitAnonymousClass(Script work) {
+            Runnable task = new Runnable() {
+                @Override
+                public void run() {
+                    Agency.run(work);
+                }
+            };
+            CompletableFuture.runAsync(task, NEW_THREAD).join();
+        }
+
+        @Saga
+        public void awaitNamedClass(Script work) {
+            CompletableFuture.supplyAsync(new Errand(work), NEW_THREAD).join();
+        }
+
+        @Saga
+        public void awaitForkedTask(Script work) {
+            Fork task = new Fork(work);
+            NEW_THREAD.execute(task::quietlyInvoke);
+            task.join();
+        }
+
+        @Saga
+        public void forgetThread(Script work, Future<?> other) throws Exception {
+            new Thread() {
+                @Override
+                public void run() {
+                    Agency.run(work);
+                }
+            }.start();
+            other.get();
         }
 
         @Saga

@@ -45,6 +45,35 @@ class LostSagaTest extends AgencyFixture {
     }
 
     @Test
+    void awaitedTaskOfAnAnonymousOrNamedClassCannotStartASagaWithoutTheSaga() {
+        ignore("without the saga of", () -> trips.awaitAnonymousClass(this::callSagaEndpoint));
+        ignore("without the saga of", () -> trips.awaitNamedClass(this::bookInOwnSaga));
+        ignore("without the saga of", () -> trips.awaitForkedTask(this::bookInOwnSaga));
+
+        assertThat(guests(hotel)).isEmpty();
+    }
+
+    @Test
+    void taskOfANamedClassMayRunWithoutASagaWhileNoneWaitsForIt() {
+        trips.awaitNamedClass(() -> {});
+
+        CompletableFuture.supplyAsync(new Agency.Errand(this::bookInOwnSaga), Agency.NEW_THREAD)
+                .join();
+
+        assertLastSagaIsIndependent();
+    }
+
+    @Test
+    void threadOfALongRunningSagaCannotStartASagaWithoutIt() {
+        Agency.Resumption resumption = new Agency.Resumption(sagas, startSaga().url);
+
+        ignore("without the saga of", () -> resumption.awaitLambda(this::bookInOwnSaga));
+        ignore("500", () -> resumption.awaitLambda(this::callSagaEndpoint));
+
+        assertThat(guests(hotel)).isEmpty();
+    }
+
+    @Test
     void lambdaThatBindsTheSagaIsPartOfIt() {
         trips.awaitBoundLambda(this::callSagaEndpoint);
 
@@ -73,11 +102,14 @@ class LostSagaTest extends AgencyFixture {
                 () -> rest.post().uri(coordinator.url() + "/echo").retrieve().toBodilessEntity()));
         CompletableFuture<Throwable> first = new CompletableFuture<>();
         CompletableFuture<Throwable> second = new CompletableFuture<>();
+        CompletableFuture<Throwable> third = new CompletableFuture<>();
 
         trips.forgetLambdas(notify.apply(first), notify.apply(second), CompletableFuture.allOf(first, second));
+        trips.forgetThread(notify.apply(third), third);
 
         assertThat(first).isCompletedWithValue(null);
         assertThat(second).isCompletedWithValue(null);
+        assertThat(third).isCompletedWithValue(null);
     }
 
     @Test

@@ -360,6 +360,21 @@ class SagaOnOtherThreadsTest extends AgencyFixture {
     }
 
     @Test
+    void stepBehindAFutureThatALongRunningSagaCouldAbandonUnnoticedCancelsIt() {
+        Executor propagating = ContextExecutorService.wrap(
+                new ExecutorServiceAdapter(Agency.NEW_THREAD::execute),
+                ContextSnapshotFactory.builder().build());
+        Supplier<String> booking = supplier(() -> postWithRestClient("/rooms/ada"));
+
+        ignore(
+                "its code can continue without the result of a future",
+                () -> new Agency.Resumption(sagas, startSaga().url)
+                        .continueAfterTimeout(() -> CompletableFuture.supplyAsync(booking, propagating)));
+
+        assertThat(guests(hotel)).isEmpty();
+    }
+
+    @Test
     void unfinishedFutureCancelsTheSaga() {
         CompletableFuture<Void> ended = new CompletableFuture<>();
 

@@ -24,6 +24,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpMethod;
 import org.springframework.http.HttpStatus;
@@ -41,17 +43,23 @@ public final class LraClient implements Sagas {
     private final TextRequests requests;
     private final SagaObserver observer;
     private final RequestSessions sessions;
+    private final MethodWatcher watcher;
 
-    /** Creates a client for a caller that has no database. */
+    /** Creates a client for a caller that has no database and no beans. */
     public LraClient(TextRequests requests, SagaObserver observer) {
-        this(requests, observer, RequestSessions.NONE);
+        this(requests, observer, RequestSessions.NONE, new DefaultListableBeanFactory());
     }
 
     /** Creates the client of an application. */
-    public LraClient(TextRequests requests, SagaObserver observer, RequestSessions sessions) {
+    public LraClient(
+            TextRequests requests,
+            SagaObserver observer,
+            RequestSessions sessions,
+            ConfigurableListableBeanFactory beans) {
         this.requests = requests;
         this.observer = observer;
         this.sessions = sessions;
+        this.watcher = new MethodWatcher(beans);
     }
 
     RequestSessions sessions() {
@@ -122,7 +130,20 @@ public final class LraClient implements Sagas {
     }
 
     @Override
+    public void run(String saga, Runnable work) {
+        callWatched(saga, watcher.watchWork(work, "run"), () -> {
+            work.run();
+            return true;
+        });
+    }
+
+    @Override
     public <T extends @Nullable Object> T call(String saga, Supplier<T> work) {
+        return callWatched(saga, watcher.watchWork(work, "get"), work);
+    }
+
+    private <T extends @Nullable Object> T callWatched(
+            String saga, UnpropagatedWork.WatchedMethod code, Supplier<T> work) {
         SagaContext context = SagaContext.of(saga);
         SagaContext current = SagaContext.current();
         if (current != null && current.id().equals(context.id())) {
@@ -131,7 +152,9 @@ public final class LraClient implements Sagas {
         SagaWork done = SagaWork.beginInitiator(context, null);
         T result;
         SagaContext.Scope bound = context.bind();
-        try (bound) {
+        SagaContext.Scope running = code.enter(context);
+        try (bound;
+                running) {
             result = work.get();
         }
         Map<String, String> receipts = done.receipts().asHeader();

@@ -32,7 +32,7 @@ public final class SagaInterceptor implements MethodInterceptor {
 
     private final Supplier<Sagas> sagas;
     private final MethodCache<Settings> settings;
-    private final MethodCache<UnpropagatedWork.WatchedMethod> lambdas;
+    private final MethodWatcher watcher;
 
     /** The settings of one method, with placeholders resolved. */
     record Settings(String name, Duration timeout) {
@@ -59,9 +59,7 @@ public final class SagaInterceptor implements MethodInterceptor {
                 SpringTransactions.targetClass(invocation),
                 invocation.getMethod(),
                 beans::resolveEmbeddedValue));
-        this.lambdas = new MethodCache<>(invocation -> UnpropagatedWork.watch(
-                AopUtils.getMostSpecificMethod(invocation.getMethod(), SpringTransactions.targetClass(invocation)),
-                beans));
+        this.watcher = new MethodWatcher(beans);
     }
 
     @Override
@@ -75,8 +73,8 @@ public final class SagaInterceptor implements MethodInterceptor {
                     + " @DistributedTransactional from its callers, and make their changes a step.");
         }
         Predicate<@Nullable Object> isError = ErrorResponses.watch();
-        UnpropagatedWork.WatchedMethod watched = lambdas.get(invocation);
-        int rejections = watched.rejections();
+        UnpropagatedWork.WatchedMethod watched = watcher.watch(
+                AopUtils.getMostSpecificMethod(invocation.getMethod(), SpringTransactions.targetClass(invocation)));
         long startedAt = System.nanoTime();
         String saga = sagas.get().start(method.name(), method.timeout());
         Object result;
@@ -85,19 +83,17 @@ public final class SagaInterceptor implements MethodInterceptor {
         SagaContext context = SagaContext.of(saga);
         SagaWork work = SagaWork.beginInitiator(context, SagaContext.current());
         SagaContext.Scope bound = context.bind();
-        SagaContext.Scope running = watched.enter(context);
-        try (bound;
-                running) {
-            result = MethodOutcomes.proceed(invocation);
+        try (bound) {
+            SagaContext.Scope running = watched.enter(context);
+            try (running) {
+                result = MethodOutcomes.proceed(invocation);
+            }
             SagaMethods.requireFinished(result, "The saga \"" + method.name() + "\"");
             // A controller that reports a failure must not keep the steps. MicroProfile LRA has the same rule.
             failed = isError.test(result);
             receipts = work.receipts().asHeader();
             if (!failed) {
                 MethodOutcomes.rejectHiddenFailure(invocation);
-                if (watched.rejections() != rejections) {
-                    work.addDoubt("", "it has passed work to a thread without the saga, as the log shows");
-                }
                 requireKnownSteps(work, method.name());
             }
         } catch (Throwable failure) {

@@ -76,7 +76,7 @@ final class TrackedCall {
                     "",
                     subject + " ran on another thread, and its code can continue without the result of a"
                             + " future, after a timeout or another future's result. Wait for every call, and let the exception"
-                            + " of a timeout leave the method");
+                            + " of a timeout leave the method or a nested @Saga method");
         }
     }
 

@@ -5,7 +5,6 @@ import io.assent.participant.internal.saga.LambdaScan.Origin;
 import io.assent.participant.saga.SagaBinding;
 import io.assent.participant.saga.SagaContext;
 import java.lang.StackWalker.StackFrame;
-import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -16,9 +15,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.transaction.IllegalTransactionStateException;
-import org.springframework.util.ClassUtils;
 
 /**
  * Recognizes work that a saga method, or a controller in a saga, has passed to a thread without the saga. A saga that
@@ -37,7 +34,7 @@ public final class UnpropagatedWork {
     private static final Logger LOG = LoggerFactory.getLogger(UnpropagatedWork.class);
 
     private static final String REMEDY = " Wrap the executor for Micrometer's context propagation, or bind the"
-            + " SagaContext on that thread. For independent work, call SagaContext.suspend() in the lambda.";
+            + " SagaContext on that thread. For independent work, call SagaContext.suspend() in the task.";
 
     private static final StackWalker STACK = StackWalker.getInstance(StackWalker.Option.SHOW_HIDDEN_FRAMES);
 
@@ -68,15 +65,21 @@ public final class UnpropagatedWork {
             this.risk = findings.risk();
         }
 
-        /** Notes that this thread runs the method in the saga, until the returned scope is closed. */
+        /**
+         * Notes that this thread runs the method in the saga, until the returned scope is closed. A rejection of one of
+         * its own lambdas in that time is a doubt.
+         */
         public SagaContext.Scope enter(SagaContext saga) {
-            SagaWork.of(saga).onMethodEntered(risk);
+            SagaWork work = SagaWork.of(saga);
+            work.onMethodEntered(risk);
+            int earlier = rejections.get();
             running.incrementAndGet();
-            return running::decrementAndGet;
-        }
-
-        int rejections() {
-            return rejections.get();
+            return () -> {
+                running.decrementAndGet();
+                if (rejections.get() != earlier) {
+                    work.addDoubt("", "it has passed work to a thread without the saga, as the log shows");
+                }
+            };
         }
     }
 
@@ -90,14 +93,17 @@ public final class UnpropagatedWork {
 
     private UnpropagatedWork() {}
 
-    /** Begins to watch the lambdas of a method. */
-    public static WatchedMethod watch(Method method, ConfigurableListableBeanFactory beans) {
-        WatchedMethod scanned =
-                new WatchedMethod(ClassUtils.getQualifiedMethodName(method), LambdaScan.of(method, beans));
+    /**
+     * Begins to watch the lambdas of a method.
+     *
+     * @param signature identifies the method in every application context of this JVM
+     */
+    static WatchedMethod watch(String signature, String name, LambdaScan.Findings findings) {
+        WatchedMethod scanned = new WatchedMethod(name, findings);
         return scanned.lambdas.isEmpty()
                 ? scanned
                 : WATCHED.merge(
-                        method.toString(),
+                        signature,
                         scanned,
                         (earlier, current) -> earlier.lambdas.equals(current.lambdas) && earlier.risk == current.risk
                                 ? earlier
@@ -179,7 +185,7 @@ public final class UnpropagatedWork {
     }
 
     private static String describe(Detached suspect, String action) {
-        return "A lambda in " + suspect.lambda().type() + " " + action + " on a thread without the saga of "
+        return "A task of " + suspect.origin().type() + " " + action + " on a thread without the saga of "
                 + suspect.method().name + ".";
     }
 
@@ -199,15 +205,11 @@ public final class UnpropagatedWork {
         List<StackFrame> frames = STACK.walk(all -> all.toList());
         List<Detached> found = new ArrayList<>();
         for (int i = 1; i < frames.size(); i++) {
-            // The JVM names the hidden class of a lambda after the class that creates it.
-            String type = frames.get(i).getClassName();
-            int suffix = type.indexOf("$$Lambda");
-            if (suffix > 0) {
-                Lambda lambda =
-                        new Lambda(type.substring(0, suffix), frames.get(i - 1).getMethodName());
+            Lambda lambda = Lambda.at(frames.get(i), frames.get(i - 1));
+            if (lambda != null) {
                 for (WatchedMethod method : WATCHED.values()) {
                     Origin origin = method.lambdas.get(lambda);
-                    if (origin != null && !contains(frames, lambda.type(), origin.method())) {
+                    if (origin != null && !contains(frames, origin.type(), origin.method())) {
                         found.add(new Detached(method, lambda, origin));
                     }
                 }

@@ -3,8 +3,11 @@ package io.assent.participant.internal.saga;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.assent.participant.saga.Saga;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -28,6 +31,12 @@ class TimeoutScanTest {
                     Thread.currentThread().interrupt();
                 }
                 throw new IllegalStateException(future.isDone() ? "failed" : "late", e);
+            }
+        }
+
+        String closesAResource(CompletableFuture<String> future) throws Exception {
+            try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
+                return executor.submit(future::join).get(1, SECONDS) + wraps(future);
             }
         }
 
@@ -59,6 +68,56 @@ class TimeoutScanTest {
             }
         }
 
+        String catchesAroundAHelper(CompletableFuture<String> future) {
+            try {
+                return delegates(future);
+            } catch (IllegalStateException e) {
+                return "late";
+            }
+        }
+
+        private String delegates(CompletableFuture<String> future) {
+            return wraps(future);
+        }
+
+        String catchesBesideAHelper(CompletableFuture<String> future) {
+            try {
+                catchesWithoutATimeout(future);
+            } catch (RuntimeException e) {
+                future.cancel(true);
+            }
+            return wraps(future);
+        }
+
+        String rethrowsAroundAHelper(CompletableFuture<String> future) {
+            try {
+                return wraps(future);
+            } catch (IllegalStateException e) {
+                throw new IllegalArgumentException(e);
+            }
+        }
+
+        String catchesAroundANestedSaga(CompletableFuture<String> future) {
+            try {
+                return nested(future);
+            } catch (RuntimeException e) {
+                return "late";
+            }
+        }
+
+        @Saga
+        String nested(CompletableFuture<String> future) {
+            return wraps(future);
+        }
+
+        String recoversFromAHelper(CompletableFuture<String> future) {
+            return limits(future).exceptionally(failure -> "late").join();
+        }
+
+        private CompletableFuture<String> limits(CompletableFuture<String> future) {
+            return future.orTimeout(1, SECONDS);
+        }
+
         String recovers(CompletableFuture<String> future) {
             return future.orTimeout(1, SECONDS).exceptionally(failure -> "late").join();
         }
@@ -82,9 +141,15 @@ class TimeoutScanTest {
     @CsvSource({
         "propagates, NONE",
         "wraps, NONE",
+        "closesAResource, NONE",
         "catchesWithoutATimeout, NONE",
         "returns, OWN_FUTURES",
         "fallsThroughToAThrow, OWN_FUTURES",
+        "catchesAroundAHelper, OWN_FUTURES",
+        "catchesBesideAHelper, NONE",
+        "rethrowsAroundAHelper, NONE",
+        "catchesAroundANestedSaga, NONE",
+        "recoversFromAHelper, OWN_FUTURES",
         "recovers, OWN_FUTURES",
         "races, ALL_FUTURES",
         "composes, ALL_FUTURES",
