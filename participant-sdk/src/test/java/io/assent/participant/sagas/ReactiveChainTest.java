@@ -8,8 +8,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 import org.springframework.http.HttpStatusCode;
+import org.springframework.http.client.reactive.ReactorClientHttpConnector;
 import org.springframework.web.reactive.function.client.WebClient;
 import reactor.core.publisher.Flux;
+import reactor.core.publisher.Hooks;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 import reactor.core.scheduler.Schedulers;
@@ -24,8 +26,14 @@ class ReactiveChainTest extends HotelFixture {
         return Hotel.newH2Database();
     }
 
+    /** Uses Reactor Netty, which assembles operators of its own. The other requests use the JDK's client. */
     private WebClient.ResponseSpec request(String path) {
-        return webClient().build().post().uri(url(path)).retrieve();
+        return webClient()
+                .clientConnector(new ReactorClientHttpConnector())
+                .build()
+                .post()
+                .uri(url(path))
+                .retrieve();
     }
 
     private Mono<String> post(String path) {
@@ -145,6 +153,17 @@ class ReactiveChainTest extends HotelFixture {
                 .blockLast());
 
         assertThat(guests(hotel)).containsExactly("ada", "bob");
+    }
+
+    @Test
+    void chainIsObservedWithAutomaticContextPropagation() throws Exception {
+        Hooks.enableAutomaticContextPropagation();
+        try {
+            fallbackAfterASuccessfulResponseCancelsTheSaga();
+            fallbackForAFailedRequestKeepsTheOtherSteps();
+        } finally {
+            Hooks.disableAutomaticContextPropagation();
+        }
     }
 
     @Test
