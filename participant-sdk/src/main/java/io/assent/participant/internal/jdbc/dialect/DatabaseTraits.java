@@ -8,6 +8,7 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.StringUtils;
 
@@ -17,14 +18,15 @@ import org.springframework.util.StringUtils;
  *
  * @param tablePrefix the schema of the participant's tables followed by a dot, or empty. The SDK's statements use it,
  *     so they are not affected by a schema that the application selects
- * @param intactCondition an SQL condition that replaces {@link Dialect#hasUncommittedChanges}, or null
+ * @param intactQuery converts the query that selects 1 from a branch's row into one that also replaces {@link
+ *     Dialect#hasUncommittedChanges} and does not affect the branch's isolation, or is null
  * @param sessionSettings creates the object that restores the settings of a connection
  * @param commitsImplicitly tests whether one of the {@link SqlText#statements} may commit a branch although it is not
  *     {@code COMMIT}
  */
 public record DatabaseTraits(
         String tablePrefix,
-        @Nullable String intactCondition,
+        @Nullable UnaryOperator<String> intactQuery,
         Function<Connection, SessionSettings> sessionSettings,
         Predicate<List<String>> commitsImplicitly) {
 

@@ -101,7 +101,8 @@ public final class BranchRecordStore {
     /**
      * Inserts the row F2, and returns whether the transaction is at or below the horizon afterwards. If the key was
      * free only because another instance deleted the row, the horizon that it stored beforehand is visible by then.
-     * Uses another connection for the check if this one may read an older snapshot.
+     * Above READ COMMITTED, the check uses another connection. A query in the branch could read an older snapshot, or
+     * take the snapshot before the application has taken its locks.
      */
     private boolean insertAndCheckHorizon(Connection branch, TransactionId transaction) throws SQLException {
         if (dialect instanceof PipelinedInsert pipeline) {
@@ -119,7 +120,8 @@ public final class BranchRecordStore {
     }
 
     private boolean seesLatest(Connection branch) throws SQLException {
-        return dialect.seesLatest(branch.getTransactionIsolation());
+        int isolation = branch.getTransactionIsolation();
+        return isolation <= Connection.TRANSACTION_READ_COMMITTED && dialect.seesLatest(isolation);
     }
 
     private Obstacle obstacleOf(TransactionId transaction) {
@@ -138,19 +140,18 @@ public final class BranchRecordStore {
      * (rule P10). The row is read last, because PostgreSQL silently rolls back a failed transaction on prepare.
      */
     public boolean isVisibleInBranch(Connection branch, TransactionId transaction) throws SQLException {
-        String condition = traits.intactCondition();
-        if (condition == null) {
+        if (traits.intactQuery() == null) {
             return dialect.hasUncommittedChanges(branch)
                     && row(branch, transaction).isPresent();
         }
-        String query = "SELECT fact FROM " + branchTable + BY_KEY + " AND " + condition;
-        return Sql.text(branch, query, transaction.toString(), participant).isPresent();
+        return Sql.number(branch, intactQuery(transaction)) == 1;
     }
 
     /** Returns the query of {@link #isVisibleInBranch} without parameters. Neither ID can contain a quote. */
     public String intactQuery(TransactionId transaction) {
-        return "SELECT fact FROM " + branchTable + " WHERE transaction_id = '" + transaction + "' AND participant = '"
-                + participant + "' AND " + Objects.requireNonNull(traits.intactCondition());
+        return Objects.requireNonNull(traits.intactQuery())
+                .apply("SELECT 1 FROM " + branchTable + " WHERE transaction_id = '" + transaction
+                        + "' AND participant = '" + participant + "' AND fact = 'C'");
     }
 
     /**
@@ -308,9 +309,14 @@ public final class BranchRecordStore {
                 + "0".repeat(TransactionId.TEXT_LENGTH - TransactionId.INCARNATION_TEXT_LENGTH);
         int deleted = 0;
         for (String table : List.of(branchTable, knownTable)) {
+            String select = "SELECT transaction_id FROM " + table
+                    + " WHERE participant = ? AND transaction_id >= ? AND transaction_id <= ?";
             int count;
             do {
-                count = transactions.run(connection -> deleteBatch(connection, table, first, horizon));
+                // Not in the deleting transaction, which its snapshot could put in conflict with another instance.
+                List<String> ids = transactions.read(
+                        connection -> Sql.column(connection, DELETE_BATCH_SIZE, select, participant, first, horizon));
+                count = ids.isEmpty() ? 0 : transactions.run(connection -> deleteBatch(connection, table, ids));
                 deleted += count;
             } while (count > 0);
         }
@@ -321,10 +327,7 @@ public final class BranchRecordStore {
      * Deletes one batch of rows, each by its primary key. On MariaDB, a range delete also locks the first row after the
      * range, and a list of keys may become a table scan. Both would wait for the row of an in-doubt branch.
      */
-    private int deleteBatch(Connection connection, String table, String first, String last) throws SQLException {
-        String select = "SELECT transaction_id FROM " + table
-                + " WHERE participant = ? AND transaction_id >= ? AND transaction_id <= ?";
-        List<String> ids = Sql.column(connection, DELETE_BATCH_SIZE, select, participant, first, last);
+    private int deleteBatch(Connection connection, String table, List<String> ids) throws SQLException {
         try (PreparedStatement delete = connection.prepareStatement("DELETE FROM " + table + BY_KEY)) {
             for (String id : ids) {
                 delete.setString(1, id);

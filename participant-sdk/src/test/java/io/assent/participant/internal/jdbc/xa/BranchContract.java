@@ -83,7 +83,7 @@ abstract class BranchContract {
         return TransactionId.issue(birth(SEQUENCE.incrementAndGet()), Protocol.TWO_PHASE, 5, KEY);
     }
 
-    private static Opening opening(boolean open, boolean writing, Isolation isolation) {
+    static Opening opening(boolean open, boolean writing, Isolation isolation) {
         return new Opening(open, writing, isolation, Deadline.in(TIMEOUT));
     }
 

@@ -21,7 +21,7 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 /** Tests the {@link BranchContract} and engine-specific behavior on MariaDB. */
 @ExtendWith(OutputCaptureExtension.class)
 @SystemTest
-class MariaDbBranchTest extends BranchContract {
+class MariaDbBranchTest extends InnoDbBranchContract {
 
     @Override
     DatabaseServer server() {
@@ -44,6 +44,13 @@ class MariaDbBranchTest extends BranchContract {
         await().atMost(Duration.ofMinutes(1))
                 .until(() -> branch.commitPrepared() || branch.readFacts().facts() == Facts.COMMITTED);
         assertThat(committed(transaction)).isTrue();
+    }
+
+    @Test
+    void beginningPreparingAndCommittingABranchTakesSevenDatabaseRoundTrips() throws SQLException {
+        assertThat(CountingSockets.roundTripsOfABranch(url(), null))
+                .as("XA START, the row, the horizon, the integrity check, XA END, XA PREPARE, XA COMMIT")
+                .isEqualTo(7);
     }
 
     @Test

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the {@link BranchContract} and engine-specific behavior on MySQL. */
 @FullTierTest
-class MySqlBranchTest extends BranchContract {
+class MySqlBranchTest extends InnoDbBranchContract {
 
     @Override
     DatabaseServer server() {

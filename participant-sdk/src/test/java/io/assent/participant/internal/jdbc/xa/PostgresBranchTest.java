@@ -19,8 +19,13 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.transaction.annotation.Isolation;
 
 /** Tests the {@link BranchContract} and engine-specific behavior on PostgreSQL. */
 @SystemTest
@@ -63,21 +68,43 @@ class PostgresBranchTest extends BranchContract {
 
     @Test
     void beginningPreparingAndCommittingABranchTakesThreeDatabaseRoundTrips() throws SQLException {
-        try (Engine counted = new Engine(url() + "?socketFactory=" + CountingSockets.class.getName())) {
-            // The pool adds round trips for a connection that is new or has been idle.
-            int fewest = Integer.MAX_VALUE;
-            for (int i = 0; i < 10; i++) {
-                int before = CountingSockets.roundTrips();
-                ResourceBranch branch = counted.database().branch(transaction());
-                assertThat(branch.begin(writing())).isEmpty();
-                assertThat(branch.prepare()).isEqualTo(PrepareResult.PREPARED);
-                assertThat(branch.commitPrepared()).isTrue();
-                fewest = Math.min(fewest, CountingSockets.roundTrips() - before);
-            }
-            assertThat(fewest)
-                    .as("begin with row and horizon, integrity check with prepare, commit")
-                    .isEqualTo(3);
+        assertThat(CountingSockets.roundTripsOfABranch(url(), null))
+                .as("begin with row and horizon, integrity check with prepare, commit")
+                .isEqualTo(3);
+    }
+
+    @Test
+    void aPoolAtRepeatableReadAddsOneRoundTrip() throws SQLException {
+        assertThat(CountingSockets.roundTripsOfABranch(url(), "TRANSACTION_REPEATABLE_READ"))
+                .isEqualTo(4);
+    }
+
+    @Test
+    void overlappingSerializableBranchesOnSeparateRowsAllCommit() throws SQLException {
+        List<ResourceBranch> branches = new ArrayList<>();
+        for (int i = 0; i < 3; i++) {
+            TransactionId transaction = transaction();
+            branches.add(elsewhere(transaction));
+            assertThat(branches.getLast().begin(opening(true, true, Isolation.SERIALIZABLE)))
+                    .isEmpty();
+            insert(branches.getLast(), transaction);
         }
+        for (ResourceBranch branch : branches) {
+            assertThat(branch.prepare()).as(() -> branch.objection().orElse("")).isEqualTo(PrepareResult.PREPARED);
+            assertThat(branch.commitPrepared()).isTrue();
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"RESET ALL, PREPARED", "ROLLBACK, FAILED", "ROLLBACK AND CHAIN, FAILED"})
+    void prepareSucceedsAfterAStatementOnlyIfThatHasKeptTheBranch_P10(String statement, PrepareResult expected)
+            throws SQLException {
+        TransactionId transaction = transaction();
+        ResourceBranch branch = begun(transaction);
+        execute(branch.connection(), statement);
+        insert(branch, transaction);
+        assertThat(branch.prepare()).isEqualTo(expected);
+        branch.rollBack();
     }
 
     @Test

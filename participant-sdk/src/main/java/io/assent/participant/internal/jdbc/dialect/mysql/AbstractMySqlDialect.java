@@ -4,6 +4,7 @@ import io.assent.participant.StartupRefusedException;
 import io.assent.participant.facts.Dialect;
 import io.assent.participant.internal.jdbc.dialect.BuiltInDialect;
 import io.assent.participant.internal.jdbc.dialect.DatabaseTraits;
+import io.assent.participant.internal.jdbc.dialect.JdbcSessionSettings;
 import io.assent.participant.internal.jdbc.sql.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -96,11 +97,16 @@ abstract class AbstractMySqlDialect implements Dialect, BuiltInDialect {
         return isolation <= Connection.TRANSACTION_REPEATABLE_READ;
     }
 
+    /** The integrity check is a locking read, because a plain one would take the snapshot of later units of work. */
     @Override
     public final DatabaseTraits inspect(Connection connection) throws SQLException {
         String database =
                 Sql.text(connection, "SELECT COALESCE(DATABASE(), '')").orElse("");
-        return DatabaseTraits.standard(DatabaseTraits.prefix(connection, database));
+        return new DatabaseTraits(
+                DatabaseTraits.prefix(connection, database),
+                row -> row + " FOR UPDATE",
+                JdbcSessionSettings::new,
+                statement -> false);
     }
 
     @Override

@@ -85,7 +85,8 @@ final class PostgresDialect implements Dialect, BuiltInDialect, PipelinedInsert 
     public boolean insertAndFind(Connection connection, Duration timeout, Sql.Bound insert, Sql.Bound query)
             throws SQLException {
         String statements = withLockTimeout(timeout, insert.text()) + "; SELECT EXISTS (" + query.text()
-                + ")::text || ' ' || pg_backend_pid(), " + RESTORE_LOCK_TIMEOUT;
+                + ")::text || ' ' || pg_backend_pid(), set_config('assent.row', 'inserted', true), "
+                + RESTORE_LOCK_TIMEOUT;
         String[] values =
                 Stream.concat(insert.values().stream(), query.values().stream()).toArray(String[]::new);
         String found = Sql.lastText(connection, statements, values)
@@ -127,7 +128,10 @@ final class PostgresDialect implements Dialect, BuiltInDialect, PipelinedInsert 
     }
 
     /**
-     * The role that prepares a transaction owns it, and no other role can finish it. The condition therefore also
+     * The integrity check relies on a local parameter that is rolled back together with the branch's row. It reads the
+     * row only if that parameter has been reset, because at SERIALIZABLE the read would conflict with other branches.
+     *
+     * <p>The role that prepares a transaction owns it, and no other role can finish it. The check therefore also
      * restores the role, in case a function has changed it unnoticed.
      */
     @Override
@@ -141,7 +145,12 @@ final class PostgresDialect implements Dialect, BuiltInDialect, PipelinedInsert 
                 .orElseThrow();
         String condition = "pg_current_xact_id_if_assigned() IS NOT NULL AND (current_setting('role') = " + role
                 + " OR set_config('role', " + role + ", false) IS NOT NULL)";
-        return new DatabaseTraits(prefix, condition, PostgresSessionSettings::new, statement -> false);
+        return new DatabaseTraits(
+                prefix,
+                row -> "SELECT 1 WHERE (current_setting('assent.row', true) = 'inserted' OR EXISTS (" + row + ")) AND "
+                        + condition,
+                PostgresSessionSettings::new,
+                statement -> false);
     }
 
     @Override
