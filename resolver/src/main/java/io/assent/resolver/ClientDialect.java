@@ -22,6 +22,17 @@ interface ClientDialect {
 
     boolean hasRoutines(Connection connection) throws SQLException;
 
+    /** Returns whether the installed routines are older than those of the script. Later ones must not be replaced. */
+    default boolean areOutdated(Connection connection) throws SQLException {
+        return false;
+    }
+
+    /** Waits until no other instance installs the routines, unless the script does that itself. */
+    default void lockRoutines(Connection connection) throws SQLException {}
+
+    /** Releases the lock of {@link #lockRoutines}. */
+    default void unlockRoutines(Connection connection) throws SQLException {}
+
     /** Returns a query for the session, transaction ID and age in milliseconds of each open branch. */
     String openBranchesQuery();
 

@@ -14,12 +14,16 @@ import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.SQLException;
 import javax.sql.DataSource;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.core.io.ClassPathResource;
 
 /** Checks the database before the SDK uses it, and adapts it to clients once the SDK has created its tables. */
 final class DatabaseSetup implements BeanPostProcessor {
+
+    private static final Logger LOG = LoggerFactory.getLogger(DatabaseSetup.class);
 
     private final BeanFactory beans;
 
@@ -50,8 +54,8 @@ final class DatabaseSetup implements BeanPostProcessor {
             Dialect dialect = DialectSelector.of(connection);
             ClientDialect clients = ClientDialect.of(dialect);
             clients.claim(connection);
-            if (!clients.hasRoutines(connection)) {
-                installRoutines(connection, clients);
+            if (needsRoutines(connection, clients)) {
+                provideRoutines(connection, clients);
             }
             return new ParticipantDatabase.Opened(
                     new ClientResource(database.resource(), dialect.prepared()),
@@ -68,25 +72,62 @@ final class DatabaseSetup implements BeanPostProcessor {
         }
     }
 
+    private static boolean needsRoutines(Connection connection, ClientDialect clients) throws SQLException {
+        return !clients.hasRoutines(connection) || clients.areOutdated(connection);
+    }
+
+    /** Outdated routines do not prevent the startup, because prepared branches would keep their locks meanwhile. */
+    private void provideRoutines(Connection connection, ClientDialect clients) throws SQLException {
+        try {
+            installRoutines(connection, clients);
+        } catch (StartupRefusedException e) {
+            if (!clients.hasRoutines(connection)) {
+                throw e;
+            }
+            LOG.error(
+                    "The resolver has kept outdated SQL routines, with which a branch can read old data after taking a"
+                            + " lock. {} {}",
+                    e.getMessage(),
+                    e.action());
+        }
+    }
+
     private void installRoutines(Connection connection, ClientDialect clients) {
         String manually = "run the script BOOT-INF/classes/" + clients.script() + " from the resolver's jar.";
         if (beans.getBean(ParticipantProperties.class).schema() != Schema.CREATE) {
             throw new StartupRefusedException(
-                    "The resolver's SQL routines are missing.", "Set assent.participant.schema=create, or " + manually);
+                    "The resolver's SQL routines are missing or outdated.",
+                    "Set assent.participant.schema=create, or " + manually);
         }
         try {
-            String script = new ClassPathResource(clients.script()).getContentAsString(StandardCharsets.UTF_8);
-            connection.setAutoCommit(false);
+            clients.lockRoutines(connection);
+            try {
+                if (needsRoutines(connection, clients)) {
+                    runScript(connection, clients.script());
+                }
+            } finally {
+                clients.unlockRoutines(connection);
+            }
+        } catch (SQLException | IOException e) {
+            throw new StartupRefusedException(
+                    "Unable to create the resolver's SQL routines: " + e.getMessage(),
+                    "Grant the database user permission to create and alter routines, or " + manually);
+        }
+    }
+
+    private static void runScript(Connection connection, String location) throws SQLException, IOException {
+        String script = new ClassPathResource(location).getContentAsString(StandardCharsets.UTF_8);
+        connection.setAutoCommit(false);
+        try {
             for (String statements : script.split("(?m)^//$", -1)) {
                 if (!statements.isBlank()) {
                     Sql.execute(connection, statements);
                 }
             }
             connection.commit();
-        } catch (SQLException | IOException e) {
-            throw new StartupRefusedException(
-                    "Unable to create the resolver's SQL routines: " + e.getMessage(),
-                    "Grant the database user permission to create routines, or " + manually);
+        } finally {
+            connection.rollback();
+            connection.setAutoCommit(true);
         }
     }
 }

@@ -8,6 +8,12 @@ import java.sql.SQLException;
 /** The client dialect for MySQL and MariaDB. */
 final class MySqlClientDialect implements ClientDialect {
 
+    /** The version in the comment of {@code assent_enter}. The first version has no comment. */
+    private static final int ROUTINES_VERSION = 2;
+
+    /** A named lock belongs to the whole server, and its name has at most 64 characters. */
+    private static final String LOCK = "CONCAT('assent_routines_', CRC32(DATABASE()))";
+
     @Override
     public void checkServer(Connection connection) throws SQLException {
         if (Sql.number(connection, "SELECT DATABASE() IS NULL") != 0) {
@@ -32,6 +38,25 @@ final class MySqlClientDialect implements ClientDialect {
         return Sql.number(connection, """
                 SELECT COUNT(*) FROM information_schema.routines WHERE routine_schema = DATABASE()
                 AND routine_name IN ('assent_enter', 'assent_leave', 'assent_reset')""") == 3;
+    }
+
+    @Override
+    public boolean areOutdated(Connection connection) throws SQLException {
+        return Sql.number(connection, """
+                SELECT CAST(SUBSTRING_INDEX(routine_comment, ' ', -1) AS UNSIGNED) FROM information_schema.routines
+                WHERE routine_schema = DATABASE() AND routine_name = 'assent_enter'""") < ROUTINES_VERSION;
+    }
+
+    @Override
+    public void lockRoutines(Connection connection) throws SQLException {
+        if (Sql.number(connection, "SELECT GET_LOCK(" + LOCK + ", 60)") != 1) {
+            throw new SQLException("Another resolver has been installing the routines for a minute");
+        }
+    }
+
+    @Override
+    public void unlockRoutines(Connection connection) throws SQLException {
+        Sql.execute(connection, "DO RELEASE_LOCK(" + LOCK + ")");
     }
 
     @Override

@@ -2,9 +2,14 @@ package io.assent.system.resolver;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.contentOf;
 
+import io.assent.launcher.Server;
+import io.assent.system.Timeouts;
 import java.sql.SQLException;
+import java.util.Map;
 import java.util.concurrent.Future;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -21,6 +26,45 @@ abstract class InnoDbResolverContract extends ResolverContract {
         client.increment(counter);
         client.discard();
         assertThat(amount()).isZero();
+    }
+
+    @Test
+    void theFirstQueryOfABranchSeesACommitThatFollowedItsOpening() throws SQLException {
+        assertThat(seesACommitAfterOpening()).isTrue();
+    }
+
+    @Test
+    void replacesEarlierRoutinesWhileABranchIsOpenAndOnlyIfItMayCreateThem() throws SQLException {
+        fixture.sql("DROP PROCEDURE assent_enter");
+        fixture.sql("DROP PROCEDURE assent_leave");
+        String earlier = contentOf(getClass().getResource("/routines/mysql-1.sql"));
+        Stream.of(earlier.strip().split("(?m)^//$")).forEach(fixture::sql);
+
+        assertThat(logOfAnotherResolver("validate")).contains("has kept outdated SQL routines", "routines/mysql.sql");
+        assertThat(seesACommitAfterOpening()).isFalse();
+
+        work();
+        assertThat(logOfAnotherResolver("create")).doesNotContain("outdated");
+        client.prepare();
+        assertCommitsOnce();
+        assertThat(seesACommitAfterOpening()).isTrue();
+    }
+
+    private String logOfAnotherResolver(String schema) {
+        try (Server resolver = fixture.newResolver(Map.of("assent.participant.schema", schema))) {
+            resolver.start();
+            resolver.awaitReady(Timeouts.CONDITION, resolver::reportsReady);
+            return contentOf(resolver.log().toFile());
+        }
+    }
+
+    private boolean seesACommitAfterOpening() throws SQLException {
+        String query = "SELECT amount FROM counter WHERE id = " + (counter + 1);
+        other.open(fixture.begin());
+        fixture.sql("UPDATE counter SET amount = amount + 1 WHERE id = " + (counter + 1));
+        boolean seen = other.run(query).equals(fixture.sql(query));
+        other.discard();
+        return seen;
     }
 
     @Test

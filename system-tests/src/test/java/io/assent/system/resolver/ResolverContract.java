@@ -204,7 +204,11 @@ abstract class ResolverContract {
     void rejectsATransactionBelowAStoredHorizon() {
         fixture.sql("INSERT INTO assent_meta VALUES ('horizon:%s', '%s')".formatted("1".repeat(16), "1".repeat(40)));
 
-        assertThatThrownBy(() -> client.open("1".repeat(39) + "0")).hasMessageContaining("assent:transaction-over: ");
+        assertThatThrownBy(() -> {
+                    client.open("1".repeat(39) + "0");
+                    client.prepare();
+                })
+                .hasMessageContaining("assent:transaction-over: ");
     }
 
     @Test
