@@ -1,5 +1,6 @@
 package io.assent.participant.sagas;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.assent.participant.server.DatabaseServer;
@@ -14,6 +15,14 @@ class PostgresStepTest extends StepContract {
     @Override
     String newDatabase() {
         return DatabaseServer.postgres().newDatabase();
+    }
+
+    @Test
+    void stepThatRollsItsTransactionBackThrowsAndLeavesNoRecord() {
+        steps.next(() -> hotel.execute("ROLLBACK"));
+
+        assertThatThrownBy(() -> work.saga(() -> steps.room(ADA))).isInstanceOf(UnexpectedRollbackException.class);
+        assertThat(records(hotel)).isEmpty();
     }
 
     @Test

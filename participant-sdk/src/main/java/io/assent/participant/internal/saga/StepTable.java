@@ -43,6 +43,12 @@ public final class StepTable {
     private final String delete;
 
     /**
+     * Replaces the UPDATE on PostgreSQL, whose search would make concurrent steps conflict at SERIALIZABLE. It returns
+     * an empty name if the row was missing.
+     */
+    private final String upsertResult;
+
+    /**
      * Creates the access to the table.
      *
      * @param endpoint the URL below which coordinators send this participant's callbacks
@@ -54,6 +60,8 @@ public final class StepTable {
         this.table = database.tablePrefix() + "assent_saga_step";
         this.insert = "INSERT INTO " + table + " (step_id, saga_id, step_name, argument_json, result_json,"
                 + " created_at) VALUES (?, ?, ?, ?, ?, CAST(? AS DECIMAL(19)))";
+        this.upsertResult =
+                insert + " ON CONFLICT (step_id) DO UPDATE SET result_json = excluded.result_json RETURNING step_name";
         this.delete = "DELETE FROM " + table + " WHERE step_id = ?";
     }
 
@@ -85,9 +93,14 @@ public final class StepTable {
         }
     }
 
-    /** Stores the result in the thread's transaction. Returns false if the database has rolled that back. */
+    /** Stores the result in the thread's transaction. Returns false if the database has rolled that back, and the transaction must then end. */
     boolean setResult(String id, String result) {
         try {
+            if (database.dialect().name().equals("postgresql")) {
+                return Sql.text(connection(), upsertResult, values(new StepRecord(id, "", "", "", null, "", result)))
+                        .filter(step -> !step.isEmpty())
+                        .isPresent();
+            }
             return Sql.execute(connection(), "UPDATE " + table + " SET result_json = ? WHERE step_id = ?", result, id)
                     > 0;
         } catch (SQLException e) {
