@@ -5,6 +5,7 @@ import io.assent.participant.internal.action.ActionJournal;
 import io.assent.participant.internal.action.PendingAction;
 import io.assent.participant.internal.jdbc.connection.BranchSession;
 import io.assent.participant.internal.jdbc.dialect.DatabaseTraits;
+import io.assent.participant.internal.jdbc.pool.XaSession;
 import io.assent.participant.internal.jdbc.sql.Sql;
 import io.assent.participant.internal.jdbc.store.BranchRecordStore;
 import io.assent.participant.internal.jdbc.store.DatabaseLedger;
@@ -82,6 +83,7 @@ final class DatabaseJournal implements ActionJournal {
                 + " VALUES (?, ?, ?, ?, " + NUMBER + ", " + NUMBER + ", NULLIF(?, ''))";
         try (Connection connection = ((BranchSession) branch).open(null)) {
             connection.createStatement().close(); // Fails if the branch is aborting or has lost its connection.
+            XaSession.of(connection).insertDeferredRow(); // Rule R1.
         } catch (SQLException e) {
             throw failure("start the action \"" + intent.handler() + "\"", e);
         }

@@ -180,6 +180,8 @@ public final class BranchSession implements BranchAccess {
         return whileUsable(() -> {
             if (method.getName().equals("setSchema") || method.getName().equals("setCatalog")) {
                 settings().saveSchema();
+            } else if (method.getName().equals("unwrap")) {
+                session().insertDeferredRow(); // Statements on the driver's connection are not intercepted.
             }
             Object result = JdbcProxies.forward(target.get(), method, args);
             seal.check(method, args, result).ifPresent(this::recordViolation);
@@ -223,6 +225,9 @@ public final class BranchSession implements BranchAccess {
         running = statement;
         try {
             return whileUsable(() -> {
+                if (!sql.mayPrecedeBranchRow()) {
+                    session().insertDeferredRow();
+                }
                 settings().saveBefore(sql.text());
                 hasRunStatement = true;
                 if (!hasAccessedData && !sql.onlyConfigures()) {

@@ -44,6 +44,7 @@ public final class XaSession {
     private boolean unusedSelection;
     private @Nullable String id;
     private @Nullable BranchPermit permit;
+    private @Nullable JdbcCall deferredRow;
 
     /** The number of the last savepoint. */
     private int savepoints;
@@ -111,6 +112,23 @@ public final class XaSession {
         resource().start(branch, XAResource.TMNOFLAGS);
         inBranch = true;
         unusedSelection = false;
+        deferredRow = null;
+    }
+
+    /** Keeps the insert of the branch's row for {@link #insertDeferredRow}. */
+    public void deferRow(JdbcCall insert) {
+        deferredRow = insert;
+    }
+
+    /**
+     * Inserts the branch's row if that has been deferred. It must precede the first query, savepoint and action, and
+     * the prepare. After a failure, the next call tries again, so the branch cannot continue without its row.
+     */
+    public void insertDeferredRow() throws SQLException {
+        if (deferredRow != null && inBranch) {
+            deferredRow.run();
+            deferredRow = null;
+        }
     }
 
     public BuiltInDialect engine() {
@@ -212,13 +230,15 @@ public final class XaSession {
         }
     }
 
-    private interface Closing {
-        void close() throws SQLException;
+    /** Work on the session's connection. */
+    @FunctionalInterface
+    public interface JdbcCall {
+        void run() throws SQLException;
     }
 
-    private static void closeQuietly(Closing closing) {
+    private static void closeQuietly(JdbcCall closing) {
         try {
-            closing.close();
+            closing.run();
         } catch (SQLException e) {
             LOG.debug("An XA connection was already broken when it was closed", e);
         }
@@ -280,6 +300,7 @@ public final class XaSession {
     }
 
     private Savepoint setSavepoint(Object @Nullable [] args) throws SQLException {
+        insertDeferredRow();
         savepoints++;
         BranchSavepoint savepoint = new BranchSavepoint(
                 savepoints, "assent_savepoint_" + savepoints, args == null ? null : (String) args[0]);

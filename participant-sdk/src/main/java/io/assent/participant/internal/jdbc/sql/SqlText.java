@@ -39,6 +39,16 @@ public record SqlText(String text, SqlEffect effect, List<List<String>> statemen
             Pattern.compile("'[^'\\\\]*+(?:\\\\.[^'\\\\]*+)*+'" + OTHER_TOKENS, Pattern.DOTALL);
 
     private static final Pattern SETS_PARAMETER = Pattern.compile("(?is)\\s*select\\s+set_config\\b(?!.*\\bfrom\\b).*");
+    private static final Set<String> NEEDS_BRANCH_ROW = Set.of(
+            "ROLE",
+            "AUTHORIZATION",
+            "ONLY",
+            "TRANSACTION_READ_ONLY",
+            "SAVEPOINT",
+            "ROLLBACK",
+            "ABORT",
+            "END",
+            "PREPARE");
     private static final Set<String> WITH_OPTIONS = Set.of("SET", "CREATE");
 
     /** The length of the longest text that is cached. */
@@ -68,6 +78,17 @@ public record SqlText(String text, SqlEffect effect, List<List<String>> statemen
     public boolean onlyConfigures() {
         return effect == TOUCHES_NO_ROW
                 || (effect == READS && SETS_PARAMETER.matcher(text).matches());
+    }
+
+    /**
+     * Returns whether the text locks tables or only sets parameters, which on PostgreSQL takes no snapshot, and can
+     * neither prevent nor undo a later insert of the branch's row.
+     */
+    public boolean mayPrecedeBranchRow() {
+        boolean locks = statements.stream().anyMatch(words -> words.getFirst().equals("LOCK"));
+        boolean sets = !statements.isEmpty()
+                && statements.stream().allMatch(words -> words.getFirst().equals("SET"));
+        return (locks || sets) && statements.stream().flatMap(List::stream).noneMatch(NEEDS_BRANCH_ROW::contains);
     }
 
     /** Returns whether a statement may set a variable or take a named lock that outlasts the transaction. */

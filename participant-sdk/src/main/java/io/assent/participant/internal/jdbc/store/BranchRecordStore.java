@@ -3,6 +3,7 @@ package io.assent.participant.internal.jdbc.store;
 import io.assent.participant.facts.Dialect;
 import io.assent.participant.internal.jdbc.dialect.DatabaseTraits;
 import io.assent.participant.internal.jdbc.dialect.PipelinedInsert;
+import io.assent.participant.internal.jdbc.pool.XaSession;
 import io.assent.participant.internal.jdbc.sql.Sql;
 import io.assent.protocol.Member;
 import io.assent.protocol.TransactionId;
@@ -11,6 +12,7 @@ import io.assent.protocol.participant.BranchEvent.TombstoneResult;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
+import java.sql.SQLTransactionRollbackException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -84,8 +86,47 @@ public final class BranchRecordStore {
      * @return the obstacle that prevents the branch from continuing, or empty
      */
     public Optional<Obstacle> insertInBranch(Connection branch, TransactionId transaction) {
+        return findObstacle(branch, transaction, connection -> insertAndCheckHorizon(connection, transaction));
+    }
+
+    /**
+     * Does the same for a branch that has run no statement. If the INSERT would take the branch's snapshot, it is only
+     * tried and rolled back now, and the session repeats it before the application's first query (rule P3).
+     */
+    public Optional<Obstacle> insertInNewBranch(Connection branch, TransactionId transaction) {
+        return findObstacle(branch, transaction, connection -> {
+            if (!(dialect instanceof PipelinedInsert pipeline) || seesLatest(connection)) {
+                return insertAndCheckHorizon(connection, transaction);
+            }
+            XaSession.of(connection).deferRow(() -> insertDeferred(pipeline, connection, transaction));
+            return insertPipelined(pipeline, connection, transaction, true);
+        });
+    }
+
+    /** Needs no other connection, because its snapshot shows any horizon that had freed the key for the trial. */
+    private void insertDeferred(PipelinedInsert pipeline, Connection branch, TransactionId transaction)
+            throws SQLException {
         try {
-            return insertAndCheckHorizon(branch, transaction) ? Optional.of(Obstacle.FORGOTTEN) : Optional.empty();
+            if (!insertPipelined(pipeline, branch, transaction, false)) {
+                return;
+            }
+        } catch (SQLException e) {
+            if (!dialect.isDuplicateKey(e) && !dialect.isLockTimeout(e)) {
+                throw e;
+            }
+        }
+        // Without the cause, because the application would take it for a conflict of its own statement.
+        throw new SQLTransactionRollbackException(
+                "The branch of " + transaction + " has been ended or opened elsewhere since this call began. Retry the"
+                        + " whole distributed transaction.",
+                "40000");
+    }
+
+    /** Runs an insert that returns whether the transaction is at or below the horizon. */
+    private Optional<Obstacle> findObstacle(
+            Connection branch, TransactionId transaction, LocalTransactions.Work<Boolean> insert) {
+        try {
+            return insert.on(branch) ? Optional.of(Obstacle.FORGOTTEN) : Optional.empty();
         } catch (SQLException e) {
             if (dialect.isLockTimeout(e)) {
                 return Optional.of(Obstacle.KEY_HELD);
@@ -106,17 +147,20 @@ public final class BranchRecordStore {
      */
     private boolean insertAndCheckHorizon(Connection branch, TransactionId transaction) throws SQLException {
         if (dialect instanceof PipelinedInsert pipeline) {
-            return pipeline.insertAndFind(
-                            branch,
-                            LOCK_TIMEOUT,
-                            insertStatement(transaction, "C"),
-                            DatabaseLedger.horizonQuery(traits, transaction))
+            return insertPipelined(pipeline, branch, transaction, false)
                     || (!seesLatest(branch) && isForgotten(transaction));
         }
         insert(branch, transaction, "C", LOCK_TIMEOUT);
         return seesLatest(branch)
                 ? DatabaseLedger.isBelowHorizon(branch, traits, transaction)
                 : isForgotten(transaction);
+    }
+
+    private boolean insertPipelined(
+            PipelinedInsert pipeline, Connection branch, TransactionId transaction, boolean rollBack)
+            throws SQLException {
+        Sql.Bound horizon = DatabaseLedger.horizonQuery(traits, transaction);
+        return pipeline.insertAndFind(branch, LOCK_TIMEOUT, insertStatement(transaction, "C"), horizon, rollBack);
     }
 
     private boolean seesLatest(Connection branch) throws SQLException {

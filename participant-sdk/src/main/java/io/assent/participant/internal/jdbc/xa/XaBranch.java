@@ -9,6 +9,7 @@ import io.assent.participant.internal.jdbc.dialect.BranchXid;
 import io.assent.participant.internal.jdbc.dialect.PipelinedPrepare;
 import io.assent.participant.internal.jdbc.pool.BranchPermit;
 import io.assent.participant.internal.jdbc.pool.XaLease;
+import io.assent.participant.internal.jdbc.pool.XaSession;
 import io.assent.participant.internal.jdbc.store.BranchRecordStore;
 import io.assent.participant.internal.jdbc.xa.XaDatabase.XaCall;
 import io.assent.protocol.Member;
@@ -84,7 +85,9 @@ final class XaBranch implements ResourceBranch {
         if (!needsRow || rowInserted) {
             return Optional.empty();
         }
-        Optional<Obstacle> obstacle = database.records().insertInBranch(connection(), xid.transaction());
+        Optional<Obstacle> obstacle = opening.open()
+                ? database.records().insertInNewBranch(connection(), xid.transaction())
+                : database.records().insertInBranch(connection(), xid.transaction());
         rowInserted = obstacle.isEmpty();
         if (obstacle.isPresent() && opening.open()) {
             rollBackLive();
@@ -151,6 +154,7 @@ final class XaBranch implements ResourceBranch {
     public boolean isIntact() {
         limitOwnCalls();
         try {
+            XaSession.of(connection()).insertDeferredRow();
             return !rowInserted || database.records().isVisibleInBranch(connection(), xid.transaction());
         } catch (SQLException e) {
             LOG.info("A branch failed its integrity check: transaction={} cause={}", xid.transaction(), e.getMessage());
@@ -196,6 +200,11 @@ final class XaBranch implements ResourceBranch {
         }
         if (!rowInserted) {
             return completeReadOnly(open);
+        }
+        try {
+            open.session().insertDeferredRow();
+        } catch (SQLException e) {
+            return failPrepare(PipelinedPrepare.DAMAGED + ": " + e.getMessage());
         }
         if (!(open.session().resource() instanceof PipelinedPrepare) && !isIntact()) {
             return failPrepare(describeDamage());

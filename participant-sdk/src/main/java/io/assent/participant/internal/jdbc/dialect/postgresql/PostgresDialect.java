@@ -82,11 +82,12 @@ final class PostgresDialect implements Dialect, BuiltInDialect, PipelinedInsert 
 
     /** The query cannot be part of the INSERT, whose snapshot is taken before it waits for the key. */
     @Override
-    public boolean insertAndFind(Connection connection, Duration timeout, Sql.Bound insert, Sql.Bound query)
+    public boolean insertAndFind(
+            Connection connection, Duration timeout, Sql.Bound insert, Sql.Bound query, boolean rollBack)
             throws SQLException {
         String statements = withLockTimeout(timeout, insert.text()) + "; SELECT EXISTS (" + query.text()
                 + ")::text || ' ' || pg_backend_pid(), set_config('assent.row', 'inserted', true), "
-                + RESTORE_LOCK_TIMEOUT;
+                + (rollBack ? RESTORE_LOCK_TIMEOUT + "; ROLLBACK" : RESTORE_LOCK_TIMEOUT);
         String[] values =
                 Stream.concat(insert.values().stream(), query.values().stream()).toArray(String[]::new);
         String found = Sql.lastText(connection, statements, values)

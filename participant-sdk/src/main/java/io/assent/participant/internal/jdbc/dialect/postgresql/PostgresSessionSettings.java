@@ -8,6 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -70,8 +71,11 @@ final class PostgresSessionSettings implements SessionSettings {
     private void save(List<String> names) throws SQLException {
         for (String name : names) {
             if (!saved.containsKey(name)) {
-                String query = "SELECT COALESCE(current_setting(?, true), '')";
-                saved.put(name, Sql.text(connection, query, name).orElse(""));
+                // SHOW takes no snapshot, but fails for a custom parameter that has never been set.
+                Optional<String> value = name.contains(".")
+                        ? Sql.text(connection, "SELECT COALESCE(current_setting(?, true), '')", name)
+                        : Sql.text(connection, "SHOW \"" + name + "\"");
+                saved.put(name, value.orElse(""));
             }
         }
     }

@@ -1,0 +1,128 @@
+package io.assent.participant.parity;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.assent.participant.TransactionContext;
+import io.assent.participant.internal.jdbc.sql.Sql;
+import io.assent.participant.server.DatabaseServer;
+import io.assent.protocol.SystemTest;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Savepoint;
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.jdbc.core.ConnectionCallback;
+import org.springframework.util.function.ThrowingConsumer;
+
+/**
+ * Tests a branch on PostgreSQL at REPEATABLE READ, whose row is inserted only before its first query, because the
+ * insert takes the snapshot.
+ */
+@SystemTest
+class DeferredRowTest {
+
+    private final String url = DatabaseServer.postgres().newDatabase();
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "",
+                "LOCK TABLE item IN ROW SHARE MODE",
+                "SET LOCAL lock_timeout = '1min'",
+                "SET search_path = public"
+            })
+    void firstQuerySeesACommitThatFollowedStatementsWithoutASnapshot(String statement) {
+        run(service -> {
+            List<String> seen = service.inBranch(() -> {
+                if (!statement.isEmpty()) {
+                    service.jdbc().execute(statement);
+                }
+                commitElsewhere("INSERT INTO item VALUES ('before')");
+                service.items();
+                commitElsewhere("INSERT INTO item VALUES ('after')");
+                return service.items();
+            });
+
+            assertThat(seen).containsExactly("before");
+            assertThat(outcomes(service)).containsExactly("C");
+        });
+    }
+
+    @Test
+    void branchCommitsWithItsRowHoweverItBegins() {
+        run(service -> {
+            service.inBranch(() -> null);
+            service.inBranch(() -> service.jdbc().update("LOCK TABLE item; INSERT INTO item VALUES ('locked')"));
+            service.inBranch(() -> service.jdbc().update("SET TRANSACTION READ ONLY"));
+            service.inBranch(() -> {
+                service.jdbc().execute("SAVEPOINT first");
+                service.insert("undone");
+                return service.jdbc().update("ROLLBACK TO first");
+            });
+            service.inBranch(() -> service.jdbc().execute((ConnectionCallback<Savepoint>) connection -> {
+                Savepoint first = connection.setSavepoint();
+                service.insert("undone");
+                connection.rollback(first);
+                return first;
+            }));
+
+            assertThat(service.items()).containsExactly("locked");
+            assertThat(outcomes(service)).containsExactly("C", "C", "C", "C", "C");
+        });
+    }
+
+    @Test
+    void branchFailsIfATombstoneTakesItsKeyBeforeTheFirstQueryAndTheErrorIsCaught() {
+        run(service -> {
+            Callable<?> work = () -> {
+                commitElsewhere("INSERT INTO assent_branch VALUES ('%s', 'shop', 'A')".formatted(transaction()));
+                return assertThatThrownBy(() -> service.insert("late"))
+                        .hasMessageContaining("ended or opened elsewhere");
+            };
+
+            assertThatThrownBy(() -> service.inBranch(work)).isInstanceOf(RuntimeException.class);
+            assertThat(service.items()).isEmpty();
+            assertThat(outcomes(service)).containsExactly("A");
+        });
+    }
+
+    @Test
+    void branchFailsIfItsTransactionExpiresBeforeTheFirstQueryAndTheErrorIsCaught_P7() {
+        run(service -> {
+            Callable<?> work = () -> {
+                commitElsewhere("INSERT INTO assent_meta VALUES ('horizon:%.16s', '%<s')".formatted(transaction()));
+                assertThatThrownBy(() -> service.insert("late")).hasMessageContaining("ended or opened elsewhere");
+                return assertThatThrownBy(() -> service.insert("later"))
+                        .hasMessageContaining("ended or opened elsewhere");
+            };
+
+            assertThatThrownBy(() -> service.inBranch(work)).isInstanceOf(RuntimeException.class);
+            assertThat(service.items()).isEmpty();
+            assertThat(outcomes(service)).isEmpty();
+        });
+    }
+
+    private void run(ThrowingConsumer<JdbcService> test) {
+        JdbcService.runner(url)
+                .withPropertyValues("spring.datasource.hikari.transaction-isolation=TRANSACTION_REPEATABLE_READ")
+                .run(application -> test.accept(JdbcService.of(application)));
+    }
+
+    private static String transaction() {
+        return TransactionContext.current().id().toString();
+    }
+
+    private static List<String> outcomes(JdbcService service) {
+        return service.jdbc().queryForList("SELECT fact FROM assent_branch", String.class);
+    }
+
+    private void commitElsewhere(String statement) throws SQLException {
+        try (Connection connection = DatabaseServer.connect(url)) {
+            Sql.execute(connection, statement);
+        }
+    }
+}
