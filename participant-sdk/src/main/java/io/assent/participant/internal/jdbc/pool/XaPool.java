@@ -114,10 +114,11 @@ public final class XaPool implements AutoCloseable {
 
     private void end(Connection connection, boolean reusable, Runnable released) {
         try {
-            if (!reusable) {
-                pool.evictConnection(connection);
+            if (reusable) {
+                connection.close();
+            } else {
+                pool.evictConnection(connection); // A close would try to reset the evicted connection's settings.
             }
-            connection.close();
         } catch (SQLException e) {
             LOG.debug("Discarded a connection that could not be returned to the pool", e);
         } finally {

@@ -95,6 +95,16 @@ class PostgresBranchTest extends BranchContract {
         }
     }
 
+    @Test
+    void branchWithADeclaredIsolationLevelReportsItsFactsAfterAFailedPrepare() throws SQLException {
+        ResourceBranch branch = elsewhere(transaction());
+        assertThat(branch.begin(opening(true, true, Isolation.SERIALIZABLE))).isEmpty();
+        execute(branch.connection(), "CREATE TEMPORARY TABLE scratch (id INT)");
+
+        assertThat(branch.prepare()).isNotEqualTo(PrepareResult.PREPARED);
+        assertThat(branch.readFacts().facts()).isEqualTo(Facts.NONE);
+    }
+
     @ParameterizedTest
     @CsvSource({"RESET ALL, PREPARED", "ROLLBACK, FAILED", "ROLLBACK AND CHAIN, FAILED"})
     void prepareSucceedsAfterAStatementOnlyIfThatHasKeptTheBranch_P10(String statement, PrepareResult expected)
