@@ -101,6 +101,11 @@ public interface ResourceBranch {
     /** Reads, in this order, whether the branch is prepared, whether the decision is known, and the branch's row. */
     FactsRead readFacts();
 
+    /** Reads the facts after a read that found no trace of the branch. It may take longer to be certain of that. */
+    default FactsRead readFactsAgain() {
+        return readFacts();
+    }
+
     /** Describes this branch after a scan has listed it as prepared. By default, its work is unknown. */
     default FoundPrepared foundPrepared() {
         return new FoundPrepared(null, null);

@@ -1,7 +1,6 @@
 package io.assent.resolver;
 
 import io.assent.participant.ResourceBranch;
-import io.assent.participant.facts.Dialect;
 import io.assent.protocol.Member;
 import io.assent.protocol.participant.BranchEvent.FactsRead;
 import io.assent.protocol.participant.BranchEvent.FoundPrepared;
@@ -19,13 +18,21 @@ import java.util.Optional;
  * <p>The SDK votes NO for a prepared branch that it did not open, because it cannot tell which calls the branch
  * contains (rule L8). A client prepares at the end of its only call, so its branch always has one call and no token.
  */
-record ClientBranch(ResourceBranch stored, Dialect.Prepared binding) implements ResourceBranch {
+record ClientBranch(ResourceBranch stored) implements ResourceBranch {
 
     private static final int CALLS = 1;
 
     @Override
     public FactsRead readFacts() {
-        FactsRead read = stored.readFacts();
+        return withOneCall(stored.readFacts());
+    }
+
+    @Override
+    public FactsRead readFactsAgain() {
+        return withOneCall(stored.readFactsAgain());
+    }
+
+    private static FactsRead withOneCall(FactsRead read) {
         return read.facts() == Facts.PREPARED ? new FactsRead(Facts.PREPARED, null, CALLS, read.members()) : read;
     }
 
@@ -34,10 +41,9 @@ record ClientBranch(ResourceBranch stored, Dialect.Prepared binding) implements 
         return new FoundPrepared(null, CALLS);
     }
 
-    /** A commit that can race with the client's disconnect counts as uncertain, so that its record is read. */
     @Override
     public boolean commitPrepared() {
-        return stored.commitPrepared() && binding == Dialect.Prepared.FREE;
+        return stored.commitPrepared();
     }
 
     @Override

@@ -2,12 +2,11 @@ package io.assent.resolver;
 
 import io.assent.participant.BranchResource;
 import io.assent.participant.ResourceBranch;
-import io.assent.participant.facts.Dialect;
 import io.assent.protocol.TransactionId;
 import java.util.Set;
 
 /** A database whose branches are {@linkplain ClientBranch prepared by clients}. */
-record ClientResource(BranchResource database, Dialect.Prepared binding) implements BranchResource {
+record ClientResource(BranchResource database) implements BranchResource {
 
     @Override
     public String participant() {
@@ -26,7 +25,7 @@ record ClientResource(BranchResource database, Dialect.Prepared binding) impleme
 
     @Override
     public ResourceBranch branch(TransactionId transaction) {
-        return new ClientBranch(database.branch(transaction), binding);
+        return new ClientBranch(database.branch(transaction));
     }
 
     @Override

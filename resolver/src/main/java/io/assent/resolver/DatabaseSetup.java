@@ -57,17 +57,20 @@ final class DatabaseSetup implements BeanPostProcessor {
             if (needsRoutines(connection, clients)) {
                 provideRoutines(connection, clients);
             }
-            return new ParticipantDatabase.Opened(
-                    new ClientResource(database.resource(), dialect.prepared()),
-                    database.ledger(),
-                    database.access(),
-                    database.journal(),
-                    new ClientWaits(
+            WaitSource waits = beans.getBean(ParticipantProperties.class).pollLockWaits()
+                    ? new ClientWaits(
                             dataSource,
                             dialect,
                             DatabaseTraits.of(dialect, connection),
                             database.resource(),
-                            beans.getBean(CoordinatorClient.class)),
+                            beans.getBean(CoordinatorClient.class))
+                    : List::of;
+            return new ParticipantDatabase.Opened(
+                    new ClientResource(database.resource()),
+                    database.ledger(),
+                    database.access(),
+                    database.journal(),
+                    waits,
                     database.sql());
         }
     }

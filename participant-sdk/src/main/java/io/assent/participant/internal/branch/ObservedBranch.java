@@ -149,4 +149,9 @@ final class ObservedBranch implements ResourceBranch {
     public FactsRead readFacts() {
         return branch.readFacts();
     }
+
+    @Override
+    public FactsRead readFactsAgain() {
+        return branch.readFactsAgain();
+    }
 }

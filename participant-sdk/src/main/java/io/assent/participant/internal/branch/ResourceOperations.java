@@ -37,10 +37,11 @@ record ResourceOperations(ResourceBranch resource, Isolation isolation, Deadline
             case BranchAction.WriteTombstone t -> new BranchEvent.TombstoneEnded(resource.writeTombstone());
             case BranchAction.WriteKnown known -> new BranchEvent.KnownWritten(resource.writeKnown(known.members()));
             case BranchAction.ReadFacts read -> {
-                if (read.again()) {
-                    LockSupport.parkNanos(READ_RETRY_DELAY.toNanos());
+                if (!read.again()) {
+                    yield resource.readFacts();
                 }
-                yield resource.readFacts();
+                LockSupport.parkNanos(READ_RETRY_DELAY.toNanos());
+                yield resource.readFactsAgain();
             }
         };
     }

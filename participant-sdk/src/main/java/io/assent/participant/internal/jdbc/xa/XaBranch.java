@@ -284,12 +284,20 @@ final class XaBranch implements ResourceBranch {
         return e.errorCode >= XAException.XA_RBBASE && e.errorCode <= XAException.XA_RBEND;
     }
 
+    /**
+     * While the preparing session is closing, MariaDB can acknowledge another session's commit without executing it.
+     * Such a commit counts as unconfirmed, so that the branch's row is read (rule P4).
+     */
     @Override
     public boolean commitPrepared() {
         XaLease held = lease;
         return held == null
-                ? database.completeOnSpare(xid, spare -> spare.commit(xid, false))
+                ? database.completeOnSpare(xid, spare -> spare.commit(xid, false)) && !isBoundToConnection()
                 : end(held, resource -> resource.commit(xid, false));
+    }
+
+    private boolean isBoundToConnection() {
+        return database.dialect().prepared() == Prepared.BOUND_TO_CONNECTION;
     }
 
     @Override
@@ -366,6 +374,29 @@ final class XaBranch implements ResourceBranch {
         }
         discard(held);
         return readOnce();
+    }
+
+    /** A branch whose commit was only acknowledged is neither listed nor committed, but still holds its key. */
+    @Override
+    public FactsRead readFactsAgain() {
+        FactsRead read = readFacts();
+        if (read.facts() != Facts.NONE || !isBoundToConnection()) {
+            return read;
+        }
+        try {
+            if (database.records().hasEnded(xid.transaction())) {
+                return readOnce();
+            }
+            LOG.error(
+                    "The database holds the locks of a branch that it does not list as prepared. The branch stays in"
+                            + " doubt. If this persists, restart the database server, after which the branch completes."
+                            + " Do not correct its data: transaction={} participant={}",
+                    xid.transaction(),
+                    database.participant());
+        } catch (SQLException e) {
+            LOG.warn("Failed to check whether a branch has ended: transaction={}", xid.transaction(), e);
+        }
+        return FactsRead.of(Facts.UNREADABLE);
     }
 
     private FactsRead readOnce() {

@@ -145,6 +145,13 @@ abstract class BranchContract {
         }
     }
 
+    /** Commits on another connection. If the engine ties a branch to its own, only the facts confirm that. */
+    private boolean commitElsewhere(TransactionId transaction) {
+        return elsewhere(transaction).commitPrepared()
+                || (engine.dialect().prepared() == Prepared.BOUND_TO_CONNECTION
+                        && storedState(transaction) == Facts.COMMITTED);
+    }
+
     private Facts storedState(TransactionId transaction) {
         return elsewhere(transaction).readFacts().facts();
     }
@@ -450,7 +457,7 @@ abstract class BranchContract {
         }
         try (Connection reader = DatabaseServer.connect(url)) {
             assertThat(balance(reader, toCommit)).isNegative();
-            await().atMost(TIMEOUT).until(() -> elsewhere(toCommit).commitPrepared());
+            await().atMost(TIMEOUT).until(() -> commitElsewhere(toCommit));
             assertThat(balance(reader, toCommit)).as("a repeated query").isNotNegative();
         }
         assertThat(storedState(toCommit)).isEqualTo(Facts.COMMITTED);
@@ -478,7 +485,7 @@ abstract class BranchContract {
             insert(branch, transaction);
             assertThat(branch.prepare()).isEqualTo(PrepareResult.PREPARED);
         }
-        assertThat(elsewhere(transaction).commitPrepared()).isTrue();
+        assertThat(commitElsewhere(transaction)).isTrue();
         assertThat(committed(transaction)).isTrue();
     }
 }
