@@ -54,7 +54,10 @@ class PostgresBranchTest extends BranchContract {
         assertThatThrownBy(() -> new Engine(url(), 65))
                 .isInstanceOf(StartupRefusedException.class)
                 .hasMessageContaining("allows 64 concurrent prepared transactions")
-                .hasMessageContaining("max_prepared_transactions");
+                .hasMessageContaining("max_prepared_transactions")
+                .extracting(failure -> ((StartupRefusedException) failure).action())
+                .asString()
+                .contains("standbys first");
     }
 
     @Test

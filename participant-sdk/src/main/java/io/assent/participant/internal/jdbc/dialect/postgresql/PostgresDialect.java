@@ -60,7 +60,8 @@ final class PostgresDialect implements Dialect, BuiltInDialect, PipelinedInsert 
                             + " instance may need " + branches + ".",
                     "Set max_prepared_transactions to at least " + branches
                             + " for each instance of the service and restart the server, or set"
-                            + " assent.participant.connections to a smaller number.");
+                            + " assent.participant.connections to a smaller number. Change and restart any standbys"
+                            + " first, because a standby with a lower value than its primary stops replaying.");
         }
         asynchronousCommit =
                 "off".equals(Sql.text(connection, "SHOW synchronous_commit").orElse(""));
