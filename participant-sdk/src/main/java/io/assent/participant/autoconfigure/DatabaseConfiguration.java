@@ -5,6 +5,7 @@ import io.assent.participant.Ledger;
 import io.assent.participant.StartupRefusedException;
 import io.assent.participant.internal.branch.BranchRecovery;
 import io.assent.participant.internal.jdbc.ParticipantDatabase;
+import io.assent.participant.internal.saga.SagaMethods;
 import java.sql.SQLException;
 import javax.sql.DataSource;
 import javax.sql.XADataSource;
@@ -53,7 +54,9 @@ final class DatabaseConfiguration {
                         own.id(),
                         additional == null ? properties.connections() : additional.connections(),
                         properties.databaseTimeout(),
-                        properties.bypassWrappers()));
+                        properties.bypassWrappers(),
+                        properties.pollLockWaits(),
+                        SagaMethods.areOnlyStepsDeclared(own.beanFactory())));
     }
 
     private static ParticipantDatabase.Opened open(ParticipantBeans own) throws SQLException {

@@ -46,6 +46,8 @@ import org.springframework.util.StringUtils;
  *     the SDK cannot intercept. Enable it only if the wrapper selects no tenant, schema or role.
  * @param checkUnsavedEntities Whether a transaction aborts if its initiating method modifies a JPA entity outside a
  *     local transaction and never saves it.
+ * @param pollLockWaits Whether to read the database's lock waits every 150 ms while a branch is slow. Without that, a
+ *     deadlock between services that involves this database lasts until a timeout.
  * @param drain Time that a shutdown waits for open branches to be decided.
  * @param lookup Intervals at which the outcomes of in-doubt branches are looked up.
  */
@@ -66,6 +68,7 @@ public record ParticipantProperties(
         @DefaultValue("15s") Duration databaseTimeout,
         @DefaultValue("false") boolean bypassWrappers,
         @DefaultValue("true") boolean checkUnsavedEntities,
+        @DefaultValue("true") boolean pollLockWaits,
         @DefaultValue("10s") Duration drain,
         @DefaultValue Lookup lookup) {
 

@@ -59,7 +59,8 @@ public interface Dialect {
      * Checks the version, settings and permissions that branches rely on, and adjusts those that the dialect may
      * change. Called once at startup.
      *
-     * @param branches the maximum number of concurrent live branches at this instance
+     * @param branches the maximum number of concurrent live branches at this instance, or 0 if the service declares
+     *     only saga steps, which prepare nothing
      * @throws io.assent.participant.StartupRefusedException if branches would be unsafe or could not be prepared
      */
     void makeReady(Connection connection, int branches) throws SQLException;

@@ -40,6 +40,16 @@ public abstract class DatabaseServer {
         return MySqlServer.shared();
     }
 
+    /** Starts another PostgreSQL server, on which prepared transactions are disabled, as they are by default. */
+    public static DatabaseServer postgresWithoutPreparedTransactions() {
+        return new PostgresServer("--max_prepared_transactions=0");
+    }
+
+    /** Starts another MySQL server, without the Performance Schema. */
+    public static DatabaseServer mySqlWithoutPerformanceSchema() {
+        return new MySqlServer("--performance-schema=OFF");
+    }
+
     /** Creates an empty database and returns its JDBC URL. */
     public final String newDatabase() {
         String name = "test" + DATABASES.incrementAndGet();

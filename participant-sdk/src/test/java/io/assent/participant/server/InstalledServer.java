@@ -13,6 +13,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Stream;
 import org.springframework.util.FileSystemUtils;
 
 /** A server whose programs are installed on this machine. It has a temporary directory and a free port. */
@@ -35,8 +36,8 @@ abstract class InstalledServer extends DatabaseServer {
     }
 
     /** Starts the server with the script that the sample's banks use too. */
-    InstalledServer(String engine) {
-        this(engine, (folder, port) -> scriptCommand(engine, folder, port));
+    InstalledServer(String engine, String... options) {
+        this(engine, (folder, port) -> scriptCommand(engine, folder, port, options));
     }
 
     /** Starts the server with a command of its own. */
@@ -54,11 +55,13 @@ abstract class InstalledServer extends DatabaseServer {
     }
 
     /** If the server is not installed, the test is skipped or fails with a message that names the package. */
-    private static List<String> scriptCommand(String engine, Path folder, int port) {
+    private static List<String> scriptCommand(String engine, Path folder, int port, String... options) {
         Command.Result check = Command.of(SCRIPT.toString(), engine, "--check", folder.toString())
                 .run();
         RequiredDatabase.check(check.succeeded(), check.output().strip());
-        return List.of(SCRIPT.toString(), engine, folder.resolve("data").toString(), Integer.toString(port));
+        Stream<String> command =
+                Stream.of(SCRIPT.toString(), engine, folder.resolve("data").toString(), Integer.toString(port));
+        return Stream.concat(command, Stream.of(options)).toList();
     }
 
     private void start() {

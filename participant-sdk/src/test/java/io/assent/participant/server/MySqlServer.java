@@ -16,8 +16,8 @@ final class MySqlServer extends InstalledServer {
 
     private static @Nullable MySqlServer shared;
 
-    private MySqlServer() {
-        super("mysql", MySqlServer::initialize);
+    MySqlServer(String... options) {
+        super("mysql", (folder, port) -> initialize(folder, port, options));
         administer("CREATE USER " + USER + "@'%' IDENTIFIED BY '" + PASSWORD + "'");
         administer("GRANT XA_RECOVER_ADMIN, PROCESS ON *.* TO " + USER + "@'%'");
         administer("GRANT SELECT ON performance_schema.* TO " + USER + "@'%'");
@@ -30,7 +30,7 @@ final class MySqlServer extends InstalledServer {
         return shared;
     }
 
-    private static List<String> initialize(Path folder, int port) {
+    private static List<String> initialize(Path folder, int port, String... options) {
         String home = System.getProperty("assent.test.mysql");
         String program =
                 home == null ? "mysqld" : Path.of(home, "bin", "mysqld").toString();
@@ -48,7 +48,9 @@ final class MySqlServer extends InstalledServer {
         assertThat(initialized.succeeded()).as(initialized.output()).isTrue();
         List<String> network =
                 List.of("--bind-address=127.0.0.1", "--port=" + port, "--socket=mysql.sock", "--mysqlx=OFF");
-        return Stream.concat(common.stream(), network.stream()).toList();
+        return Stream.of(common, network, List.of(options))
+                .flatMap(List::stream)
+                .toList();
     }
 
     @Override

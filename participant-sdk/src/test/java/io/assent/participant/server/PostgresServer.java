@@ -11,8 +11,8 @@ final class PostgresServer extends InstalledServer {
 
     private static @Nullable PostgresServer shared;
 
-    private PostgresServer() {
-        super("postgres");
+    PostgresServer(String... options) {
+        super("postgres", options);
         administer("CREATE ROLE " + USER + " LOGIN PASSWORD '" + PASSWORD + "'");
     }
 

@@ -10,8 +10,10 @@ import io.assent.participant.internal.branch.WaitSource;
 import io.assent.participant.internal.jdbc.connection.BranchSession;
 import io.assent.participant.internal.jdbc.connection.PoolLocator;
 import io.assent.participant.internal.jdbc.connection.WatchedDataSource;
+import io.assent.participant.internal.jdbc.dialect.BuiltInDialect;
 import io.assent.participant.internal.jdbc.dialect.DatabaseTraits;
 import io.assent.participant.internal.jdbc.dialect.DialectSelector;
+import io.assent.participant.internal.jdbc.dialect.LockWaits;
 import io.assent.participant.internal.jdbc.pool.DataSourceChain;
 import io.assent.participant.internal.jdbc.pool.PoolSettings;
 import io.assent.participant.internal.jdbc.pool.XaDataSourceFactory;
@@ -50,9 +52,16 @@ public final class ParticipantDatabase implements AutoCloseable {
      * @param connections how many branches may be live at once, or null to follow the application's pool
      * @param timeout the time limit of XA calls and of the SDK's own statements
      * @param bypassWrappers whether to accept a wrapper that cannot apply in a branch
+     * @param pollLockWaits whether to read the database's lock waits
+     * @param declaresOnlySteps whether the service declares saga steps and no branches
      */
     public record Settings(
-            String participant, @Nullable Integer connections, Duration timeout, boolean bypassWrappers) {}
+            String participant,
+            @Nullable Integer connections,
+            Duration timeout,
+            boolean bypassWrappers,
+            boolean pollLockWaits,
+            boolean declaresOnlySteps) {}
 
     /**
      * The database once its tables exist.
@@ -75,6 +84,7 @@ public final class ParticipantDatabase implements AutoCloseable {
     private final String participant;
     private final WatchedDataSource dataSource;
     private final Dialect dialect;
+    private final LockWaits locks;
     private final XaPool pool;
 
     /**
@@ -93,7 +103,9 @@ public final class ParticipantDatabase implements AutoCloseable {
         int connections = Objects.requireNonNullElse(settings.connections(), poolSettings.size());
         try (Connection connection = dataSource.target().getConnection()) {
             this.dialect = DialectSelector.of(connection);
-            dialect.makeReady(connection, connections);
+            dialect.makeReady(connection, settings.declaresOnlySteps() ? 0 : connections);
+            this.locks = settings.pollLockWaits() ? BuiltInDialect.of(dialect).lockWaits() : LockWaits.NONE;
+            locks.checkServer(connection);
         }
         dataSource.guardWith(dialect.guard());
         if (poolSettings.url() != null) {
@@ -176,7 +188,7 @@ public final class ParticipantDatabase implements AutoCloseable {
                 ledger,
                 branch -> BranchSession.forUnit(branch, traits),
                 new DatabaseJournal(pool.spares(), dialect, traits, resource.records(), ledger),
-                new DatabaseWaits(resource, traits),
+                new DatabaseWaits(resource, traits, locks),
                 new SqlAccess(dialect, traits.tablePrefix(), onApplicationPool(), dataSource::transactionConnection));
     }
 

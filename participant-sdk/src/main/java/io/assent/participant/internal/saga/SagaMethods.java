@@ -19,10 +19,12 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Flow;
 import java.util.concurrent.Future;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.Pointcut;
 import org.springframework.asm.Opcodes;
 import org.springframework.asm.Type;
+import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.cache.annotation.Cacheable;
 import org.springframework.core.ReactiveAdapterRegistry;
 import org.springframework.core.annotation.AnnotatedElementUtils;
@@ -45,6 +47,26 @@ public final class SagaMethods {
     private static final List<Class<? extends Annotation>> BYPASSING = List.of(Async.class, Cacheable.class);
 
     private SagaMethods() {}
+
+    /** Returns whether a bean declares a step and none declares a branch or a transaction. Creates no bean. */
+    public static boolean areOnlyStepsDeclared(ListableBeanFactory beans) {
+        List<Class<?>> types = Stream.of(beans.getBeanNamesForType(Object.class, true, false))
+                .<Class<?>>flatMap(bean -> Stream.ofNullable(beans.getType(bean, false)))
+                .toList();
+        return isDeclared(STEPS, types)
+                && !isDeclared(AnnotationPointcuts.BRANCH, types)
+                && !isDeclared(AnnotationPointcuts.DISTRIBUTED, types);
+    }
+
+    private static boolean isDeclared(Pointcut annotated, List<Class<?>> types) {
+        return types.stream().anyMatch(type -> {
+            try {
+                return annotated.getClassFilter().matches(type);
+            } catch (IllegalStateException | NoClassDefFoundError e) {
+                return false; // The class belongs to a library with optional dependencies.
+            }
+        });
+    }
 
     /** Checks that the SDK's advice surrounds all of the method's work. */
     static void requireAdvisable(Class<?> type, Method method) {

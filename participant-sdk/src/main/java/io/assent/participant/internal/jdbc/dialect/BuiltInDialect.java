@@ -3,7 +3,6 @@ package io.assent.participant.internal.jdbc.dialect;
 import io.assent.participant.facts.Dialect;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.List;
 import javax.transaction.xa.XAResource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.annotation.Isolation;
@@ -33,7 +32,7 @@ public interface BuiltInDialect {
 
     /** Returns the engine's view of its locks. Without one, only waits for files and connections are reported. */
     default LockWaits lockWaits() {
-        return (connection, database, traits) -> List.of();
+        return LockWaits.NONE;
     }
 
     /** Returns the XA interface of a session. */

@@ -17,8 +17,14 @@ public interface LockWaits {
     /** Reads a row whose columns are a waiter and a blocker. */
     Sql.RowReader<BlockedSession> PAIR = row -> new BlockedSession(row.getString(1), row.getString(2), null);
 
+    /** Reads nothing. */
+    LockWaits NONE = (connection, database, traits) -> List.of();
+
     List<BlockedSession> read(Connection connection, BranchResource database, DatabaseTraits traits)
             throws SQLException;
+
+    /** Warns at startup about a setting with which {@link #read} finds nothing and does not fail. */
+    default void checkServer(Connection connection) throws SQLException {}
 
     /** Returns the name of the connection's session, or null if it can differ between transactions. */
     default @Nullable String sessionOf(Connection connection) throws SQLException {

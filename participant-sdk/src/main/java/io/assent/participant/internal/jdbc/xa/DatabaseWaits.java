@@ -3,7 +3,6 @@ package io.assent.participant.internal.jdbc.xa;
 import io.assent.participant.Deadline;
 import io.assent.participant.internal.branch.WaitSource;
 import io.assent.participant.internal.jdbc.dialect.BlockedSession;
-import io.assent.participant.internal.jdbc.dialect.BuiltInDialect;
 import io.assent.participant.internal.jdbc.dialect.DatabaseTraits;
 import io.assent.participant.internal.jdbc.dialect.LockWaits;
 import io.assent.participant.internal.jdbc.pool.BranchAdmission;
@@ -73,10 +72,10 @@ public final class DatabaseWaits implements WaitSource {
         }
     }
 
-    public DatabaseWaits(XaDatabase database, DatabaseTraits traits) {
+    public DatabaseWaits(XaDatabase database, DatabaseTraits traits, LockWaits locks) {
         this.database = database;
         this.traits = traits;
-        this.locks = BuiltInDialect.of(database.dialect()).lockWaits();
+        this.locks = locks;
         readLocks(); // Reports a missing privilege at startup.
     }
 

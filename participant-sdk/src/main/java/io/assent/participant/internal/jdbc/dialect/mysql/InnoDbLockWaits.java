@@ -11,6 +11,8 @@ import java.sql.SQLException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Reads the row lock waits of MariaDB and MySQL. A prepared transaction without a connection has session 0. */
 enum InnoDbLockWaits implements LockWaits {
@@ -41,12 +43,23 @@ enum InnoDbLockWaits implements LockWaits {
 
     private static final int MAX_PREPARED = 1_000;
 
+    private static final Logger LOG = LoggerFactory.getLogger(InnoDbLockWaits.class);
+
     private final String query;
     private final String remedy;
 
     InnoDbLockWaits(String table, String id, String remedy) {
         this.query = WAITS.replace("{table}", table).replace("{id}", id);
         this.remedy = remedy;
+    }
+
+    @Override
+    public void checkServer(Connection connection) throws SQLException {
+        if (this == MYSQL && Sql.number(connection, "SELECT @@GLOBAL.performance_schema") == 0) {
+            LOG.warn("MySQL shows no lock waits while performance_schema is OFF, so a deadlock between services lasts"
+                    + " until a timeout. Set performance_schema=ON and restart the server, or accept this with"
+                    + " assent.participant.poll-lock-waits=false.");
+        }
     }
 
     @Override

@@ -1,0 +1,115 @@
+package io.assent.participant.sagas;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.assent.participant.Branch;
+import io.assent.participant.initiator.DistributedTransactional;
+import io.assent.participant.saga.Compensate;
+import io.assent.participant.saga.Saga;
+import io.assent.participant.saga.SagaStep;
+import io.assent.participant.server.DatabaseServer;
+import io.assent.protocol.SystemTest;
+import java.io.IOException;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Import;
+import org.springframework.jdbc.core.JdbcTemplate;
+
+/** Tests which services start on a PostgreSQL server whose {@code max_prepared_transactions} is 0, the default. */
+@SystemTest
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class StepsWithoutPreparedTransactionsTest {
+
+    private final DatabaseServer server = DatabaseServer.postgresWithoutPreparedTransactions();
+
+    @EnableAutoConfiguration
+    @Import({Rooms.class, Trips.class})
+    static class Application {}
+
+    static class Rooms {
+
+        private final JdbcTemplate jdbc;
+
+        Rooms(JdbcTemplate jdbc) {
+            this.jdbc = jdbc;
+        }
+
+        @SagaStep("room")
+        public void book(String guest) {
+            jdbc.update("INSERT INTO booking VALUES (?)", guest);
+        }
+
+        @Compensate("room")
+        public void release(String guest) {
+            jdbc.update("DELETE FROM booking WHERE guest = ?", guest);
+        }
+    }
+
+    static class Trips {
+        @Saga
+        public void run(Runnable steps) {
+            steps.run();
+        }
+    }
+
+    static class WithBranch {
+        @Branch
+        public void work() {}
+    }
+
+    @DistributedTransactional
+    static class WithTransaction {
+        public void work() {}
+    }
+
+    @Test
+    void serviceWithOnlyStepsClosesAndCompensatesSagas() throws IOException {
+        try (StubCoordinator coordinator = new StubCoordinator();
+                ConfigurableApplicationContext service = start(coordinator.url())) {
+            JdbcTemplate jdbc = service.getBean(JdbcTemplate.class);
+            Rooms rooms = service.getBean(Rooms.class);
+            Trips trips = service.getBean(Trips.class);
+            jdbc.execute("CREATE TABLE booking (guest VARCHAR(40))");
+
+            trips.run(() -> rooms.book("ada"));
+            assertThatThrownBy(() -> trips.run(() -> {
+                        rooms.book("bob");
+                        throw new IllegalStateException("no flight");
+                    }))
+                    .hasMessage("no flight");
+
+            assertThat(HotelFixture.guests(jdbc)).containsExactly("ada");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(classes = {WithBranch.class, WithTransaction.class})
+    void serviceThatAlsoDeclaresABranchOrATransactionFailsToStart(Class<?> bean) {
+        assertThatThrownBy(() -> start("http://127.0.0.1:1", bean))
+                .hasStackTraceContaining("allows 0 concurrent prepared transactions");
+    }
+
+    private ConfigurableApplicationContext start(String coordinator, Class<?>... beans) {
+        return new SpringApplicationBuilder(Application.class)
+                .sources(beans)
+                .properties(
+                        Hotel.exclusions(),
+                        "server.port=0",
+                        "server.address=127.0.0.1",
+                        "assent.coordinators=" + coordinator,
+                        "assent.participant.id=hotel",
+                        "assent.initiator.connect-timeout=30s",
+                        "assent.initiator.request-timeout=60s",
+                        "spring.datasource.url=" + server.newDatabase(),
+                        "spring.datasource.username=" + DatabaseServer.USER,
+                        "spring.datasource.password=" + DatabaseServer.PASSWORD)
+                .registerShutdownHook(false)
+                .run();
+    }
+}
