@@ -13,8 +13,9 @@ BEGIN
 END $$;
 
 -- Runs in a transaction of its own, so that the read-only default survives a ROLLBACK by the application.
+-- At SERIALIZABLE, a sequential scan would conflict with the row of every open branch.
 CREATE OR REPLACE FUNCTION assent_begin(id text, participant_id text) RETURNS text
-LANGUAGE plpgsql SET search_path FROM CURRENT AS $$
+LANGUAGE plpgsql SET search_path FROM CURRENT SET enable_seqscan = off AS $$
 DECLARE
     bound text := (SELECT meta_value FROM assent_meta WHERE meta_key = 'participant');
 BEGIN
@@ -103,3 +104,5 @@ BEGIN
     RETURN '1095979860_' || encode(substr(varbit_send(bits::varbit), 5), 'base64') || '_'
         || replace(encode(convert_to(participant_id, 'UTF8'), 'base64'), chr(10), '');
 END $$;
+
+COMMENT ON FUNCTION assent_enter IS 'version 2';

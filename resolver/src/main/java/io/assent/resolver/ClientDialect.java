@@ -22,10 +22,8 @@ interface ClientDialect {
 
     boolean hasRoutines(Connection connection) throws SQLException;
 
-    /** Returns whether the installed routines are older than those of the script. Later ones must not be replaced. */
-    default boolean areOutdated(Connection connection) throws SQLException {
-        return false;
-    }
+    /** Returns the version in the comment of the installed {@code assent_enter}, or 0 if it has none. */
+    long routinesVersion(Connection connection) throws SQLException;
 
     /** Waits until no other instance installs the routines, unless the script does that itself. */
     default void lockRoutines(Connection connection) throws SQLException {}

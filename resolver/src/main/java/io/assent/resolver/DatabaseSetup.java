@@ -25,6 +25,9 @@ import org.springframework.core.io.ClassPathResource;
 /** Checks the database before the SDK uses it, and adapts it to clients once the SDK has created its tables. */
 final class DatabaseSetup implements BeanPostProcessor {
 
+    /** The version that both scripts declare. Routines of a later release are not replaced. */
+    private static final int ROUTINES_VERSION = 2;
+
     private static final Logger LOG = LoggerFactory.getLogger(DatabaseSetup.class);
 
     private final BeanFactory beans;
@@ -78,7 +81,7 @@ final class DatabaseSetup implements BeanPostProcessor {
     }
 
     private static boolean needsRoutines(Connection connection, ClientDialect clients) throws SQLException {
-        return !clients.hasRoutines(connection) || clients.areOutdated(connection);
+        return !clients.hasRoutines(connection) || clients.routinesVersion(connection) < ROUTINES_VERSION;
     }
 
     /** Outdated routines do not prevent the startup, because prepared branches would keep their locks meanwhile. */
@@ -90,8 +93,8 @@ final class DatabaseSetup implements BeanPostProcessor {
                 throw e;
             }
             LOG.error(
-                    "The resolver has kept outdated SQL routines, with which a branch can read old data after taking a"
-                            + " lock. {} {}",
+                    "The resolver has kept outdated SQL routines, with which a branch is not isolated like a"
+                            + " local transaction. {} {}",
                     e.getMessage(),
                     e.action());
         }

@@ -8,9 +8,6 @@ import java.sql.SQLException;
 /** The client dialect for MySQL and MariaDB. */
 final class MySqlClientDialect implements ClientDialect {
 
-    /** The version in the comment of {@code assent_enter}. The first version has no comment. */
-    private static final int ROUTINES_VERSION = 2;
-
     /** A named lock belongs to the whole server, and its name has at most 64 characters. */
     private static final String LOCK = "CONCAT('assent_routines_', CRC32(DATABASE()))";
 
@@ -41,10 +38,10 @@ final class MySqlClientDialect implements ClientDialect {
     }
 
     @Override
-    public boolean areOutdated(Connection connection) throws SQLException {
+    public long routinesVersion(Connection connection) throws SQLException {
         return Sql.number(connection, """
                 SELECT CAST(SUBSTRING_INDEX(routine_comment, ' ', -1) AS UNSIGNED) FROM information_schema.routines
-                WHERE routine_schema = DATABASE() AND routine_name = 'assent_enter'""") < ROUTINES_VERSION;
+                WHERE routine_schema = DATABASE() AND routine_name = 'assent_enter'""");
     }
 
     @Override

@@ -50,6 +50,14 @@ final class PostgresClientDialect implements ClientDialect {
     }
 
     @Override
+    public long routinesVersion(Connection connection) throws SQLException {
+        return Sql.number(connection, """
+                SELECT substring(obj_description(pg_proc.oid, 'pg_proc') FROM '[0-9]+$')::bigint
+                FROM pg_proc JOIN pg_class ON relnamespace = pronamespace
+                WHERE pg_class.oid = 'assent_branch'::regclass AND proname = 'assent_enter'""");
+    }
+
+    @Override
     public String openBranchesQuery() {
         return """
                 SELECT pid, substr(application_name, 8), (extract(epoch FROM now() - xact_start) * 1000)::bigint

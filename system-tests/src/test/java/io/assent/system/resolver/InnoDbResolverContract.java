@@ -4,10 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.contentOf;
 
-import io.assent.launcher.Server;
-import io.assent.system.Timeouts;
 import java.sql.SQLException;
-import java.util.Map;
 import java.util.concurrent.Future;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -40,22 +37,15 @@ abstract class InnoDbResolverContract extends ResolverContract {
         String earlier = contentOf(getClass().getResource("/routines/mysql-1.sql"));
         Stream.of(earlier.strip().split("(?m)^//$")).forEach(fixture::sql);
 
-        assertThat(logOfAnotherResolver("validate")).contains("has kept outdated SQL routines", "routines/mysql.sql");
+        assertThat(fixture.logOfAnotherResolver("validate"))
+                .contains("has kept outdated SQL routines", "routines/mysql.sql");
         assertThat(seesACommitAfterOpening()).isFalse();
 
         work();
-        assertThat(logOfAnotherResolver("create")).doesNotContain("outdated");
+        assertThat(fixture.logOfAnotherResolver("create")).doesNotContain("outdated");
         client.prepare();
         assertCommitsOnce();
         assertThat(seesACommitAfterOpening()).isTrue();
-    }
-
-    private String logOfAnotherResolver(String schema) {
-        try (Server resolver = fixture.newResolver(Map.of("assent.participant.schema", schema))) {
-            resolver.start();
-            resolver.awaitReady(Timeouts.CONDITION, resolver::reportsReady);
-            return contentOf(resolver.log().toFile());
-        }
     }
 
     private boolean seesACommitAfterOpening() throws SQLException {

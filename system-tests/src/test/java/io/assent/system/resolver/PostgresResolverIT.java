@@ -195,6 +195,19 @@ class PostgresResolverIT extends ResolverContract {
         }
     }
 
+    @Test
+    void replacesTheRoutinesOfAnEarlierReleaseButNotThoseOfALaterOne() {
+        String settings = "SELECT proconfig FROM pg_proc WHERE proname = 'assent_begin'";
+        fixture.sql(
+                "ALTER FUNCTION assent_begin RESET enable_seqscan; COMMENT ON FUNCTION assent_enter IS 'version 10'");
+        fixture.logOfAnotherResolver("create");
+        assertThat(fixture.sql(settings)).doesNotContain("enable_seqscan");
+
+        fixture.sql("COMMENT ON FUNCTION assent_enter IS NULL");
+        assertThat(fixture.logOfAnotherResolver("create")).doesNotContain("outdated");
+        assertThat(fixture.sql(settings)).contains("enable_seqscan=off");
+    }
+
     /** Runs last, because it shortens the coordinator's retention. */
     @Test
     @Order(Integer.MAX_VALUE)

@@ -1,6 +1,7 @@
 package io.assent.system.resolver;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.contentOf;
 
 import io.assent.launcher.Polling;
 import io.assent.launcher.Server;
@@ -67,6 +68,15 @@ final class ResolverFixture implements AutoCloseable {
         List<String> arguments =
                 settings.entrySet().stream().map(setting -> "--" + setting).toList();
         return Server.springBoot("resolver-" + UUID.randomUUID(), program, arguments, directory);
+    }
+
+    /** Starts another instance with this value of {@code assent.participant.schema}, stops it, and returns its log. */
+    String logOfAnotherResolver(String schema) {
+        try (Server another = newResolver(Map.of("assent.participant.schema", schema))) {
+            another.start();
+            another.awaitReady(Timeouts.CONDITION, another::reportsReady);
+            return contentOf(another.log().toFile());
+        }
     }
 
     /** Returns the log of a resolver that must fail to start. */
