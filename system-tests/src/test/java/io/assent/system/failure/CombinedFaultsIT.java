@@ -1,5 +1,6 @@
 package io.assent.system.failure;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.assent.demo.cluster.ClusterClient;
@@ -12,6 +13,7 @@ import io.assent.system.ExtractedJar;
 import io.assent.system.RequiredProgram;
 import io.assent.system.TestJars;
 import io.assent.system.Timeouts;
+import io.assent.system.failure.RandomFaults.Fault;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,8 +32,8 @@ import org.springframework.boot.convert.DurationStyle;
 
 /**
  * Transfers money under all protocols and runs sagas while {@link RandomFaults} are combined. It then leaves the
- * cluster idle for the last third of the run, in which its use of resources must stay level. By default, there is one
- * round of faults.
+ * cluster idle for the last third of the run, in which its use of resources must stay level. By default, there is only
+ * the first round of faults: a kill, a pause and a partition.
  */
 @SystemTest
 class CombinedFaultsIT {
@@ -85,8 +87,13 @@ class CombinedFaultsIT {
             transfers.awaitRecovery();
             long end = System.nanoTime() + DURATION.minus(IDLE).toNanos();
             boolean more = IDLE.compareTo(DURATION) < 0;
-            while (more) {
-                faults.inject();
+            for (int round = 1; more; round++) {
+                if (round == 1) {
+                    faults.injectFirstRound();
+                    assertThat(faults.inEffect()).containsExactlyInAnyOrder(Fault.KILL, Fault.PAUSE, Fault.PARTITION);
+                } else {
+                    faults.injectRandomRound();
+                }
                 faults.repair();
                 if (faults.promoteCorrectedNode()) {
                     Polling.pause(CALM);

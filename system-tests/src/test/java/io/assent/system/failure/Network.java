@@ -172,6 +172,11 @@ final class Network implements AutoCloseable {
                 "eth");
     }
 
+    /** Returns whether the traffic between any two hosts is dropped. */
+    boolean isPartitioned() {
+        return !cuts.isEmpty();
+    }
+
     /** Restores all traffic. */
     void heal() {
         cuts.forEach(

@@ -17,15 +17,17 @@ import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.function.Function;
 
 /** Injects several faults at once, and then repairs the cluster as the runbook describes. */
 final class RandomFaults {
 
-    private enum Fault {
+    enum Fault {
         KILL,
         PAUSE,
         PARTITION,
@@ -41,6 +43,10 @@ final class RandomFaults {
     /** A round has at most one of these, so that only one node lacks its data and the operator does one thing at a time. */
     private static final Set<Fault> EXCLUSIVE =
             EnumSet.of(Fault.DAMAGED_FILE, Fault.MEMBERSHIP_CHANGE, Fault.ROLLING_RESTART);
+
+    /** The faults of the first round and their victims. They are fixed, because CI runs only that round. */
+    private static final Map<Fault, String> FIRST_ROUND =
+            Map.of(Fault.KILL, "n1", Fault.PAUSE, "n2", Fault.PARTITION, "bank-b");
 
     private static final int FAULTS_PER_ROUND = 3;
     private static final int MAX_GROUPS = 4;
@@ -73,25 +79,53 @@ final class RandomFaults {
         nodes.whileWaiting(this::restartStopped);
     }
 
-    /** Injects the faults of one round, and leaves them in place for some seconds. */
-    void inject() throws IOException {
+    /** Injects a kill, a pause and a partition in a random order, and leaves them in place for some seconds. */
+    void injectFirstRound() throws IOException {
+        List<Fault> faults = new ArrayList<>(EnumSet.copyOf(FIRST_ROUND.keySet()));
+        Collections.shuffle(faults, random);
+        injectAll(faults, fault -> server(FIRST_ROUND.get(fault)));
+    }
+
+    /** Injects random faults into random servers, and leaves them in place for some seconds. */
+    void injectRandomRound() throws IOException {
         List<Fault> faults = new ArrayList<>(List.of(Fault.values()));
         Collections.shuffle(faults, random);
         faults.removeAll(faults.stream().filter(EXCLUSIVE::contains).skip(1).toList());
         // A change is requested first, because a cluster with a fault would reject it.
-        for (Fault fault : faults.stream()
-                .limit(FAULTS_PER_ROUND)
-                .sorted(Comparator.comparing(each -> each != Fault.MEMBERSHIP_CHANGE))
-                .toList()) {
-            history.announce(fault + " " + inject(fault));
+        injectAll(
+                faults.stream()
+                        .limit(FAULTS_PER_ROUND)
+                        .sorted(Comparator.comparing(each -> each != Fault.MEMBERSHIP_CHANGE))
+                        .toList(),
+                fault -> choose(cluster.all()));
+    }
+
+    /** Returns which of a kill, a pause and a partition are in effect. */
+    Set<Fault> inEffect() {
+        Set<Fault> faults = EnumSet.noneOf(Fault.class);
+        if (cluster.all().stream().anyMatch(server -> !server.isAlive())) {
+            faults.add(Fault.KILL);
+        }
+        if (paused.stream().anyMatch(Server::isAlive)) {
+            faults.add(Fault.PAUSE);
+        }
+        if (hosts.network().isPartitioned()) {
+            faults.add(Fault.PARTITION);
+        }
+        return faults;
+    }
+
+    private void injectAll(List<Fault> faults, Function<Fault, Server> victims) throws IOException {
+        for (Fault fault : faults) {
+            history.announce(fault + " " + inject(fault, victims.apply(fault)));
             Polling.pause(Duration.ofMillis(random.nextInt(3_000)));
         }
         Polling.pause(Duration.ofSeconds(5 + random.nextInt(15)));
     }
 
-    private String inject(Fault fault) throws IOException {
+    /** Injects a fault into the given server or, if the fault applies only to coordinators, into a random one. */
+    private String inject(Fault fault, Server any) throws IOException {
         Server node = choose(nodes.members());
-        Server any = choose(cluster.all());
         List<String> others = cluster.all().stream()
                 .map(Server::name)
                 .filter(name -> !name.equals(any.name()))
@@ -146,6 +180,13 @@ final class RandomFaults {
     /** Returns whether a node has started with a wrong clock. It keeps that time until its next start. */
     boolean clockWasWrong() {
         return clockWasWrong;
+    }
+
+    private Server server(String name) {
+        return cluster.all().stream()
+                .filter(server -> server.name().equals(name))
+                .findFirst()
+                .orElseThrow();
     }
 
     private Server choose(List<Server> servers) {
