@@ -569,7 +569,7 @@
                                 <systemPropertyVariables>
                                     <assent.sim.seeds>100000</assent.sim.seeds>
                                     <assent.acceptor.seeds>100000</assent.acceptor.seeds>
-                                    <assent.tour>whole</assent.tour>
+                                    <assent.test.exhaustive>true</assent.test.exhaustive>
                                     <assent.test.require-databases>true</assent.test.require-databases>
                                 </systemPropertyVariables>
                             </configuration>
@@ -579,7 +579,7 @@
                             <artifactId>maven-failsafe-plugin</artifactId>
                             <configuration>
                                 <systemPropertyVariables>
-                                    <assent.tour>whole</assent.tour>
+                                    <assent.test.exhaustive>true</assent.test.exhaustive>
                                     <assent.test.require-databases>true</assent.test.require-databases>
                                 </systemPropertyVariables>
                             </configuration>

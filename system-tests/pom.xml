@@ -26,7 +26,7 @@
                 <groupId>org.apache.maven.plugins</groupId>
                 <artifactId>maven-failsafe-plugin</artifactId>
                 <configuration>
-                    <!-- The servers log to files. These tests print only their sample of the crash points. -->
+                    <!-- The servers log to files. These tests print little, such as the seed of the combined faults. -->
                     <redirectTestOutputToFile>false</redirectTestOutputToFile>
                     <!-- Cluster tests mostly wait for elections and timeouts, so two run in parallel. This order starts
                          the long tests in the "failure" package first. -->

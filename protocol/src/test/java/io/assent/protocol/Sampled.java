@@ -6,7 +6,7 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 import org.junit.jupiter.api.Tag;
 
-/** Marks a test that normally covers a sample of its cases. {@code mvn verify -Pfull} runs it with all of them. */
+/** Marks a test that covers a fixed sample of its cases in CI, and all of them in the full tier. */
 @Target({ElementType.TYPE, ElementType.METHOD})
 @Retention(RetentionPolicy.RUNTIME)
 @Tag(Sampled.TAG)

@@ -137,7 +137,7 @@ class GroupModelTest {
 
     @Test
     void matchesTheReferenceModelForRandomRecordSequences() {
-        for (long seed : seeds(1_500)) {
+        for (long seed = 0; seed < 1_500; seed++) {
             Random random = new Random(seed);
             List<TransactionId> ids = new ArrayList<>();
             for (int sequence = 0; sequence < 3; sequence++) {
@@ -160,7 +160,7 @@ class GroupModelTest {
 
     @Test
     void G2_sameRecordsProduceIdenticalSnapshotsOnEveryReplica() {
-        for (long seed : seeds(300)) {
+        for (long seed = 0; seed < 300; seed++) {
             List<Entry> log = randomLog(new Random(seed));
             GroupState live = founded();
             GroupState replayed = founded();
@@ -185,7 +185,7 @@ class GroupModelTest {
 
     @Test
     void G3_applyingARecordIsIdempotent() {
-        for (long seed : seeds(300)) {
+        for (long seed = 0; seed < 300; seed++) {
             GroupState once = founded();
             GroupState twice = founded();
             for (Entry entry : randomLog(new Random(seed))) {
@@ -211,12 +211,6 @@ class GroupModelTest {
                     term, forgets ? forget(term, random.nextInt(5)) : possible.get(random.nextInt(possible.size()))));
         }
         return log;
-    }
-
-    /** Returns {@code count} fixed seeds and one seed that differs in every run. */
-    private static long[] seeds(int count) {
-        return LongStream.concat(LongStream.range(0, count), LongStream.of(System.nanoTime()))
-                .toArray();
     }
 
     /** Applies records to both the state and the model, and asserts that they agree. */

@@ -11,7 +11,6 @@ import io.assent.launcher.BankDatabase;
 import io.assent.launcher.ClientLibrary;
 import io.assent.launcher.Command;
 import io.assent.launcher.Jvm;
-import io.assent.protocol.Rotating;
 import io.assent.protocol.Sampled;
 import io.assent.protocol.SystemTest;
 import io.assent.system.ExtractedJar;
@@ -33,9 +32,11 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Tests that the SDK, both clients and the manual's example pass every scenario of the compliance kit. */
+/**
+ * Tests that the SDK, both clients and the manual's example pass every scenario of the compliance kit. The Python client
+ * runs only in the full tier.
+ */
 @SystemTest
-@Rotating(turn = 3)
 class CompliantParticipantsIT {
 
     private static final Path KIT = Path.of("..", "compliance-kit", "target", "assent-compliance.jar");
@@ -71,10 +72,7 @@ class CompliantParticipantsIT {
     }
 
     static List<ClientLibrary> clients() {
-        Sample sample = Sample.current();
-        List<ClientLibrary> clients = sample.choose(1, List.of(ClientLibrary.values()));
-        sample.print("Clients under the compliance kit", clients);
-        return clients;
+        return Sample.of(List.of(ClientLibrary.values()), List.of(ClientLibrary.TYPESCRIPT));
     }
 
     @Sampled

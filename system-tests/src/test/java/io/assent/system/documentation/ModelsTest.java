@@ -16,23 +16,22 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Tests a sample of the protocol models in {@code docs/internals/models} with the Spin model checker. */
+/** Tests the protocol models in {@code docs/internals/models} with the Spin model checker. */
 @SystemTest
 @Sampled
 class ModelsTest {
 
     private static final Path MODELS = Path.of("..", "docs", "internals", "models");
-    private static final int SAMPLED_MODELS = 3;
+
+    /** One model of each commit protocol. */
+    private static final List<String> SAMPLE = List.of("intent-log", "three-phase", "paxos-commit");
 
     @Test
     void everyModelSatisfiesItsInvariantsAndEveryMutatedModelViolatesThem() throws IOException {
         new RequiredProgram("spin", "spin").assumeInstalled();
         new RequiredProgram("gcc", "build-essential").assumeInstalled();
 
-        Sample sample = Sample.current();
-        List<String> models = sample.choose(SAMPLED_MODELS, allModels());
-        sample.print("Models", models);
-        List<String> command = new ArrayList<>(models);
+        List<String> command = new ArrayList<>(Sample.of(allModels(), SAMPLE));
         command.addFirst(MODELS.resolve("check").toString());
 
         Command.Result check =

@@ -7,10 +7,9 @@ import java.util.stream.Stream;
 /** The points at which a bank can halt: around every database step, message, call and coordinator request. */
 final class BankCrashPoints {
 
-    /** The number of banks that visit crash points in a run: two on H2, one on PostgreSQL and one on MariaDB. */
-    static final int BANKS = 4;
-
-    private static final int SAMPLED_PER_BANK = 2;
+    /** One bank halts before its vote and before it commits, and the other after each of these steps. */
+    private static final List<List<String>> SAMPLES =
+            List.of(List.of("after-prepare", "received-commit"), List.of("answered-prepare", "after-commit"));
 
     private static final List<String> ALL = Stream.of(
                     points(
@@ -31,9 +30,8 @@ final class BankCrashPoints {
         return steps.stream().flatMap(step -> moments.stream().map(moment -> moment + "-" + step));
     }
 
-    /** Returns the points of one of the {@link #BANKS}. In a sample, no two banks visit the same point. */
-    static List<String> of(int bank, Sample sample) {
-        List<String> chosen = sample.choose(BANKS * SAMPLED_PER_BANK, ALL);
-        return sample.isWhole() ? chosen : chosen.subList(bank * SAMPLED_PER_BANK, (bank + 1) * SAMPLED_PER_BANK);
+    /** Returns the points that this run visits in the first or the second bank. */
+    static List<String> of(int bank) {
+        return Sample.of(ALL, SAMPLES.get(bank));
     }
 }

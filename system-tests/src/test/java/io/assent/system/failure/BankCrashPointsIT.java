@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.assent.demo.cluster.LocalCluster;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Server;
-import io.assent.protocol.Rotating;
 import io.assent.protocol.Sampled;
 import io.assent.protocol.SystemTest;
 import io.assent.system.Sample;
@@ -24,7 +23,6 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
@@ -33,7 +31,6 @@ import org.junit.jupiter.params.provider.MethodSource;
  * locked.
  */
 @SystemTest
-@Rotating(turn = 2)
 @Sampled
 class BankCrashPointsIT {
 
@@ -58,16 +55,15 @@ class BankCrashPointsIT {
         workload = ClusterWorkload.prepare(cluster, ClusterWorkload.ALL_PROTOCOLS);
     }
 
-    /** A sample uses one of the two clusters, because starting a cluster costs as much as its crash points. */
-    static List<Arguments> clusters() {
-        return Sample.current().choose(1, List.of(Arguments.of("h2", 0), Arguments.of("postgres+mariadb", 2)));
+    /** The sample uses one of the two clusters, because starting a cluster costs as much as its crash points. */
+    static List<String> clusters() {
+        return Sample.of(List.of("h2", "postgres+mariadb"), List.of("postgres+mariadb"));
     }
 
     @ParameterizedTest
     @MethodSource("clusters")
-    void outcomesAgreeWhereverABankCrashes(String databases, int firstBank) throws Exception {
+    void outcomesAgreeWhereverABankCrashes(String databases) throws Exception {
         startCluster(databases);
-        Sample sample = Sample.current();
         List<String> planned = new ArrayList<>();
         List<String> hit = new ArrayList<>();
 
@@ -76,11 +72,7 @@ class BankCrashPointsIT {
                 List<Future<List<String>>> runs = new ArrayList<>();
                 for (int index = 0; index < cluster.banks().size(); index++) {
                     Server bank = cluster.banks().get(index);
-                    List<String> points = BankCrashPoints.of(firstBank + index, sample);
-                    sample.print(
-                            "Crash points of " + bank.name() + " on "
-                                    + cluster.databases().get(index).engine(),
-                            points);
+                    List<String> points = BankCrashPoints.of(index);
                     planned.addAll(points);
                     runs.add(threads.submit(() -> crashAtEach(bank, points)));
                 }

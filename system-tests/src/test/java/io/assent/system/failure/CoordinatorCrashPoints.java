@@ -15,10 +15,11 @@ final class CoordinatorCrashPoints {
     /** The first two leaders halt: one before the group is founded, and one before the others know that it is. */
     static final List<String> FOUNDING = List.of("before-append-founded", "applied-founded");
 
-    private static final int SAMPLED_CHAINS = 1;
-    private static final int SAMPLED_STEP_POINTS = 4;
+    /** A decision that no bank knows, and one point each of one-phase, three-phase and Paxos Commit. */
+    private static final List<String> SAMPLE = List.of(
+            "after-append-decided", "after-send-commit-one-phase", "replied-pre-commit", "before-append-learned");
 
-    /** Points that only a leader recovering from the previous crash reaches. A chain is always visited as a whole. */
+    /** The later points of a chain are reached only by a leader that recovers from the previous crash. */
     private static final List<List<String>> CHAINS = List.of(
             // A transaction begun with an idempotency key is open in the log, so the next leader must adopt it.
             concat(durable("begun"), durable("adopted")),
@@ -54,16 +55,11 @@ final class CoordinatorCrashPoints {
 
     private CoordinatorCrashPoints() {}
 
-    /** Returns the sequences that a run visits after {@link #FOUNDING}. A sample has either a chain or single points. */
-    static List<List<String>> sequences(Sample sample) {
-        if (sample.isWhole()) {
-            return concat(CHAINS, STEPS);
-        }
-        List<List<String>> singlePoints =
-                STEPS.stream().flatMap(List::stream).map(List::of).toList();
-        List<List<String>> chains = sample.choose(SAMPLED_CHAINS, CHAINS);
-        List<List<String>> steps = sample.choose(SAMPLED_STEP_POINTS, singlePoints);
-        return sample.choose(1, List.of(chains, steps)).getFirst();
+    /** Returns the sequences that this run visits after {@link #FOUNDING}. */
+    static List<List<String>> sequences() {
+        return Sample.isExhaustive()
+                ? concat(CHAINS, STEPS)
+                : SAMPLE.stream().map(List::of).toList();
     }
 
     private static <T> List<T> concat(List<T> first, List<T> second) {

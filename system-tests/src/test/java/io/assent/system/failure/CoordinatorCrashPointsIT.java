@@ -5,10 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.assent.demo.cluster.LocalCluster;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Server;
-import io.assent.protocol.Rotating;
 import io.assent.protocol.Sampled;
 import io.assent.protocol.SystemTest;
-import io.assent.system.Sample;
 import io.assent.system.Timeouts;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -24,7 +22,6 @@ import org.junit.jupiter.api.io.TempDir;
  * row may stay locked.
  */
 @SystemTest
-@Rotating(turn = 3)
 @Sampled
 class CoordinatorCrashPointsIT {
 
@@ -38,9 +35,6 @@ class CoordinatorCrashPointsIT {
 
     @Test
     void outcomesAgreeWhereverACoordinatorCrashes() throws Exception {
-        Sample sample = Sample.current();
-        List<List<String>> sequences = CoordinatorCrashPoints.sequences(sample);
-        sample.print("Crash points of the coordinators", sequences);
         crashable = CrashableCluster.create(directory);
         LocalCluster cluster = crashable.cluster();
         crashable.arm(CoordinatorCrashPoints.FOUNDING);
@@ -51,7 +45,7 @@ class CoordinatorCrashPointsIT {
         workload.openAccounts();
 
         workload.underLoad(() -> {
-            for (List<String> sequence : sequences) {
+            for (List<String> sequence : CoordinatorCrashPoints.sequences()) {
                 workload.awaitTransfer();
                 crashable.arm(sequence);
                 awaitCrashesAt(sequence);

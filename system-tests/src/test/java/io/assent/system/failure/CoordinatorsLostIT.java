@@ -8,7 +8,6 @@ import io.assent.launcher.Server;
 import io.assent.protocol.FullTierTest;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.TransactionId;
-import io.assent.system.Sample;
 import io.assent.system.Timeouts;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -28,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 @FullTierTest
 class CoordinatorsLostIT {
 
-    private static final int OUTAGES = Sample.current().isWhole() ? 2 : 1;
+    private static final int OUTAGES = 2;
 
     /** An outage may find no Paxos Commit transaction prepared, and is then repeated up to this number of times. */
     private static final int MAX_OUTAGES = 5;

@@ -9,7 +9,6 @@ import io.assent.demo.cluster.LocalCluster;
 import io.assent.demo.cluster.ScriptedTransfers;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Server;
-import io.assent.protocol.Rotating;
 import io.assent.protocol.Sampled;
 import io.assent.protocol.SystemTest;
 import io.assent.system.Sample;
@@ -29,11 +28,11 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Tests that outcomes stay consistent during network partitions, while the banks transfer money. The test isolates the
  * leader, separates the leader from one bank, and isolates a follower together with one bank. The majority side
- * continues, and the minority side reports only outcomes that it can prove. Clients reach both sides throughout.
+ * continues, and the minority side reports only outcomes that it can prove. Clients reach both sides throughout. CI
+ * runs only the first of these partitions.
  */
 @Tag("U5")
 @SystemTest
-@Rotating(turn = 5)
 @Sampled
 class NetworkPartitionIT {
 
@@ -72,9 +71,7 @@ class NetworkPartitionIT {
     void minorityNeverReportsAnOutcomeThatContradictsTheMajority_U5() throws Exception {
         Optional<String> unavailableReason = Network.unavailableReason();
         assumeTrue(unavailableReason.isEmpty(), () -> "No network to cut: " + unavailableReason.orElse(""));
-        Sample sample = Sample.current();
-        List<Isolated> partitions = sample.choose(1, List.of(Isolated.values()));
-        sample.print("Isolated by a network partition", partitions);
+        List<Isolated> partitions = Sample.of(List.of(Isolated.values()), List.of(Isolated.LEADER));
         network = Network.of(List.of("n1", "n2", "n3", "bank-a", "bank-b"));
         cluster = new LocalCluster(
                 Timeouts.withSlowElections(TestJars.coordinator()

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.assent.demo.cluster.LocalCluster;
 import io.assent.launcher.Server;
 import io.assent.protocol.FullTierTest;
-import io.assent.protocol.Rotating;
 import io.assent.protocol.Sampled;
 import io.assent.protocol.SystemTest;
 import io.assent.protocol.api.LayoutView;
@@ -29,10 +28,9 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Tests that scaling loses no transfer and no idempotency key. Each test grows a cluster from one node to three and
  * five, doubles its groups, and replaces its first nodes, while banks transfer money under all protocols and
- * coordinators are killed after the durable steps of each change.
+ * coordinators are killed after the durable steps of each change. CI runs two of the kills, and replaces one node.
  */
 @SystemTest
-@Rotating(turn = 1)
 @Sampled
 class ScalingIT {
 
@@ -51,7 +49,6 @@ class ScalingIT {
             "applied-released",
             "after-append-imported",
             "applied-imported");
-    private static final int SAMPLED_KILLS = 2;
     private static final int KILLED = 137;
 
     private enum Change {
@@ -79,12 +76,13 @@ class ScalingIT {
     @AutoClose
     private LocalCluster cluster;
 
-    private final Sample sample = Sample.current();
-    private final List<Kill> kills = sample.choose(
-            SAMPLED_KILLS,
+    private final List<Kill> kills = Sample.of(
             Stream.of(Change.values())
                     .flatMap(change -> change.points.stream().map(point -> new Kill(change, point)))
-                    .toList());
+                    .toList(),
+            List.of(
+                    new Kill(Change.GROW_TO_FIVE, "applied-placed"),
+                    new Kill(Change.DOUBLE_GROUPS, "after-append-released")));
     private final Map<Server, Long> voterChanges = new HashMap<>();
     private Path points;
     private ClusterWorkload workload;
@@ -105,7 +103,6 @@ class ScalingIT {
     }
 
     private void changeUnderLoad() throws Exception {
-        sample.print("Kills during changes of the cluster", kills);
         points = Files.createDirectories(directory.resolve("crash-points"));
         List<String> program = TestJars.coordinator()
                 .programWith(List.of(TestJars.COORDINATOR_CRASH_POINTS), "-Dassent.test.crash-points=" + points);
@@ -139,8 +136,8 @@ class ScalingIT {
         assertThat(doubled.groups()).extracting(LayoutView.Group::slots).containsExactly(4096, 4096, 4096, 4096);
 
         // The banks are configured with n1 only, and must have discovered the others.
-        List<String> leaving = sample.isWhole() ? List.of("n1", "n2", "n3") : List.of("n1");
-        if (sample.isWhole()) {
+        List<String> leaving = Sample.isExhaustive() ? List.of("n1", "n2", "n3") : List.of("n1");
+        if (Sample.isExhaustive()) {
             nodes.join("n6");
         }
         LayoutView replaced = during(Change.REPLACE_NODES, () -> nodes.drain(leaving.toArray(String[]::new)));
