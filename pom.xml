@@ -538,6 +538,65 @@
 
     <profiles>
         <profile>
+            <!-- Surefire checks only that a selected class exists. This also fails if all its tests are in another tier. -->
+            <id>selected-for-surefire</id>
+            <activation>
+                <property>
+                    <name>test</name>
+                </property>
+            </activation>
+            <properties>
+                <surefire.failIfNoSpecifiedTests>true</surefire.failIfNoSpecifiedTests>
+            </properties>
+            <build>
+                <pluginManagement>
+                    <plugins>
+                        <plugin>
+                            <groupId>org.apache.maven.plugins</groupId>
+                            <artifactId>maven-surefire-plugin</artifactId>
+                            <configuration>
+                                <failIfNoTests>${surefire.failIfNoSpecifiedTests}</failIfNoTests>
+                            </configuration>
+                        </plugin>
+                    </plugins>
+                </pluginManagement>
+            </build>
+        </profile>
+        <profile>
+            <!-- The same for Failsafe. -->
+            <id>selected-for-failsafe</id>
+            <activation>
+                <property>
+                    <name>it.test</name>
+                </property>
+            </activation>
+            <properties>
+                <failsafe.failIfNoSpecifiedTests>true</failsafe.failIfNoSpecifiedTests>
+            </properties>
+            <build>
+                <pluginManagement>
+                    <plugins>
+                        <plugin>
+                            <groupId>org.apache.maven.plugins</groupId>
+                            <artifactId>maven-failsafe-plugin</artifactId>
+                            <configuration>
+                                <failIfNoTests>${failsafe.failIfNoSpecifiedTests}</failIfNoTests>
+                            </configuration>
+                        </plugin>
+                    </plugins>
+                </pluginManagement>
+            </build>
+        </profile>
+        <profile>
+            <!-- For .ci/test: the selected tests of every tier. The profiles below can narrow that down. -->
+            <id>named</id>
+            <properties>
+                <excludedGroups/>
+                <test.timeoutSeconds>14400</test.timeoutSeconds>
+                <maven.source.skip>true</maven.source.skip>
+            </properties>
+        </profile>
+        <profile>
             <!-- The second test tier: only the tests marked @SystemTest. -->
             <id>system</id>
             <properties>
@@ -546,6 +605,7 @@
                 <surefire.reportNameSuffix>system</surefire.reportNameSuffix>
                 <excludedGroups>full</excludedGroups>
                 <test.forks>2</test.forks>
+                <test.timeoutSeconds>3600</test.timeoutSeconds>
                 <maven.source.skip>true</maven.source.skip>
             </properties>
         </profile>

@@ -225,15 +225,44 @@
                             </execution>
                         </executions>
                     </plugin>
+                </plugins>
+            </build>
+        </profile>
+        <profile>
+            <!-- The integration tests run their nodes in the test JVM, so they share it with the unit tests. -->
+            <id>integration-tests-in-surefire</id>
+            <activation>
+                <property>
+                    <name>!it.test</name>
+                </property>
+            </activation>
+            <build>
+                <plugins>
                     <plugin>
                         <groupId>org.apache.maven.plugins</groupId>
                         <artifactId>maven-surefire-plugin</artifactId>
                         <configuration>
-                            <!-- These integration tests run their nodes in the test JVM, so they share it with the unit tests. -->
                             <includes combine.children="append">
                                 <include>**/*IT.java</include>
                             </includes>
                         </configuration>
+                    </plugin>
+                </plugins>
+            </build>
+        </profile>
+        <profile>
+            <!-- Only Failsafe reads -Dit.test. -->
+            <id>integration-tests-in-failsafe</id>
+            <activation>
+                <property>
+                    <name>it.test</name>
+                </property>
+            </activation>
+            <build>
+                <plugins>
+                    <plugin>
+                        <groupId>org.apache.maven.plugins</groupId>
+                        <artifactId>maven-failsafe-plugin</artifactId>
                     </plugin>
                 </plugins>
             </build>

@@ -148,6 +148,26 @@
             </dependencies>
         </profile>
         <profile>
+            <!-- Surefire runs the integration tests of this module, and does not read -Dit.test by itself. -->
+            <id>selected-integration-tests</id>
+            <activation>
+                <property>
+                    <name>it.test</name>
+                </property>
+            </activation>
+            <build>
+                <plugins>
+                    <plugin>
+                        <groupId>org.apache.maven.plugins</groupId>
+                        <artifactId>maven-surefire-plugin</artifactId>
+                        <configuration>
+                            <test>${it.test}</test>
+                        </configuration>
+                    </plugin>
+                </plugins>
+            </build>
+        </profile>
+        <profile>
             <id>system</id>
             <build>
                 <plugins>

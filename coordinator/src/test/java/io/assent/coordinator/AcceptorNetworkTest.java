@@ -11,7 +11,6 @@ import io.assent.coordinator.paxos.network.HostedAcceptors;
 import io.assent.launcher.Ports;
 import io.assent.protocol.AcceptorId;
 import io.assent.protocol.AcceptorList;
-import io.assent.protocol.Rotating;
 import io.assent.protocol.SystemTest;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.paxoscommit.AcceptorReply;
@@ -45,7 +44,6 @@ import org.springframework.context.ConfigurableApplicationContext;
 @Tag("Q1")
 @Tag("Q2")
 @SystemTest
-@Rotating(turn = 3)
 class AcceptorNetworkTest {
 
     private static final String SECRET = "0123456789abcdef0123456789abcdef";

@@ -11,7 +11,6 @@ import io.assent.coordinator.paxos.Acceptors;
 import io.assent.coordinator.paxos.network.AcceptorsByGroup;
 import io.assent.protocol.AcceptorId;
 import io.assent.protocol.AcceptorList;
-import io.assent.protocol.Rotating;
 import io.assent.protocol.SystemTest;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -32,7 +31,6 @@ import org.springframework.util.FileSystemUtils;
  */
 @Tag("Q1")
 @SystemTest
-@Rotating(turn = 3)
 class AcceptorsIT {
 
     private static final Duration TIMEOUT = Duration.ofMinutes(2);

@@ -3,7 +3,6 @@ package io.assent.coordinator;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.coordinator.routing.OwnUrl;
-import io.assent.protocol.Rotating;
 import io.assent.protocol.SystemTest;
 import java.io.IOException;
 import java.net.URI;
@@ -40,7 +39,6 @@ import org.springframework.test.context.TestPropertySource;
             "assent.security.clients[1].roles=NODE"
         })
 @SystemTest
-@Rotating(turn = 2)
 class CertificatesTest {
 
     static final String PASSWORD = "changeit";

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.assent.protocol.Rotating;
 import io.assent.protocol.SystemTest;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -22,7 +21,6 @@ import org.junit.jupiter.api.io.TempDir;
  * widths in both colour schemes.
  */
 @SystemTest
-@Rotating(turn = 2)
 class ConsoleIT {
 
     private static final Duration TIMEOUT = Duration.ofMinutes(2);

@@ -5,7 +5,6 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.assent.launcher.Ports;
-import io.assent.protocol.Rotating;
 import io.assent.protocol.SystemTest;
 import java.io.IOException;
 import java.net.URI;
@@ -30,7 +29,6 @@ import org.springframework.context.ConfigurableApplicationContext;
  * -Dassent.pictures=<directory>} saves screenshots.
  */
 @SystemTest
-@Rotating(turn = 4)
 class ConsoleSagasIT {
 
     private static final String SECRET_OF_ANNA = "anna-0123456789abcdef0123456789abcdef";

@@ -5,7 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.assent.coordinator.leader.Log;
 import io.assent.coordinator.raft.RaftNode;
-import io.assent.protocol.Rotating;
 import io.assent.protocol.SystemTest;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.Headers;
@@ -25,7 +24,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests a cluster of three nodes that run low on disk space: first the followers, and then the leader. */
 @SystemTest
-@Rotating(turn = 5)
 class DiskShortageIT {
 
     private static final Duration TIMEOUT = Duration.ofMinutes(1);

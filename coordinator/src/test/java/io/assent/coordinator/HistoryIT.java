@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.assent.protocol.Rotating;
 import io.assent.protocol.SystemTest;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -18,7 +17,6 @@ import org.springframework.context.ConfigurableApplicationContext;
 
 /** Tests that a restarted coordinator serves finished transactions and their events from its history file. */
 @SystemTest
-@Rotating(turn = 5)
 class HistoryIT {
 
     private static final Duration TIMEOUT = Duration.ofMinutes(1);

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.assent.coordinator.node.StartupRefusedException;
-import io.assent.protocol.Rotating;
 import io.assent.protocol.SystemTest;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,7 +19,6 @@ import org.springframework.context.ConfigurableApplicationContext;
 /** Tests which properties a node accepts at startup, and the messages with which it rejects the others. */
 @ExtendWith(OutputCaptureExtension.class)
 @SystemTest
-@Rotating(turn = 5)
 class StartupTest {
 
     private static final String SECRET = "--assent.security.secret=0123456789abcdef0123456789abcdef";

@@ -4,7 +4,6 @@ import static com.github.tomakehurst.wiremock.client.WireMock.aResponse;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.assent.protocol.Rotating;
 import io.assent.protocol.SystemTest;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -13,7 +12,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that each of three real nodes names the participant that blocks a transaction, and suggests a remedy. */
 @SystemTest
-@Rotating(turn = 5)
 class StuckTransactionIT {
 
     private static final Duration TIMEOUT = Duration.ofMinutes(2);

@@ -3,7 +3,6 @@ package io.assent.coordinator;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.assent.protocol.Rotating;
 import io.assent.protocol.SystemTest;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.ProblemType;
@@ -30,7 +29,6 @@ import org.junit.jupiter.api.io.TempDir;
  * one cluster, so those that move leaders or stop nodes run last.
  */
 @SystemTest
-@Rotating(turn = 4)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ThreeNodesIT {
 

@@ -6,13 +6,13 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 import org.junit.jupiter.api.Tag;
 
-/** Marks a test that runs only in {@code mvn verify -Pfull}, because it is too slow for CI or needs MySQL. */
+/** Marks a test that runs only in the full tier, {@code .ci/full}, because it is too slow for CI or needs MySQL. */
 @Target({ElementType.TYPE, ElementType.METHOD})
 @Retention(RetentionPolicy.RUNTIME)
 @Sampled
 @Tag(FullTierTest.TAG)
 public @interface FullTierTest {
 
-    /** The JUnit tag by which the first tier excludes these tests. */
+    /** The JUnit tag by which the other tiers exclude these tests. */
     String TAG = "full";
 }

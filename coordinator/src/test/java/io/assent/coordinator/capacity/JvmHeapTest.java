@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.launcher.Command;
 import io.assent.launcher.Jvm;
-import io.assent.protocol.Rotating;
 import io.assent.protocol.SystemTest;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -16,7 +15,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the heap guard on a real heap, in a separate JVM for each garbage collector. */
 @SystemTest
-@Rotating(turn = 5)
 class JvmHeapTest {
 
     @ParameterizedTest

@@ -13,7 +13,6 @@ import io.assent.coordinator.node.StartupRefusedException;
 import io.assent.coordinator.raft.LogCluster.Node;
 import io.assent.coordinator.store.StoredFile;
 import io.assent.protocol.Outcome;
-import io.assent.protocol.Rotating;
 import io.assent.protocol.SystemTest;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.state.ClusterVersion;
@@ -41,7 +40,6 @@ import org.springframework.util.FileSystemUtils;
 
 /** Tests snapshots of both formats on running nodes: conversion, installation, backups and damage. */
 @SystemTest
-@Rotating(turn = 1)
 class CheckpointTest {
 
     private static final Map<String, String> SMALL = Map.of(

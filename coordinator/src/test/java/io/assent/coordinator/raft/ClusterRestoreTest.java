@@ -10,7 +10,6 @@ import io.assent.coordinator.leader.Log;
 import io.assent.coordinator.node.StartupRefusedException;
 import io.assent.coordinator.raft.LogCluster.Node;
 import io.assent.coordinator.store.DiskFacts;
-import io.assent.protocol.Rotating;
 import io.assent.protocol.SystemTest;
 import io.assent.protocol.state.LogRecord;
 import io.assent.protocol.state.TransactionStatus;
@@ -36,7 +35,6 @@ import org.springframework.util.FileSystemUtils;
 @Tag("D3")
 @Tag("D4")
 @SystemTest
-@Rotating(turn = 4)
 class ClusterRestoreTest {
 
     @TempDir

@@ -9,7 +9,6 @@ import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 import io.assent.coordinator.node.FileDamage;
 import io.assent.coordinator.node.StartupRefusedException;
 import io.assent.coordinator.raft.LogCluster.Node;
-import io.assent.protocol.Rotating;
 import io.assent.protocol.SystemTest;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.state.TransactionStatus;
@@ -47,7 +46,6 @@ import org.springframework.util.FileSystemUtils;
  */
 @SystemTest
 @TestInstance(Lifecycle.PER_CLASS)
-@Rotating(turn = 5)
 class DamagedFilesTest {
 
     private static final List<TransactionId> DECIDED =

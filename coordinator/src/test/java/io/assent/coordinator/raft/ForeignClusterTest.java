@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.assent.coordinator.raft.LogCluster.Node;
-import io.assent.protocol.Rotating;
 import io.assent.protocol.SystemTest;
 import io.assent.protocol.state.LogRecord;
 import java.nio.file.Path;
@@ -29,7 +28,6 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 
 /** Tests a node that listens at an address to which another cluster still sends its log. */
 @SystemTest
-@Rotating(turn = 3)
 class ForeignClusterTest {
 
     @TempDir

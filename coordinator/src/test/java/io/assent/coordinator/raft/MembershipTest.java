@@ -9,7 +9,6 @@ import static org.awaitility.Awaitility.await;
 import io.assent.coordinator.leader.Log;
 import io.assent.coordinator.node.StartupRefusedException;
 import io.assent.coordinator.raft.LogCluster.Node;
-import io.assent.protocol.Rotating;
 import io.assent.protocol.SystemTest;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -32,7 +31,6 @@ import org.springframework.util.FileSystemUtils;
  */
 @Tag("Q1")
 @SystemTest
-@Rotating(turn = 1)
 class MembershipTest {
 
     @TempDir

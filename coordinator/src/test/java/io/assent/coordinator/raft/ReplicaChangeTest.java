@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.assent.coordinator.leader.Log;
-import io.assent.protocol.Rotating;
 import io.assent.protocol.SystemTest;
 import io.assent.protocol.cluster.Placement;
 import io.assent.protocol.cluster.ReplicaChange;
@@ -34,7 +33,6 @@ import org.springframework.util.FileSystemUtils;
 
 /** Tests restarts of replicas whose logs lag behind a change of the voters. A copy of an old log simulates a crash. */
 @SystemTest
-@Rotating(turn = 1)
 @Tag("E9")
 class ReplicaChangeTest {
 

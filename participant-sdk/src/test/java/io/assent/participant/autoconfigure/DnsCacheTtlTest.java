@@ -2,7 +2,6 @@ package io.assent.participant.autoconfigure;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.assent.protocol.Rotating;
 import io.assent.protocol.SystemTest;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -17,7 +16,6 @@ import org.springframework.context.annotation.Configuration;
 
 /** Tests that the SDK shortens the JVM's DNS cache lifetime. A JVM reads it once, so each case starts a process. */
 @SystemTest
-@Rotating(turn = 5)
 class DnsCacheTtlTest {
 
     /** Starts an application and prints for how many seconds the JDK keeps the addresses of hosts from then on. */

@@ -7,7 +7,6 @@ import static org.awaitility.Awaitility.await;
 import com.zaxxer.hikari.HikariDataSource;
 import io.assent.participant.initiator.DistributedTransactionTemplate;
 import io.assent.participant.server.DatabaseServer;
-import io.assent.protocol.Rotating;
 import io.assent.protocol.SystemTest;
 import java.io.IOException;
 import java.sql.Connection;
@@ -24,7 +23,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that branch connections use the settings of the application's pool, and survive faults of real databases. */
 @SystemTest
-@Rotating(turn = 4)
 @Timeout(300)
 class BranchConnectionsTest {
 

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.assent.participant.StartupRefusedException;
 import io.assent.participant.WorkOutsideBranchException;
 import io.assent.participant.server.DatabaseServer;
-import io.assent.protocol.Rotating;
 import io.assent.protocol.SystemTest;
 import java.io.File;
 import java.io.IOException;
@@ -40,7 +39,6 @@ import org.springframework.web.context.support.GenericWebApplicationContext;
  * {@code FilteredClassLoader} alone would affect the conditions but not the linking of those classes.
  */
 @SystemTest
-@Rotating(turn = 1)
 class EachLibraryMissingTest {
 
     private static final Pattern OPTIONAL =

@@ -6,7 +6,6 @@ import io.assent.participant.parity.Program.Library;
 import io.assent.participant.parity.ProgramRunner.Form;
 import io.assent.participant.server.DatabaseServer;
 import io.assent.protocol.FullTierTest;
-import io.assent.protocol.Rotating;
 import io.assent.protocol.SystemTest;
 import jakarta.persistence.EntityManagerFactory;
 import java.util.ArrayList;
@@ -30,7 +29,6 @@ import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
  * Tests that random programs read and store the same rows in a distributed transaction as under {@code @Transactional},
  * or are rejected as documented, and that they leave their thread usable.
  */
-@Rotating(turn = 5)
 class GeneratedParityTest {
 
     private static final List<Form> FORMS = List.of(Form.BRANCH, Form.TRANSACTIONAL_INITIATOR, Form.BARE_INITIATOR);

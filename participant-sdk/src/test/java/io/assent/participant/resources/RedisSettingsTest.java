@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.assent.protocol.Rotating;
 import io.assent.protocol.SystemTest;
 import io.lettuce.core.ReadFrom;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -51,7 +50,6 @@ import org.springframework.data.redis.serializer.RedisSerializationContext.Seria
 
 /** Tests consistent caches with the settings and decorators that applications give to Redis. */
 @SystemTest
-@Rotating(turn = 2)
 @Tag("R9")
 class RedisSettingsTest extends RedisFixture {
 

@@ -3,7 +3,6 @@ package io.assent.protocol.paxoscommit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.protocol.Outcome;
-import io.assent.protocol.Rotating;
 import io.assent.protocol.Sampled;
 import io.assent.protocol.SystemTest;
 import java.util.Map;
@@ -21,7 +20,6 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("Q6")
 @Tag("3.1")
 @Tag("3.3")
-@Rotating(turn = 5)
 class AcceptorSimulationTest {
 
     private static final int EVENTS = 300;

@@ -5,7 +5,6 @@ import static io.assent.protocol.paxoscommit.PaxosFixtures.registered;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.assent.protocol.Rotating;
 import io.assent.protocol.SystemTest;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -17,7 +16,6 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("3.1")
 @Tag("3.3")
 @SystemTest
-@Rotating(turn = 1)
 class ExhaustiveModelTest {
 
     private static final List<Ballot> TWO_RECOVERIES = List.of(ballot(3), ballot(4));

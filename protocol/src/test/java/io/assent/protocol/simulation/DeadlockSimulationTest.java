@@ -3,7 +3,6 @@ package io.assent.protocol.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.protocol.Protocol;
-import io.assent.protocol.Rotating;
 import io.assent.protocol.SystemTest;
 import io.assent.protocol.TransactionId;
 import java.util.List;
@@ -17,7 +16,6 @@ import org.junit.jupiter.params.provider.EnumSource;
  * -Dassent.deadlock.seeds} sets the number of seeds for each protocol.
  */
 @Tag("P13")
-@Rotating(turn = 5)
 class DeadlockSimulationTest {
 
     private static final int SEEDS = Integer.getInteger("assent.deadlock.seeds", 25);

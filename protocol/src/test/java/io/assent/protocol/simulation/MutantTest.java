@@ -3,7 +3,6 @@ package io.assent.protocol.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.assent.protocol.Rotating;
 import io.assent.protocol.SystemTest;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -15,7 +14,6 @@ import org.junit.jupiter.params.provider.EnumSource;
  * violations in that many seeds. {@code -Dassent.sim.mutant=M7.} selects mutants by a regular expression.
  */
 @SystemTest
-@Rotating(turn = 5)
 class MutantTest {
 
     private static final int BATCH_SIZE = 50;

@@ -2,7 +2,6 @@ package io.assent.protocol.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.assent.protocol.Rotating;
 import io.assent.protocol.Sampled;
 import io.assent.protocol.SystemTest;
 import io.assent.protocol.coordinator.IntentLog;
@@ -37,7 +36,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("2")
 @Tag("V")
 @Tag("Q3")
-@Rotating(turn = 5)
 class SimulationTest {
 
     private static final String ONE_SEED = "assent.sim.seed";

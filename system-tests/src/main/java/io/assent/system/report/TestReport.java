@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import javax.xml.parsers.DocumentBuilderFactory;
 import javax.xml.parsers.ParserConfigurationException;
@@ -19,22 +20,30 @@ import org.w3c.dom.NodeList;
 import org.xml.sax.SAXException;
 
 /**
- * Summarises the Surefire and Failsafe reports of all tiers. The run fails if a test failed, if a test outside the
- * allowlist was skipped, or if a test class did not run at all.
+ * Evaluates the Surefire and Failsafe reports of the modules that the POM lists. It runs in the root of the repository,
+ * and has these commands:
  *
- * <p>{@code .ci/run} launches this file as a source program on the default JDK, so that it also works after a failed
- * build. It must therefore stay a single Java 17 file without dependencies.
+ * <ul>
+ *   <li>{@code clean} deletes the reports, which would otherwise count as results of the next run.
+ *   <li>{@code summarise <list>} fails if a test failed, if a test was skipped that {@code .ci/allowed-skips} does not
+ *       name, or if no test ran. It writes the tests that ran to the list, as sorted lines of {@code module class#method}.
+ *   <li>{@code require-all <list>...} fails if a test class is in none of the lists.
+ *   <li>{@code require-ci <list>...} does the same, but leaves out the classes of the full tier.
+ * </ul>
+ *
+ * <p>The scripts in {@code .ci} launch this file as a source program on the default JDK, so that it also works after a
+ * failed build. It must therefore stay a single Java 17 file without dependencies.
  */
 public final class TestReport {
 
-    /** The reason with which a class is skipped if it takes turns with others. Such a skip is not a problem. */
-    public static final String OUT_OF_TURN = "Not in the rotation of this commit";
-
     private static final int SLOWEST = 10;
+    private static final Pattern NEVER_RUNS = Pattern.compile("(?m)^(public )?(@interface|abstract class) ");
+    private static final Pattern FULL_TIER = Pattern.compile("(?m)^@FullTierTest$");
 
+    private final Path root;
+    private final List<String> modules = new ArrayList<>();
     private final List<TestCase> tests = new ArrayList<>();
     private final Map<String, Double> secondsByClass = new TreeMap<>();
-    private final Set<String> sourceClasses = new TreeSet<>();
 
     private enum Result {
         PASSED,
@@ -42,117 +51,95 @@ public final class TestReport {
         SKIPPED
     }
 
-    private record TestCase(String className, String method, Result result, String message) {
+    private record TestCase(String module, String id, Result result, String message) {}
 
-        String id() {
-            return className + "#" + method;
-        }
-    }
-
-    /** Reads the reports and lists the test classes of every module directly below the root. */
     TestReport(Path root) throws IOException {
-        try (Stream<Path> modules = Files.list(root)) {
-            for (Path module : modules.toList()) {
-                for (Path report : find(module.resolve("target"), 2, "TEST-.*\\.xml")) {
-                    read(report);
-                }
-                Path sources = module.resolve("src/test/java");
-                for (Path source : find(sources, Integer.MAX_VALUE, ".*(Test|IT)\\.java")) {
-                    // Annotations and base classes never run, and CI does not run the full tier.
-                    if (!Files.readString(source)
-                            .matches("(?s).*\\n((public )?(@interface|abstract class) |@FullTierTest\\n).*")) {
-                        sourceClasses.add(sources.relativize(source)
-                                .toString()
-                                .replace(".java", "")
-                                .replaceAll("[/\\\\]", "."));
-                    }
-                }
-            }
-        }
+        this.root = root.toAbsolutePath().normalize();
+        addModulesOf(this.root);
     }
 
-    /**
-     * Prints the report, and exits with status 1 if there is a problem.
-     *
-     * @param arguments the project's root directory, and a file with one {@code class#method} per line that may be skipped
-     */
+    /** Runs a command, and exits with status 1 if it finds a problem. */
     public static void main(String[] arguments) throws IOException {
-        TestReport report = new TestReport(Path.of(arguments[0]));
-        List<String> problems = report.problems(Files.readAllLines(Path.of(arguments[1])));
-        System.out.println("Slowest test classes:");
-        report.slowest().forEach(System.out::println);
+        TestReport report = new TestReport(Path.of(""));
+        List<Path> lists = Stream.of(arguments).skip(1).map(Path::of).toList();
+        List<String> problems = List.of();
+        switch (arguments[0]) {
+            case "clean" -> report.clean();
+            case "summarise" -> {
+                problems = report.summarise(lists.get(0), Files.readAllLines(Path.of(".ci", "allowed-skips")));
+                System.out.println("Slowest test classes:");
+                report.slowest().forEach(System.out::println);
+                System.out.println(report.totals() + ". The tests that ran are listed in " + lists.get(0));
+            }
+            case "require-all" -> problems = report.classesNotRun(lists, true);
+            case "require-ci" -> problems = report.classesNotRun(lists, false);
+            default -> throw new IllegalArgumentException("Unknown command " + arguments[0]);
+        }
         problems.forEach(System.out::println);
-        System.out.println(report.totals());
         System.exit(problems.isEmpty() ? 0 : 1);
     }
 
-    private static List<Path> find(Path directory, int depth, String name) throws IOException {
-        if (!Files.isDirectory(directory)) {
-            return List.of();
-        }
-        try (Stream<Path> files = Files.walk(directory, depth)) {
-            return files.filter(file -> String.valueOf(file.getFileName()).matches(name))
-                    .toList();
-        }
-    }
-
-    private void read(Path report) throws IOException {
-        Element suite;
-        try {
-            suite = DocumentBuilderFactory.newInstance()
-                    .newDocumentBuilder()
-                    .parse(report.toFile())
-                    .getDocumentElement();
-        } catch (ParserConfigurationException | SAXException e) {
-            throw new IOException("Failed to parse the test report " + report, e);
-        }
-        // The profile of a tier appends its name in parentheses.
-        String name = suite.getAttribute("name").replaceFirst("\\(.*", "");
-        // The time of an outer class includes that of its @Nested classes, which have reports of their own.
-        String className = name.replaceFirst("\\$.*", "");
-        if (name.equals(className)) {
-            secondsByClass.merge(className, Double.parseDouble(suite.getAttribute("time")), Double::sum);
-        }
-        NodeList cases = suite.getElementsByTagName("testcase");
-        for (int i = 0; i < cases.getLength(); i++) {
-            tests.add(testCase(className, (Element) cases.item(i)));
+    private void addModulesOf(Path project) throws IOException {
+        NodeList children = parse(project.resolve("pom.xml")).getElementsByTagName("module");
+        for (int i = 0; i < children.getLength(); i++) {
+            Path module =
+                    project.resolve(children.item(i).getTextContent().strip()).normalize();
+            modules.add(root.relativize(module).toString());
+            addModulesOf(module);
         }
     }
 
-    private static TestCase testCase(String className, Element element) {
-        String method = element.getAttribute("name");
-        for (String tag : List.of("failure", "error", "skipped")) {
-            if (element.getElementsByTagName(tag).item(0) instanceof Element detail) {
-                Result result = tag.equals("skipped") ? Result.SKIPPED : Result.FAILED;
-                String message =
-                        detail.hasAttribute("message") ? detail.getAttribute("message") : detail.getTextContent();
-                return new TestCase(
-                        className,
-                        method,
-                        result,
-                        message.strip().lines().findFirst().orElse(""));
+    void clean() throws IOException {
+        for (String module : modules) {
+            for (Path report : reportsOf(module)) {
+                Files.delete(report);
             }
         }
-        return new TestCase(className, method, Result.PASSED, "");
     }
 
-    List<String> problems(List<String> allowedSkips) {
+    /** Reads the reports, writes the tests that ran to the list, and returns the problems. */
+    List<String> summarise(Path list, List<String> allowedSkips) throws IOException {
+        for (String module : modules) {
+            for (Path report : reportsOf(module)) {
+                read(module, parse(report));
+            }
+        }
+        List<String> ran = new ArrayList<>();
         List<String> problems = new ArrayList<>();
-        Set<String> notRun = new TreeSet<>(sourceClasses);
         for (TestCase test : tests) {
-            notRun.remove(test.className());
-            if (test.result() == Result.FAILED
-                    || test.result() == Result.SKIPPED
-                            && !allowedSkips.contains(test.id())
-                            && !test.message().equals(OUT_OF_TURN)) {
+            boolean skipped = test.result() == Result.SKIPPED;
+            if (!skipped) {
+                ran.add(test.module() + " " + test.id());
+            }
+            if (test.result() == Result.FAILED || (skipped && !allowedSkips.contains(test.id()))) {
                 problems.add(test.result() + ": " + test.id() + ": " + test.message());
             }
         }
-        notRun.forEach(className -> problems.add("NOT RUN: " + className));
-        if (tests.isEmpty()) {
+        if (ran.isEmpty()) {
             problems.add("No test has run.");
         }
+        Files.write(list, ran.stream().sorted().toList());
         return problems;
+    }
+
+    /** Returns a problem for each test class in the sources that has no test in any of the lists. */
+    List<String> classesNotRun(List<Path> lists, boolean fullTier) throws IOException {
+        Set<String> classes = new TreeSet<>();
+        for (String module : modules) {
+            Path sources = root.resolve(module).resolve("src/test/java");
+            for (Path source : find(sources, Integer.MAX_VALUE, ".*(Test|IT)\\.java")) {
+                String text = Files.readString(source);
+                if (!NEVER_RUNS.matcher(text).find()
+                        && (fullTier || !FULL_TIER.matcher(text).find())) {
+                    String file = sources.relativize(source).toString();
+                    classes.add(module + " " + file.replace(".java", "").replaceAll("[/\\\\]", "."));
+                }
+            }
+        }
+        for (Path list : lists) {
+            Files.readAllLines(list).forEach(test -> classes.remove(test.replaceFirst("[$#].*", "")));
+        }
+        return classes.stream().map(name -> "NOT RUN: " + name).toList();
     }
 
     List<String> slowest() {
@@ -170,5 +157,57 @@ public final class TestReport {
 
     private long count(Result result) {
         return tests.stream().filter(test -> test.result() == result).count();
+    }
+
+    private List<Path> reportsOf(String module) throws IOException {
+        return find(root.resolve(module).resolve("target"), 2, "TEST-.*\\.xml");
+    }
+
+    private static List<Path> find(Path directory, int depth, String name) throws IOException {
+        if (!Files.isDirectory(directory)) {
+            return List.of();
+        }
+        try (Stream<Path> files = Files.walk(directory, depth)) {
+            return files.filter(file -> String.valueOf(file.getFileName()).matches(name))
+                    .toList();
+        }
+    }
+
+    private static Element parse(Path file) throws IOException {
+        try {
+            return DocumentBuilderFactory.newInstance()
+                    .newDocumentBuilder()
+                    .parse(file.toFile())
+                    .getDocumentElement();
+        } catch (ParserConfigurationException | SAXException e) {
+            throw new IOException("Failed to parse " + file, e);
+        }
+    }
+
+    private void read(String module, Element suite) {
+        // The profile of a tier appends its name in parentheses.
+        String className = suite.getAttribute("name").replaceFirst("\\(.*", "");
+        // The time of an outer class includes that of its @Nested classes, which have reports of their own.
+        if (!className.contains("$")) {
+            secondsByClass.merge(className, Double.parseDouble(suite.getAttribute("time")), Double::sum);
+        }
+        NodeList cases = suite.getElementsByTagName("testcase");
+        for (int i = 0; i < cases.getLength(); i++) {
+            tests.add(testCase(module, className, (Element) cases.item(i)));
+        }
+    }
+
+    private static TestCase testCase(String module, String className, Element element) {
+        String id = className + "#" + element.getAttribute("name");
+        for (String tag : List.of("failure", "error", "skipped")) {
+            if (element.getElementsByTagName(tag).item(0) instanceof Element detail) {
+                Result result = tag.equals("skipped") ? Result.SKIPPED : Result.FAILED;
+                String message =
+                        detail.hasAttribute("message") ? detail.getAttribute("message") : detail.getTextContent();
+                return new TestCase(
+                        module, id, result, message.strip().lines().findFirst().orElse(""));
+            }
+        }
+        return new TestCase(module, id, Result.PASSED, "");
     }
 }

@@ -1,4 +1,4 @@
-/** Evaluates the test reports of a CI run. */
+/** Evaluates the test reports for the scripts in {@code .ci}. */
 @NullMarked
 package io.assent.system.report;
 

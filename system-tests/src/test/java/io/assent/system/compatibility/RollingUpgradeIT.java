@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.assent.launcher.Jvm;
 import io.assent.launcher.Server;
 import io.assent.protocol.FullTierTest;
-import io.assent.protocol.Rotating;
 import io.assent.protocol.SystemTest;
 import io.assent.protocol.state.ClusterVersion;
 import io.assent.system.TestJars;
@@ -25,10 +24,9 @@ import org.springframework.util.FileSystemUtils;
 
 /**
  * Tests that an upgrade under load loses no outcome. Each test upgrades the coordinators of a release, rolls back,
- * upgrades again and raises the cluster version.
+ * upgrades again and raises the cluster version. CI runs only the test of a single node.
  */
 @SystemTest
-@Rotating(turn = 4)
 class RollingUpgradeIT {
 
     private static final String INSTALLED_BY_CURRENT = "Installed the leader's snapshot";

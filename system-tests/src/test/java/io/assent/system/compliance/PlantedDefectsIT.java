@@ -7,7 +7,6 @@ import io.assent.compliance.Scenario;
 import io.assent.compliance.ScenarioRunner;
 import io.assent.compliance.ServiceUnderTest;
 import io.assent.compliance.Testbed;
-import io.assent.protocol.Rotating;
 import io.assent.protocol.SystemTest;
 import io.assent.system.RequiredProgram;
 import io.assent.system.TestJars;
@@ -33,7 +32,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that each scenario of the compliance kit detects its {@link Defect}. The services share one coordinator. */
 @SystemTest
-@Rotating(turn = 3)
 class PlantedDefectsIT {
 
     private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(15);

@@ -8,7 +8,6 @@ import io.assent.launcher.Jvm;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Ports;
 import io.assent.launcher.Server;
-import io.assent.protocol.Rotating;
 import io.assent.protocol.SystemTest;
 import io.assent.system.PlainHttp;
 import io.assent.system.ServerGroup;
@@ -34,7 +33,6 @@ import tools.jackson.databind.json.JsonMapper;
  * endpoint.
  */
 @SystemTest
-@Rotating(turn = 5)
 class OperatorToolIT {
 
     private static final String SECRET = "0123456789abcdef0123456789abcdef";

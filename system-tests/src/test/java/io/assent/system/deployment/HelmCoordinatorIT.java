@@ -6,7 +6,6 @@ import io.assent.launcher.Command;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Ports;
 import io.assent.launcher.Server;
-import io.assent.protocol.Rotating;
 import io.assent.protocol.SystemTest;
 import io.assent.system.RequiredProgram;
 import io.assent.system.ServerGroup;
@@ -49,7 +48,6 @@ import tools.jackson.databind.JsonNode;
         architectures = "amd64",
         disabledReason = "skipped: Helm is here for Linux on amd64 only")
 @SystemTest
-@Rotating(turn = 1)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class HelmCoordinatorIT {
 

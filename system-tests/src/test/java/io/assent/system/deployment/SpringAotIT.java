@@ -8,7 +8,6 @@ import io.assent.launcher.Command;
 import io.assent.launcher.Jvm;
 import io.assent.launcher.Server;
 import io.assent.protocol.Protocol;
-import io.assent.protocol.Rotating;
 import io.assent.protocol.SystemTest;
 import io.assent.system.BankRequests;
 import io.assent.system.BankRequests.Account;
@@ -27,7 +26,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the sample bank after Spring AOT has generated its bean definitions. */
 @SystemTest
-@Rotating(turn = 2)
 class SpringAotIT {
 
     @TempDir

@@ -7,7 +7,6 @@ import io.assent.launcher.Command;
 import io.assent.launcher.Jvm;
 import io.assent.launcher.Ports;
 import io.assent.launcher.Server;
-import io.assent.protocol.Rotating;
 import io.assent.protocol.SystemTest;
 import io.assent.system.PlainHttp;
 import io.assent.system.RequiredProgram;
@@ -32,7 +31,6 @@ import org.junit.jupiter.api.io.TempDir;
  * can resolve only the artifacts that this project's build has downloaded and those that {@code mvn install} would add.
  */
 @SystemTest
-@Rotating(turn = 4)
 class TutorialIT {
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)

@@ -10,7 +10,6 @@ import io.assent.launcher.Polling;
 import io.assent.launcher.Ports;
 import io.assent.launcher.Server;
 import io.assent.protocol.Protocol;
-import io.assent.protocol.Rotating;
 import io.assent.protocol.SystemTest;
 import io.assent.system.PlainHttp;
 import io.assent.system.ServerGroup;
@@ -36,7 +35,6 @@ import org.junit.jupiter.api.io.TempDir;
  * unreliable payment provider.
  */
 @SystemTest
-@Rotating(turn = 2)
 class ActionsPageIT {
 
     @TempDir

@@ -7,7 +7,6 @@ import io.assent.launcher.Jvm;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Ports;
 import io.assent.launcher.Server;
-import io.assent.protocol.Rotating;
 import io.assent.protocol.SystemTest;
 import io.assent.system.RequiredProgram;
 import io.assent.system.ServerGroup;
@@ -29,7 +28,6 @@ import org.junit.jupiter.api.io.TempDir;
  * from the page.
  */
 @SystemTest
-@Rotating(turn = 1)
 class ClusterPageIT {
 
     private static final Path PAGE = Path.of("..", "docs", "operating", "cluster.md");

@@ -7,7 +7,6 @@ import io.assent.launcher.Polling;
 import io.assent.launcher.Ports;
 import io.assent.launcher.RedisServer;
 import io.assent.launcher.Server;
-import io.assent.protocol.Rotating;
 import io.assent.protocol.SystemTest;
 import io.assent.system.ExtractedJar;
 import io.assent.system.KafkaBroker;
@@ -28,7 +27,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the manual's examples for files, caches, messages and several databases by compiling and running them. */
 @SystemTest
-@Rotating(turn = 2)
 class ResourcePagesIT {
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)

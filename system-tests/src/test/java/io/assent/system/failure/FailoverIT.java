@@ -9,7 +9,6 @@ import io.assent.demo.cluster.ScriptedTransfers;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Server;
 import io.assent.participant.TransactionAbortedException;
-import io.assent.protocol.Rotating;
 import io.assent.protocol.SystemTest;
 import io.assent.system.PlainHttp;
 import io.assent.system.Timeouts;
@@ -28,10 +27,9 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Tests that a transfer ends in the same way at both banks if the leading coordinator dies while they are in doubt
  * (prepared, but unaware of the outcome). Three coordinators and two banks run as processes. This is the product's main
- * guarantee, so the class does not take turns in CI as other long tests do.
+ * guarantee, so the class must stay in CI.
  */
 @SystemTest
-@Rotating(turn = 4)
 class FailoverIT {
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)

@@ -2,88 +2,137 @@ package io.assent.system.report;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.assent.protocol.Rotation;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests {@link TestReport}, which summarises the Surefire and Failsafe reports of a CI run and lists the problems that
- * fail the run.
+ * Tests {@link TestReport}, which summarises the Surefire and Failsafe reports of a run and lists the problems that fail
+ * the run. The project has one module with tests, which is nested in another.
  */
 class TestReportTest {
 
     private static final String PASSING = "<testcase name='passes'/>";
+    private static final String SKIPPED = "<testcase name='needsRoot'><skipped message='not root'/></testcase>";
 
     @TempDir
     private Path root;
 
-    private void write(String path, String content) throws IOException {
-        Path file = root.resolve(path);
-        Files.createDirectories(file.getParent());
-        Files.writeString(file, content);
+    private Path list;
+    private TestReport report;
+
+    @BeforeEach
+    void createProject() throws IOException {
+        write("pom.xml", "<project><modules><module>group</module></modules></project>");
+        write("group/pom.xml", "<project><modules><module>module</module></modules></project>");
+        write("group/module/pom.xml", "<project/>");
+        list = root.resolve("tests.txt");
+        report = new TestReport(root);
     }
 
-    private void report(String tier, String className, int seconds, String cases) throws IOException {
-        write(
-                "module/target/surefire-reports/TEST-" + className + tier + ".xml",
+    private Path write(String path, String content) throws IOException {
+        Path file = root.resolve(path);
+        Files.createDirectories(file.getParent());
+        return Files.writeString(file, content);
+    }
+
+    private void source(String name, String declaration) throws IOException {
+        write("group/module/src/test/java/a/" + name + ".java", "package a;\n" + declaration + " " + name + " {}");
+    }
+
+    private Path result(String tier, String className, int seconds, String cases) throws IOException {
+        return write(
+                "group/module/target/surefire-reports/TEST-" + className + tier + ".xml",
                 "<testsuite name='" + className + tier + "' time='" + seconds + "'>" + cases + "</testsuite>");
     }
 
     @Test
     void aSkippedTestIsReportedAsAProblemUnlessItIsOnTheAllowlist() throws IOException {
-        report("", "a.OneTest", 1, PASSING + "<testcase name='needsRoot'><skipped message='not root'/></testcase>");
-        TestReport report = new TestReport(root);
+        result("", "a.OneTest", 1, PASSING + SKIPPED);
 
-        assertThat(report.problems(List.of())).containsExactly("SKIPPED: a.OneTest#needsRoot: not root");
-        assertThat(report.problems(List.of("a.OneTest#needsRoot"))).isEmpty();
+        assertThat(report.summarise(list, List.of())).containsExactly("SKIPPED: a.OneTest#needsRoot: not root");
         assertThat(report.totals()).isEqualTo("1 passed, 0 failed, 1 skipped");
-    }
-
-    @Test
-    void aTestOfAnotherTurnIsNotAProblem() throws IOException {
-        String skipped = "<testcase name='waits'><skipped message='" + Rotation.OUT_OF_TURN + "'/></testcase>";
-        report("", "a.OneTest", 1, PASSING + skipped);
-
-        assertThat(new TestReport(root).problems(List.of())).isEmpty();
+        assertThat(new TestReport(root).summarise(list, List.of("a.OneTest#needsRoot")))
+                .isEmpty();
     }
 
     @Test
     void aFailedTestIsReportedEvenIfItIsOnTheSkipAllowlist() throws IOException {
-        report("", "a.OneTest", 1, "<testcase name='breaks'><error message='broken'/></testcase>");
+        result("", "a.OneTest", 1, "<testcase name='breaks'><error message='broken'/></testcase>");
 
-        assertThat(new TestReport(root).problems(List.of("a.OneTest#breaks")))
+        assertThat(report.summarise(list, List.of("a.OneTest#breaks")))
                 .containsExactly("FAILED: a.OneTest#breaks: broken");
+    }
+
+    @Test
+    void aRunThatOnlySkipsTestsIsAProblem() throws IOException {
+        result("", "a.OneTest", 1, SKIPPED);
+
+        assertThat(report.summarise(list, List.of("a.OneTest#needsRoot"))).containsExactly("No test has run.");
+    }
+
+    @Test
+    void listsTheTestsThatRanInSortedOrder() throws IOException {
+        result("(system)", "a.TwoIT", 1, PASSING + SKIPPED + "<testcase name='alsoPasses'/>");
+        result("", "a.OneTest", 1, PASSING);
+
+        report.summarise(list, List.of());
+
+        assertThat(Files.readAllLines(list))
+                .containsExactly(
+                        "group/module a.OneTest#passes",
+                        "group/module a.TwoIT#alsoPasses",
+                        "group/module a.TwoIT#passes");
     }
 
     @Test
     void aTestClassWithoutResultsIsReportedAsNotRun() throws IOException {
         for (String name : List.of("NestedTest", "AbortedTest", "ForgottenIT", "Fixture")) {
-            write("module/src/test/java/a/" + name + ".java", "package a;\nclass " + name + " {}");
+            source(name, "class");
         }
-        write("module/src/test/java/a/MarkerTest.java", "package a;\npublic @interface MarkerTest {}");
-        report("", "a.NestedTest$Inner", 1, PASSING);
-        report("", "a.AbortedTest", 1, "");
+        source("MarkerTest", "public @interface");
+        result("", "a.NestedTest$Inner", 1, PASSING);
+        result("", "a.AbortedTest", 1, "");
+        report.summarise(list, List.of());
 
-        assertThat(new TestReport(root).problems(List.of()))
-                .containsExactly("NOT RUN: a.AbortedTest", "NOT RUN: a.ForgottenIT");
+        assertThat(report.classesNotRun(List.of(list), false))
+                .containsExactly("NOT RUN: group/module a.AbortedTest", "NOT RUN: group/module a.ForgottenIT");
     }
 
     @Test
-    void aRunWithoutTestsIsAProblem() throws IOException {
-        assertThat(new TestReport(root).problems(List.of())).containsExactly("No test has run.");
+    void onlyTheFullTierRequiresItsClassesAndAcceptsThemInAnyList() throws IOException {
+        source("LongIT", "@FullTierTest\nclass");
+        Path first = write("first.txt", "group/module a.OneTest#passes\nother a.LongIT#passes\n");
+        Path second = write("second.txt", "group/module a.LongIT#passes\n");
+
+        assertThat(report.classesNotRun(List.of(first), false)).isEmpty();
+        assertThat(report.classesNotRun(List.of(first), true)).containsExactly("NOT RUN: group/module a.LongIT");
+        assertThat(report.classesNotRun(List.of(first, second), true)).isEmpty();
+    }
+
+    @Test
+    void cleaningDeletesOnlyTheReportsOfListedModules() throws IOException {
+        Path listed = result("", "a.OneTest", 1, PASSING);
+        Path unlisted = write("other/target/surefire-reports/TEST-a.OneTest.xml", "");
+
+        report.clean();
+
+        assertThat(listed).doesNotExist();
+        assertThat(unlisted).exists();
     }
 
     @Test
     void listsTheTenSlowestClassesByTheirTimeSummedOverAllReports() throws IOException {
         for (int seconds = 1; seconds <= 12; seconds++) {
-            report("", "a.Test" + seconds, seconds, PASSING);
+            result("", "a.Test" + seconds, seconds, PASSING);
         }
-        report("(system)", "a.Test1", 20, PASSING);
+        result("(system)", "a.Test1", 20, PASSING);
+        report.summarise(list, List.of());
 
-        assertThat(new TestReport(root).slowest()).hasSize(10).startsWith("   21.0 s  a.Test1", "   12.0 s  a.Test12");
+        assertThat(report.slowest()).hasSize(10).startsWith("   21.0 s  a.Test1", "   12.0 s  a.Test12");
     }
 }

@@ -1,12 +1,10 @@
 package io.assent.system.resolver;
 
 import io.assent.participant.server.DatabaseServer;
-import io.assent.protocol.Rotating;
 import io.assent.protocol.SystemTest;
 
 /** Tests the resolver on MariaDB. */
 @SystemTest
-@Rotating(turn = 1)
 class MariaDbResolverIT extends InnoDbResolverContract {
 
     @Override

@@ -9,7 +9,6 @@ import io.assent.launcher.Polling;
 import io.assent.launcher.Server;
 import io.assent.participant.server.DatabaseServer;
 import io.assent.protocol.FullTierTest;
-import io.assent.protocol.Rotating;
 import io.assent.protocol.SystemTest;
 import io.assent.system.PlainHttp;
 import io.assent.system.TestDatabases;
@@ -30,7 +29,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the resolver on PostgreSQL, and those of its features that do not depend on the engine. */
 @SystemTest
-@Rotating(turn = 3)
 class PostgresResolverIT extends ResolverContract {
 
     @Override

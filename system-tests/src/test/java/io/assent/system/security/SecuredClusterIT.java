@@ -12,7 +12,6 @@ import io.assent.participant.internal.http.ClientSecurity;
 import io.assent.participant.internal.http.coordinator.RestCoordinatorClient;
 import io.assent.protocol.Member;
 import io.assent.protocol.Protocol;
-import io.assent.protocol.Rotating;
 import io.assent.protocol.SystemTest;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.BeginRequest;
@@ -59,7 +58,6 @@ import tools.jackson.databind.json.JsonMapper;
  * while its certificates and secrets are replaced. {@link SecuredCluster} describes the setup.
  */
 @SystemTest
-@Rotating(turn = 2)
 class SecuredClusterIT {
 
     private static final List<String> ACCOUNTS = List.of("ann", "bob");

@@ -13,7 +13,6 @@ import io.assent.participant.server.DatabaseServer;
 import io.assent.protocol.FullTierTest;
 import io.assent.protocol.Member;
 import io.assent.protocol.Protocol;
-import io.assent.protocol.Rotating;
 import io.assent.protocol.SystemTest;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.message.Message;
@@ -44,7 +43,6 @@ import org.springframework.jdbc.core.JdbcTemplate;
  * instance, with {@code assent.actions.paused=true}, recovers the branches. A third instance then finds the pending
  * actions in the database and completes them.
  */
-@Rotating(turn = 5)
 class ActionCrashTest {
 
     /** How far the coordinator has taken the transaction at the time of the kill, and how it decides. */

@@ -9,7 +9,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.assent.protocol.Member;
-import io.assent.protocol.Rotating;
 import io.assent.protocol.SystemTest;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.ProblemType;
@@ -33,7 +32,6 @@ import org.junit.jupiter.api.io.TempDir;
  * restarts on the same database.
  */
 @SystemTest
-@Rotating(turn = 5)
 class ParticipantCrashRecoveryTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(90);

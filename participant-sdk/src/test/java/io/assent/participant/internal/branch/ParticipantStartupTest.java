@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.assent.participant.StartupRefusedException;
-import io.assent.protocol.Rotating;
 import io.assent.protocol.SystemTest;
 import io.assent.protocol.TransactionId;
 import java.nio.file.Path;
@@ -16,7 +15,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests how a participant sets up its database at startup, and which configurations it rejects. */
 @SystemTest
-@Rotating(turn = 4)
 class ParticipantStartupTest {
 
     @TempDir

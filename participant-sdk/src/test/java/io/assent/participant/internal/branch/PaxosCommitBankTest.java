@@ -10,7 +10,6 @@ import io.assent.participant.internal.http.peer.FakeAcceptor;
 import io.assent.protocol.AcceptorList;
 import io.assent.protocol.Member;
 import io.assent.protocol.Protocol;
-import io.assent.protocol.Rotating;
 import io.assent.protocol.SystemTest;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.message.Message;
@@ -39,7 +38,6 @@ import tools.jackson.databind.JsonNode;
 @Tag("Q7")
 @Tag("Q8")
 @SystemTest
-@Rotating(turn = 3)
 class PaxosCommitBankTest {
 
     private static final String EARLY_LOOKUP = "assent.participant.lookup.after=200ms";

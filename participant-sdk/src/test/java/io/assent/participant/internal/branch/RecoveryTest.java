@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.assent.protocol.Member;
-import io.assent.protocol.Rotating;
 import io.assent.protocol.SystemTest;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.participant.Notice;
@@ -22,7 +21,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests that a prepared branch looks up its outcome, and is completed during a shutdown or after the next startup. */
 @Tag("P8")
 @SystemTest
-@Rotating(turn = 5)
 class RecoveryTest {
 
     private static final String EARLY_LOOKUP = "assent.participant.lookup.after=200ms";

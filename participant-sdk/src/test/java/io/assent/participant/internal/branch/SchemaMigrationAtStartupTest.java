@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.assent.participant.server.DatabaseServer;
 import io.assent.protocol.Member;
-import io.assent.protocol.Rotating;
 import io.assent.protocol.SystemTest;
 import io.assent.protocol.TransactionId;
 import java.io.IOException;
@@ -33,7 +32,6 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(300)
 @SystemTest
-@Rotating(turn = 2)
 class SchemaMigrationAtStartupTest {
 
     private static final String[] NO_FLYWAY = {"spring.flyway.enabled=false", "spring.sql.init.mode=never"};

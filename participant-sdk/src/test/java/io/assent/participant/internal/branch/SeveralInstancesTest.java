@@ -9,7 +9,6 @@ import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.http.Gateway;
 import io.assent.participant.server.DatabaseServer;
 import io.assent.protocol.Member;
-import io.assent.protocol.Rotating;
 import io.assent.protocol.SystemTest;
 import io.assent.protocol.TransactionId;
 import java.nio.file.Path;
@@ -33,7 +32,6 @@ import tools.jackson.databind.JsonNode;
 /** Tests two instances of a service that share a PostgreSQL database behind a round-robin load balancer (rule P9). */
 @Tag("P9")
 @SystemTest
-@Rotating(turn = 2)
 class SeveralInstancesTest {
 
     @TempDir

@@ -11,7 +11,6 @@ import io.assent.participant.CoordinatorClient;
 import io.assent.participant.autoconfigure.InitiatorProperties;
 import io.assent.protocol.Member;
 import io.assent.protocol.Protocol;
-import io.assent.protocol.Rotating;
 import io.assent.protocol.SystemTest;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.ProblemType;
@@ -46,7 +45,6 @@ import org.springframework.context.annotation.Import;
 @Tag("T4")
 @Tag("4")
 @SystemTest
-@Rotating(turn = 1)
 class ThreePhaseBankTest {
 
     private static final String EARLY_LOOKUP = "assent.participant.lookup.after=200ms";
