@@ -428,7 +428,7 @@
                                 <include>MariaDbParityTest</include>
                                 <include>ParticipantHealthTest</include>
                                 <include>PostgresParityTest</include>
-                                <include>SecondLevelCacheTest</include>
+                                <include>SecondLevelCache*Test</include>
                                 <include>SecuredBankTest</include>
                                 <include>SessionStateTest</include>
                                 <include>StoredActionsTest</include>

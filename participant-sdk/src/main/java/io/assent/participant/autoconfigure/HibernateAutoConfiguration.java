@@ -2,11 +2,12 @@ package io.assent.participant.autoconfigure;
 
 import io.assent.participant.StartupRefusedException;
 import io.assent.participant.autoconfigure.ParticipantProperties.SecondLevelCache;
+import io.assent.participant.internal.branch.BranchRegistry;
+import io.assent.participant.internal.jpa.BranchAwareCache;
 import io.assent.participant.internal.jpa.HibernateSupport;
 import io.assent.participant.internal.jpa.InheritedFilters;
 import io.assent.participant.internal.jpa.PostCommitListeners;
 import io.assent.participant.internal.spring.BranchWork;
-import io.assent.participant.internal.spring.OwnParticipants;
 import io.assent.participant.internal.spring.UnitOfWorkTracker;
 import jakarta.persistence.EntityManagerFactory;
 import java.util.List;
@@ -25,7 +26,7 @@ import org.springframework.orm.jpa.EntityManagerHolder;
 
 /**
  * Integrates a participant with Hibernate. Among other things it guards the second-level and query caches, which
- * Hibernate fills when a unit of work ends, before the outcome is known.
+ * Hibernate would fill when a unit of work ends, before the outcome is known.
  */
 @AutoConfiguration(
         after = ParticipantAutoConfiguration.class,
@@ -44,7 +45,8 @@ public final class HibernateAutoConfiguration {
     SmartInitializingSingleton assentSecondLevelCacheCheck(
             ObjectProvider<EntityManagerFactory> factories,
             ParticipantProperties properties,
-            OwnParticipants participants) {
+            UnitOfWorkTracker units,
+            ObjectProvider<BranchRegistry> registries) {
         return () -> {
             List<SessionFactoryImplementor> cached = factories.stream(ObjectProvider.UNFILTERED)
                     .map(factory -> factory.unwrap(SessionFactoryImplementor.class))
@@ -57,12 +59,13 @@ public final class HibernateAutoConfiguration {
                 throw new StartupRefusedException(
                         "Hibernate's second-level or query cache would expose changes before their"
                                 + " distributed transaction has committed.",
-                        "Disable the cache"
-                                + " (spring.jpa.properties.hibernate.cache.use_second_level_cache=false), or set"
-                                + " assent.participant.second-level-cache=evict.");
+                        "Set assent.participant.second-level-cache=evict, which keeps those changes out of the caches."
+                                + " Or disable both caches, by setting hibernate.cache.use_second_level_cache and"
+                                + " hibernate.cache.use_query_cache to false in spring.jpa.properties.");
             }
-            Runnable evict = () -> cached.forEach(factory -> factory.getCache().evictAllRegions());
-            participants.all().forEach(participant -> participant.afterWork(evict));
+            cached.forEach(factory -> cacheOf(factory).follow(units));
+            Runnable clear = () -> cached.forEach(factory -> factory.getCache().evictAllRegions());
+            registries.stream(ObjectProvider.UNFILTERED).forEach(branches -> branches.afterAdoptedCommit(clear));
         };
     }
 
@@ -90,6 +93,17 @@ public final class HibernateAutoConfiguration {
         return () -> factories.stream(ObjectProvider.UNFILTERED)
                 .forEach(
                         factory -> PostCommitListeners.install(factory.unwrap(SessionFactoryImplementor.class), units));
+    }
+
+    private static BranchAwareCache cacheOf(SessionFactoryImplementor factory) {
+        if (factory.getCache() instanceof BranchAwareCache cache) {
+            return cache;
+        }
+        throw new StartupRefusedException(
+                "The SDK cannot keep uncommitted changes out of Hibernate's cache, because the cache service is "
+                        + factory.getCache().getClass().getName() + " instead of the SDK's.",
+                "Remove the SessionFactoryServiceContributor that replaces the service. If the application is"
+                        + " repackaged, merge the files in META-INF/services.");
     }
 
     private static boolean isCached(SessionFactoryImplementor factory) {

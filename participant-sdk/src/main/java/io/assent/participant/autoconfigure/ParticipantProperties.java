@@ -31,8 +31,8 @@ import org.springframework.util.StringUtils;
  * @param connections Maximum number of branches that are active or in doubt at the same time. Each uses its own
  *     connection. Defaults to the size of the application's connection pool.
  * @param secondLevelCache How to handle Hibernate's second-level and query caches, which would expose uncommitted
- *     changes. With refuse, the service fails to start. With evict, the caches are cleared after every unit of work and
- *     every branch.
+ *     changes. With refuse, the service fails to start. With evict, a branch adds nothing to the caches, and the
+ *     entries that it changes are invalidated when it commits or rolls back.
  * @param peers Whether the participants of a THREE_PHASE transaction query each other for the outcome when no
  *     coordinator is reachable. A peer's response can commit or roll back a branch, so enable this only if all
  *     participants are trusted and the shared secret is set.
@@ -92,7 +92,7 @@ public record ParticipantProperties(
     public enum SecondLevelCache {
         /** Fail to start if a cache is enabled. */
         REFUSE,
-        /** Clear the caches after every unit of work and every branch. */
+        /** Keep a branch's changes out of the caches, and invalidate the affected entries at its outcome. */
         EVICT
     }
 

@@ -44,6 +44,8 @@ public final class BranchRegistry implements AutoCloseable {
     private final Map<TransactionId, LiveBranch> live = new ConcurrentHashMap<>();
     private final RecentAborts recentAborts = new RecentAborts();
 
+    private final AdoptedCommits adoptedCommits = new AdoptedCommits();
+
     private volatile CommitGate commitGate = CommitGate.OPEN;
 
     /** The number of tasks on {@link #callbackThreads} for each transaction that has any. */
@@ -77,6 +79,14 @@ public final class BranchRegistry implements AutoCloseable {
     /** Makes the callbacks of a branch wait at the gate, so that they see its changes to files and caches. */
     public void delayCallbacksBy(CommitGate gate) {
         commitGate = gate;
+    }
+
+    /**
+     * Sets the action that clears the mapper's caches after the commit of a branch whose work was done by another
+     * process. It runs at once if such a branch has already committed, as it can during startup.
+     */
+    public void afterAdoptedCommit(Runnable clearCaches) {
+        adoptedCommits.setAction(clearCaches);
     }
 
     /** Returns the participant id. */
@@ -210,6 +220,7 @@ public final class BranchRegistry implements AutoCloseable {
                         peers,
                         new DeferredCallbacks(callbacks -> runCallbacks(transaction, callbacks)),
                         new LookupBackoff(initialLookupDelay, maxLookupDelay),
+                        () -> adoptedCommits.record(transaction),
                         dropped -> live.remove(transaction, dropped)));
     }
 

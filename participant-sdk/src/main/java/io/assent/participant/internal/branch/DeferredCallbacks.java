@@ -25,9 +25,9 @@ final class DeferredCallbacks {
         pending.addAll(callbacks);
     }
 
-    /** Runs and clears the callbacks if the branch is no longer active or in doubt. */
-    void runIfCompleted(ParticipantBranch branch) {
-        if (pending.isEmpty() || branch.isInDoubt() || branch.work() != null) {
+    /** Runs and clears the callbacks of a branch that is no longer active or in doubt. */
+    void run(ParticipantBranch branch) {
+        if (pending.isEmpty()) {
             return;
         }
         List<TransactionSynchronization> callbacks = List.copyOf(pending);

@@ -54,6 +54,7 @@ public final class LiveBranch {
     private final Collaborators collaborators;
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition changed = lock.newCondition();
+    private final CacheChanges cacheChanges = new CacheChanges();
 
     /** Written under the lock. Volatile, so that readers do not wait for operations on the resource. */
     private volatile ParticipantBranch state;
@@ -64,6 +65,9 @@ public final class LiveBranch {
     private volatile boolean knownToInitiator;
     private volatile boolean votedEarly;
     private volatile boolean completedWork;
+
+    /** Whether the branch was found prepared without its work, so that its changes are unknown. */
+    private boolean adopted;
 
     /** The time after which no coordinator can still be waiting for other members to pre-commit. */
     private volatile @Nullable Deadline preCommitDeadline;
@@ -85,6 +89,7 @@ public final class LiveBranch {
     /**
      * The collaborators that a branch reports to, and the schedule of its outcome lookups.
      *
+     * @param adoptedCommit called when a branch whose changes are unknown may have committed
      * @param dropped called once, when the branch no longer holds anything that would be lost
      */
     record Collaborators(
@@ -93,6 +98,7 @@ public final class LiveBranch {
             PeerInquirer peers,
             DeferredCallbacks callbacks,
             LookupBackoff lookupBackoff,
+            Runnable adoptedCommit,
             Consumer<LiveBranch> dropped) {}
 
     /** A unit of work that runs in the branch. */
@@ -162,6 +168,11 @@ public final class LiveBranch {
 
     public void recordCompletedWork() {
         completedWork = true;
+    }
+
+    /** Returns whether a unit that has ended has changed the rows behind a part of a cache. */
+    public boolean hasChangedCached(Object part) {
+        return cacheChanges.contains(part);
     }
 
     /** Runs the work under the branch's lock, and then drops the branch if it is no longer needed. */
@@ -296,10 +307,11 @@ public final class LiveBranch {
      * @param callbacks the unit's callbacks, which run once the outcome is known
      * @return whether the branch can still commit; it may already be prepared
      */
-    public boolean end(@Nullable String failure, List<TransactionSynchronization> callbacks) {
+    public boolean end(@Nullable String failure, List<TransactionSynchronization> callbacks, CacheChanges changes) {
         return withLock(() -> {
             unit = null;
             collaborators.callbacks().addAll(callbacks);
+            cacheChanges.addAll(changes);
             BranchAction response = perform(new BranchEvent.UnitEnded(failure == null, failure));
             if (pendingReply != null) {
                 pendingReply.complete(replyIn(response));
@@ -402,6 +414,7 @@ public final class LiveBranch {
         for (BranchEvent event = first; event != null; ) {
             BranchStep step = state.on(event);
             state = step.next();
+            adopted |= state.isInDoubt() && !completedWork;
             LOG.debug("transaction={} event={} step={}", transaction, event, step);
             event = null;
             for (BranchAction action : step.actions()) {
@@ -421,8 +434,20 @@ public final class LiveBranch {
         }
         startTimers(wasInDoubt);
         collaborators.recentAborts().record(state, response);
-        collaborators.callbacks().runIfCompleted(state);
+        if (!state.isInDoubt() && state.work() == null) {
+            invalidateCaches();
+            collaborators.callbacks().run(state);
+        }
         return response;
+    }
+
+    /** Runs before the reply and the callbacks, so that whoever learns of the commit finds no obsolete entry. */
+    private void invalidateCaches() {
+        cacheChanges.complete(transaction);
+        if (adopted && !(state.condition() instanceof BranchCondition.Aborted)) {
+            collaborators.adoptedCommit().run();
+        }
+        adopted = false;
     }
 
     private void startTimers(boolean wasInDoubt) {

@@ -24,7 +24,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CopyOnWriteArrayList;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.AopProxyUtils;
@@ -49,8 +48,6 @@ public final class BranchWork {
     /** The failed attempt of each request that may still retry it. An entry is removed before the response is sent. */
     private final Map<TransactionContext, FailedAttempt> failedAttempts = new ConcurrentHashMap<>();
 
-    private final List<Runnable> afterWork = new CopyOnWriteArrayList<>();
-
     /** Creates an instance for one participant. */
     public BranchWork(
             BranchRegistry branches,
@@ -65,11 +62,6 @@ public final class BranchWork {
         this.identity = identity;
         this.incarnations = incarnations;
         this.binding = binding;
-    }
-
-    /** Registers an action to run after each unit of work, and again once the outcome of its branch is known. */
-    public void afterWork(Runnable action) {
-        afterWork.add(action);
     }
 
     BranchDrain drain() {
@@ -117,6 +109,14 @@ public final class BranchWork {
     /** Returns the work of the transaction's branch, if this instance holds one. */
     Optional<Work> workIn(TransactionContext context) {
         return context.idIfBegun().flatMap(branches::find).flatMap(LiveBranch::work);
+    }
+
+    /** Returns whether the transaction's branch here has changed the rows behind a part of a cache. */
+    boolean hasChangedCached(TransactionContext context, Object part) {
+        return context.idIfBegun()
+                .flatMap(branches::find)
+                .filter(branch -> branch.hasChangedCached(part))
+                .isPresent();
     }
 
     /** Returns whether this or another instance is known to hold a branch of the transaction. */
@@ -333,8 +333,7 @@ public final class BranchWork {
         if (!units.isReading(this)) {
             ContextState.of(context).workEnded(identity.participant());
         }
-        runAfterWork(unit);
-        boolean alive = unit.end(afterWork.isEmpty() ? List.of() : List.of(new AfterOutcome()));
+        boolean alive = unit.end();
         if (!alive) {
             ownMember(context).ifPresent(member -> ContextState.of(context).reportOwn(member.withVote(Vote.NO)));
             ContextState.of(context)
@@ -355,14 +354,6 @@ public final class BranchWork {
             }
         }
         return alive;
-    }
-
-    private void runAfterWork(UnitOfWork unit) {
-        try {
-            afterWork.forEach(Runnable::run);
-        } catch (RuntimeException e) {
-            unit.access().recordViolation("the unit of work could not be completed: " + e);
-        }
     }
 
     /** Records an attempt whose work has been undone. Unless the same call is retried, the branch rolls back. */
@@ -438,12 +429,5 @@ public final class BranchWork {
 
     private AbortReason reason(String message) {
         return new AbortReason(AbortReason.Code.VOTE_NO, identity.participant(), message);
-    }
-
-    private final class AfterOutcome implements TransactionSynchronization {
-        @Override
-        public void afterCompletion(int status) {
-            afterWork.forEach(Runnable::run);
-        }
     }
 }

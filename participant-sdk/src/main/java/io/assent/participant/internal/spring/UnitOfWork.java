@@ -3,8 +3,8 @@ package io.assent.participant.internal.spring;
 import io.assent.participant.ContextState;
 import io.assent.participant.ResourceBranch;
 import io.assent.participant.TransactionContext;
+import io.assent.participant.internal.branch.CacheChanges;
 import io.assent.participant.internal.branch.LiveBranch;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -52,6 +52,7 @@ final class UnitOfWork implements LiveBranch.Unit {
     private final PlatformTransactionManager manager;
     private final BranchAccess access;
     private final TransactionContext.Scope watchingCalls;
+    private final CacheChanges cacheChanges = new CacheChanges();
     private UnitCallbacks callbacks = new UnitCallbacks();
     private List<Object> enclosingResources = List.of();
     private @Nullable TransactionExecution execution;
@@ -123,6 +124,10 @@ final class UnitOfWork implements LiveBranch.Unit {
 
     BranchAccess access() {
         return access;
+    }
+
+    CacheChanges cacheChanges() {
+        return cacheChanges;
     }
 
     /** Returns the resources of other participants whose transactions were already open when this unit began. */
@@ -279,13 +284,13 @@ final class UnitOfWork implements LiveBranch.Unit {
     /**
      * Ends the unit. If all of its work is in the branch, the branch takes over its callbacks.
      *
-     * @param afterOutcome callbacks of the SDK, which the branch runs as soon as it has completed
      * @return whether the branch can still commit
      */
-    boolean end(List<TransactionSynchronization> afterOutcome) {
+    boolean end() {
         watchingCalls.close();
         access.end();
         if (entered == null) {
+            cacheChanges.complete(context.idIfBegun().orElse(null));
             return isLocallyCommitted() && access.violation() == null;
         }
         if (access.mayHaveLeftState()) {
@@ -299,17 +304,13 @@ final class UnitOfWork implements LiveBranch.Unit {
         boolean intact = (isLocallyCommitted() || undone)
                 && access.violation() == null
                 && (access.error() == null || entered.resource().isIntact());
-        if (!intact || undone) {
-            callbacks.addAll(afterOutcome);
-            return branch.end(intact ? null : failureReason(), List.of());
+        if (!intact || undone || callbacks.isEmpty()) {
+            return branch.end(intact ? null : failureReason(), List.of(), cacheChanges);
         }
-        List<TransactionSynchronization> deferred = new ArrayList<>(afterOutcome);
-        if (!callbacks.isEmpty()) {
-            UnitCallbacks own = drainCallbacks();
-            deferred.add(
-                    context.isInitiated() && own.mayNeedThisThread() ? InitiatorCallbacks.relay(context, own) : own);
-        }
-        return branch.end(null, deferred);
+        UnitCallbacks own = drainCallbacks();
+        TransactionSynchronization deferred =
+                context.isInitiated() && own.mayNeedThisThread() ? InitiatorCallbacks.relay(context, own) : own;
+        return branch.end(null, List.of(deferred), cacheChanges);
     }
 
     private String failureReason() {

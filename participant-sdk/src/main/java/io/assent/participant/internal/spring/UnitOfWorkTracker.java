@@ -4,6 +4,7 @@ import io.assent.participant.ContextState;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.TransactionContext.Scope;
 import io.assent.participant.internal.branch.BranchReadLease;
+import io.assent.participant.internal.branch.CacheChanges;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Deque;
@@ -47,6 +48,9 @@ public final class UnitOfWorkTracker {
         private Isolation isolation = Isolation.DEFAULT;
 
         private @Nullable TransactionExecution beginning;
+
+        /** Whether the thread has taken a read lease. The rows that it has read can outlast the lease and the branch. */
+        private boolean hasRead;
 
         /** Spring's resources before the outermost initiating method set them aside. Null in any other scope. */
         private @Nullable Map<Object, Object> resourcesAtEntry;
@@ -119,6 +123,7 @@ public final class UnitOfWorkTracker {
         ThreadScope before = THREAD_SCOPE.get();
         boolean same = before != null && before.context == context;
         ThreadScope scope = new ThreadScope(context, true, same ? before.responseCommitted : () -> false);
+        scope.hasRead = same && before.hasRead;
         if (!isImplicit(context)) {
             scope.resourcesAtEntry = Map.copyOf(TransactionSynchronizationManager.getResourceMap());
         }
@@ -239,6 +244,7 @@ public final class UnitOfWorkTracker {
             return Optional.empty();
         }
         scope.reads.put(read, work);
+        scope.hasRead = true;
         ContextState.of(scope.context).workBegan(participant);
         read.onClose(() -> {
             scope.reads.remove(read);
@@ -322,6 +328,25 @@ public final class UnitOfWorkTracker {
         }
         return isInUnit()
                 || (isOutsideUnits() && participants().all().stream().anyMatch(own -> own.hasBranch(context)));
+    }
+
+    /** Returns whether a row that this thread has just loaded may have come from a branch. */
+    public boolean mayReadUncommitted() {
+        ThreadScope scope = THREAD_SCOPE.get();
+        return scope != null && (scope.hasRead || !scope.units.isEmpty());
+    }
+
+    /** Returns the cache changes of this thread's unit, unless the thread's work is independent of it. */
+    public Optional<CacheChanges> cacheChanges() {
+        return current().filter(unit -> !isDeclaredIndependent()).map(UnitOfWork::cacheChanges);
+    }
+
+    /** Returns whether this thread's transaction has changed the rows behind a part of a cache, in any database. */
+    public boolean hasChangedCached(Object part) {
+        ThreadScope scope = THREAD_SCOPE.get();
+        return scope != null
+                && (scope.units.stream().anyMatch(unit -> unit.cacheChanges().contains(part))
+                        || participants().all().stream().anyMatch(own -> own.hasChangedCached(scope.context, part)));
     }
 
     private void restore(@Nullable ThreadScope before) {

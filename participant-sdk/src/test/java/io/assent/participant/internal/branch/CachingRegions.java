@@ -2,6 +2,7 @@ package io.assent.participant.internal.branch;
 
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import org.hibernate.boot.spi.SessionFactoryOptions;
 import org.hibernate.cache.cfg.spi.DomainDataRegionBuildingContext;
 import org.hibernate.cache.cfg.spi.DomainDataRegionConfig;
@@ -11,10 +12,31 @@ import org.hibernate.cache.spi.support.StorageAccess;
 import org.hibernate.engine.spi.SessionFactoryImplementor;
 import org.hibernate.engine.spi.SharedSessionContractImplementor;
 
-/** A minimal second-level cache for Hibernate, whose regions are maps. */
+/**
+ * A minimal second-level cache for Hibernate, whose regions are maps. Like a cache server, it keeps the entities when
+ * the service stops, so each database needs a region prefix of its own. Its clock advances only when it is read.
+ */
 public final class CachingRegions extends RegionFactoryTemplate {
 
     private static final long serialVersionUID = 1L;
+    private static final long LOCK_TIMEOUT = 1_000_000;
+    private static final AtomicLong CLOCK = new AtomicLong();
+    private static final Map<String, Region> REGIONS = new ConcurrentHashMap<>();
+
+    /** Lets all soft locks and pre-invalidations expire. */
+    static void expireLocks() {
+        CLOCK.addAndGet(2 * LOCK_TIMEOUT);
+    }
+
+    @Override
+    public long nextTimestamp() {
+        return CLOCK.incrementAndGet();
+    }
+
+    @Override
+    public long getTimeout() {
+        return LOCK_TIMEOUT;
+    }
 
     @Override
     protected void prepareForUse(SessionFactoryOptions settings, Map<String, Object> properties) {
@@ -39,7 +61,7 @@ public final class CachingRegions extends RegionFactoryTemplate {
     @Override
     protected DomainDataStorageAccess createDomainDataStorageAccess(
             DomainDataRegionConfig config, DomainDataRegionBuildingContext context) {
-        return new Region();
+        return REGIONS.computeIfAbsent(qualify(config.getRegionName()), name -> new Region());
     }
 
     private static final class Region implements DomainDataStorageAccess {
@@ -72,7 +94,7 @@ public final class CachingRegions extends RegionFactoryTemplate {
 
         @Override
         public void release() {
-            entries.clear();
+            // The entries outlive the service.
         }
     }
 }
