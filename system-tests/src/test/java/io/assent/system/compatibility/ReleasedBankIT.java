@@ -62,7 +62,8 @@ class ReleasedBankIT {
     @MethodSource("io.assent.system.compatibility.Release#all")
     void aReleasedBankWorksWithThisBuildAndNoPropertyRouteOrMetricIsRemoved(Release release) throws IOException {
         List<String> asReleased = release.bank().program();
-        Server coordinator = servers.startCoordinator(TestJars.coordinator().program(), ReleasedNames.OPTION);
+        Server coordinator = servers.startCoordinator(
+                TestJars.coordinator().program(), ReleasedNames.OPTION, ReleasedNames.LRA_OPTION);
         Server released = servers.startBank("released", asReleased, coordinator, NO_RESULT_REUSE);
         Server upgraded = servers.startBank("upgraded", release.bankOnCurrentSdk(), coordinator);
         Server current = servers.startBank("current", TestJars.bank().program(), coordinator, ReleasedNames.OPTION);
@@ -129,7 +130,8 @@ class ReleasedBankIT {
     @EnabledIfSystemProperty(named = WRITE, matches = "[0-9a-f]{7,}")
     void writesARelease() throws IOException {
         Release release = new Release(System.getProperty(WRITE));
-        Server coordinator = servers.startCoordinator(Jvm.jar(release.coordinatorJar()), ReleasedNames.OPTION);
+        Server coordinator = servers.startCoordinator(
+                Jvm.jar(release.coordinatorJar()), ReleasedNames.OPTION, ReleasedNames.LRA_OPTION);
         Server bank = servers.startBank("bank", release.bank().program(), coordinator, ReleasedNames.OPTION);
         transferBetweenAll(coordinator, List.of(bank));
 

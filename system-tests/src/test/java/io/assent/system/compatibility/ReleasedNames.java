@@ -25,6 +25,9 @@ final class ReleasedNames {
     static final String OPTION =
             "--management.endpoints.web.exposure.include=health,mappings,metrics,prepared,prometheus";
 
+    /** Enables a coordinator's LRA routes. No test follows this URL. */
+    static final String LRA_OPTION = "--assent.lra.url=http://127.0.0.1:0/lra-coordinator";
+
     private static final Pattern PROPERTY = Pattern.compile("(?m)^\\| `(assent[^`]*)`");
 
     private final RestClient http = RestClient.create();
@@ -45,7 +48,7 @@ final class ReleasedNames {
         for (JsonNode mapped :
                 getJson(coordinator.url() + "/actuator/mappings").findValues("requestMappingConditions")) {
             for (JsonNode path : mapped.path("patterns")) {
-                if (path.asString().startsWith("/v1/")) {
+                if (path.asString().matches("/(v1/|lra-coordinator).*")) {
                     mapped.path("methods")
                             .forEach(method -> names.add(
                                     "route " + method.asString().toLowerCase(Locale.ROOT) + " " + path.asString()));

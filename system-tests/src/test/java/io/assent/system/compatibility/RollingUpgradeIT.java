@@ -106,9 +106,10 @@ class RollingUpgradeIT {
     @FullTierTest
     @ParameterizedTest
     @MethodSource("io.assent.system.compatibility.Release#later")
-    void keepsOutcomesThroughUpgradeAndRollbackAtClusterVersion2(Release release) throws IOException {
+    void keepsOutcomesThroughUpgradeAndRollbackAtTheClusterVersionOfTheRelease(Release release) throws IOException {
         startCluster(release, 3);
-        cluster.awaitVersion(0, 2);
+        cluster.awaitVersion(
+                0, cluster.status(0).at("/nodes/0/supportedClusterVersion").asInt());
 
         for (List<String> program : List.of(current, released)) {
             // The first node to be replaced installs a snapshot that the other program wrote.
