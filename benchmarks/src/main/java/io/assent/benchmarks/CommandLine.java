@@ -36,18 +36,14 @@ record CommandLine(SequencedMap<Stage, Settings> stages, List<String> options) {
             "window", "3s",
             "rounds", "1",
             "steady", "3s",
-            "open", "2000",
-            "finished", "50000",
-            "keys", "1000000",
-            "in-doubt", "10000");
+            "keys", "1000000");
 
     /** The options of removed stages, and what replaces each. */
     private static final Map<String, String> REMOVED = Map.of(
             "kills", "failover --rounds",
             "rates", "peers --callers",
             "initiators", "peers --callers",
-            "soak", "overload --window",
-            "endpoints", "growth, which varies the number of participants");
+            "soak", "overload --window");
 
     /**
      * Parses the arguments.

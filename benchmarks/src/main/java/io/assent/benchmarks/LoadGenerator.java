@@ -1,6 +1,5 @@
 package io.assent.benchmarks;
 
-import io.assent.benchmarks.growth.GrowthStage;
 import io.assent.benchmarks.process.Pinning;
 import io.assent.benchmarks.report.Machine;
 import io.assent.benchmarks.report.Page;
@@ -107,15 +106,13 @@ public final class LoadGenerator {
         switch (stage) {
             case PEERS -> new PeerStage(settings, pinning, directory).run(report);
             case SAGAS -> new SagaStage(settings, pinning, directory).run(report);
-            case TRANSFERS -> new TransferStage(settings, pinning, directory).compareTransfers(report);
-            case ACTIONS -> new TransferStage(settings, pinning, directory).measureAction(report);
+            case TRANSFERS -> new TransferStage(settings, pinning, directory).run(report);
             case OVERLOAD -> new OverloadStage(settings, pinning, directory).run(report);
             case FAILOVER -> new FailoverStage(settings, pinning, directory).run(report);
             case STARTUP -> new StartupStage(settings, pinning, directory).run(report);
             case CLIENTS -> new ClientStage(settings, pinning, directory).run(report);
             case CONTENTION -> ContentionStage.run(settings, pinning, directory, report);
             case PROTOCOLS -> new ProtocolStage(settings, pinning, directory).run(report);
-            case GROWTH -> new GrowthStage(settings, pinning, directory).run(report);
             case RETENTION -> new RetentionStage(settings, pinning, directory).run(report);
             case SCALING -> new ScalingStage(stage.word(), settings, pinning, directory).run(report);
             case RESHARDING -> new ScalingStage(stage.word(), settings, pinning, directory).runWithFullStore(report);

@@ -15,10 +15,8 @@ enum Stage {
     STARTUP,
     SAGAS,
     PROTOCOLS,
-    ACTIONS,
     CLIENTS,
     CONTENTION,
-    GROWTH,
     RETENTION,
     SCALING,
     RESHARDING;
@@ -34,8 +32,10 @@ enum Stage {
             Map.entry("micro", "\"peers\" for the CPU time of a transaction"),
             Map.entry("engine", "\"peers\" for the CPU time of a transaction"),
             Map.entry("profile", "\"peers --jvm=-XX:StartFlightRecording=filename=benchmarks/target/%p.jfr\""),
-            Map.entry("soak", "\"overload\" for errors under load, or \"growth\" for memory"),
-            Map.entry("memory", "\"growth\""),
+            Map.entry("soak", "\"overload\" for errors under load, or \"retention\" for memory"),
+            Map.entry("memory", "\"retention\""),
+            Map.entry("growth", "\"peers\" for more callers, or \"retention\" for a full store"),
+            Map.entry("actions", "\"transfers\" for the cost of a transfer without an action"),
             Map.entry("banks", "\"transfers\""),
             Map.entry("kill", "\"failover\""),
             Map.entry("delays", "\"protocols\""),
@@ -84,12 +84,11 @@ enum Stage {
                         "window",
                         "4s");
             // The JIT compilers of two banks and a coordinator compete with the load.
-            case TRANSFERS, ACTIONS -> Map.of("nodes", "1", "warm-up", "150s", "ramp", "1s", "window", "6s");
+            case TRANSFERS -> Map.of("nodes", "1", "warm-up", "150s", "ramp", "1s", "window", "6s");
             case CLIENTS -> Map.of("nodes", "1", "warm-up", "60s", "ramp", "1s", "window", "6s");
             case CONTENTION -> Map.of("nodes", "1", "jvm", "-XX:TieredStopAtLevel=1", "window", "30s");
             case OVERLOAD -> Map.of("warm-up", "60s", "ramp", "2s", "window", "6s");
             case FAILOVER -> Map.of("warm-up", "20s", "rounds", "5");
-            case GROWTH -> Map.of("warm-up", "45s");
             case RETENTION -> Map.of("warm-up", "20s", "window", "16s");
             // The optimizing compilers of four new JVMs would saturate a small machine.
             case SCALING ->

@@ -53,14 +53,14 @@ class CommandLineTest {
 
     @Test
     void explicitOptionsOverrideQuickModeWhichOverridesStageDefaults() {
-        CommandLine line = CommandLine.parse("growth", "--quick", "--window=7s", "--write=page.md");
+        CommandLine line = CommandLine.parse("retention", "--quick", "--window=7s", "--write=page.md");
 
         assertThat(line.common().window()).isEqualTo(Duration.ofSeconds(7));
         assertThat(line.common().warmUp()).isEqualTo(Duration.ofSeconds(4));
-        assertThat(line.common().inDoubt()).isEqualTo(10_000);
+        assertThat(line.common().keys()).isEqualTo(1_000_000);
         assertThat(line.common().write()).isEqualTo(Path.of("page.md"));
-        assertThat(line.command(Stage.GROWTH)).isEqualTo("benchmarks/run growth --quick --window=7s");
-        assertThat(CommandLine.parse("growth").common().inDoubt()).isEqualTo(100_000);
+        assertThat(line.command(Stage.RETENTION)).isEqualTo("benchmarks/run retention --quick --window=7s");
+        assertThat(CommandLine.parse("retention").common().keys()).isEqualTo(86_400_000);
     }
 
     @Test

@@ -8,7 +8,6 @@ import java.math.BigDecimal;
 import java.net.URI;
 import java.util.Map;
 import java.util.function.Consumer;
-import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.MediaType;
 import org.springframework.web.bind.annotation.PathVariable;
@@ -26,17 +25,10 @@ class MeasuredTransfers {
 
     private final PlainAccounts accounts;
     private final RestClient banks;
-    private final ExtraStep extraStep;
 
-    MeasuredTransfers(PlainAccounts accounts, RestClient.Builder banks, ObjectProvider<ExtraStep> extraStep) {
+    MeasuredTransfers(PlainAccounts accounts, RestClient.Builder banks) {
         this.accounts = accounts;
         this.banks = banks.build();
-        this.extraStep = extraStep.getIfAvailable(() -> account -> {});
-    }
-
-    /** Additional work in each distributed transfer, if the bank has such a bean. */
-    interface ExtraStep {
-        void run(String account);
     }
 
     /** The same request body as for the sample bank's transfers. */
@@ -56,7 +48,6 @@ class MeasuredTransfers {
     @DistributedTransactional
     @PostMapping("/joint/transfers")
     AccountView transferJointly(@Valid @RequestBody Transfer transfer) {
-        extraStep.run(transfer.from().account());
         // This is the only request to that bank, so its response can include the vote, as in the sample bank.
         return transfer(transfer, "/accounts/{account}/credit", headers -> headers.set(Headers.PREPARE, "now"));
     }

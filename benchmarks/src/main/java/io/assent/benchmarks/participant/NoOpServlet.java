@@ -1,6 +1,5 @@
 package io.assent.benchmarks.participant;
 
-import io.assent.launcher.Polling;
 import io.assent.protocol.message.MessageForm;
 import io.assent.protocol.message.ReplyBatch;
 import jakarta.servlet.http.HttpServlet;
@@ -8,15 +7,12 @@ import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 import tools.jackson.core.JacksonException;
 
 /** Replies YES to PREPARE and ACK to every other message, in the {@link ResponseMode} of the endpoint. */
 final class NoOpServlet extends HttpServlet {
-
-    private static final Duration SLOWNESS = Duration.ofSeconds(2);
 
     private final LongAdder requests = new LongAdder();
     private final LongAdder messages = new LongAdder();
@@ -45,14 +41,9 @@ final class NoOpServlet extends HttpServlet {
         if (direct) {
             votes.cast(all.stream().filter(DirectVotes::isRequested).toList());
         }
-        if (isOf(ResponseMode.SLOW, request)) {
-            Polling.pause(SLOWNESS);
-        }
-        boolean silent = isOf(ResponseMode.SILENT, request);
         writeJson(
                 response,
                 new ReplyBatch(all.stream()
-                        .filter(message -> !silent || !"COMMIT".equals(message.type()))
                         .map(message -> NoOpReplies.to(message, direct && DirectVotes.isRequested(message)))
                         .toList()));
     }

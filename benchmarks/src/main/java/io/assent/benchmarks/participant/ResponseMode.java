@@ -5,11 +5,7 @@ public enum ResponseMode {
     /** Responds immediately. */
     PROMPT("/participants"),
     /** Responds immediately and also sends its votes to the acceptors (Paxos Commit). */
-    DIRECT("/direct"),
-    /** Responds after two seconds. */
-    SLOW("/slow"),
-    /** Responds immediately, but never acknowledges COMMIT, so its transactions stay in doubt. */
-    SILENT("/silent");
+    DIRECT("/direct");
 
     private final String path;
 

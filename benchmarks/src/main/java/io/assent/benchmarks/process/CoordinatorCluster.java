@@ -136,12 +136,6 @@ public final class CoordinatorCluster implements AutoCloseable {
                 .findFirst();
     }
 
-    /** Returns the Prometheus metrics of a node. */
-    public Metrics metrics(CoordinatorNode node) {
-        return Metrics.parse(
-                control.get(node.url().resolve("/actuator/prometheus")).orElse(""));
-    }
-
     /** Returns the combined CPU time of all nodes. */
     public Duration cpu() {
         return nodes.stream().map(CoordinatorNode::cpu).reduce(Duration.ZERO, Duration::plus);

@@ -66,7 +66,7 @@ public final class RetentionStage {
         try (CoordinatorCluster cluster = start(settings, pinning, expiry, "--assent.log.retention=" + retention);
                 HttpCalls http = new HttpCalls(64)) {
             CoordinatorNode node = cluster.leader();
-            Workload batches = new BulkTransactions(http, node.url(), List.of()).keyedBatches(BATCH);
+            Workload batches = new BulkTransactions(http, node.url()).keyedBatches(BATCH);
             Duration time = retention.multipliedBy(PERIODS);
             CompletableFuture<OpenLoop.Result> load = CompletableFuture.supplyAsync(
                     () -> new OpenLoop(batches, BATCHES_PER_SECOND, 8).run(Duration.ZERO, time));

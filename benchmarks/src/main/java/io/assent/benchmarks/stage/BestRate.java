@@ -13,11 +13,6 @@ public final class BestRate {
 
     private BestRate() {}
 
-    /** Returns the peak throughput in commits per second. */
-    public static double measure(BenchmarkFixture fixture, Report report) {
-        return measure(fixture, fixture.transactions(), report);
-    }
-
     static double measure(BenchmarkFixture fixture, Workload transactions, Report report) {
         double best = 0;
         for (int callers : CALLERS) {

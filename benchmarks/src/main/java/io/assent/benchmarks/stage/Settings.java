@@ -30,10 +30,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param window the duration of each measurement window
  * @param rounds how often each measurement is repeated; the median is reported
  * @param steady how long the load runs before and after a kill, and after a planned change of the cluster
- * @param open the number of transactions to keep open
- * @param finished the number of finished transactions before a restart
  * @param keys the number of idempotency keys in the full store
- * @param inDoubt the number of unacknowledged committed transactions that a new leader adopts
  * @param maxInFlight the in-flight limit of an open loop
  * @param jvm the coordinators' JVM options
  * @param argument additional arguments for each coordinator
@@ -63,10 +60,7 @@ public record Settings(
         @DefaultValue("12s") Duration window,
         @DefaultValue("3") int rounds,
         @DefaultValue("6s") Duration steady,
-        @DefaultValue("10000") int open,
-        @DefaultValue("1000000") int finished,
         @DefaultValue("86400000") int keys,
-        @DefaultValue("100000") int inDoubt,
         @DefaultValue("6000") int maxInFlight,
         @DefaultValue({"-Xms1g", "-Xmx1g"}) List<String> jvm,
         @DefaultValue List<String> argument,
@@ -83,10 +77,8 @@ public record Settings(
         callers = List.copyOf(callers);
         jvm = List.copyOf(jvm);
         argument = List.copyOf(argument);
-        if (IntStream.of(nodes, rounds, open, finished, keys, inDoubt, maxInFlight)
-                .anyMatch(value -> value < 1)) {
-            throw new IllegalArgumentException(
-                    "--nodes, --rounds, --open, --finished, --keys, --in-doubt and --max-in-flight must be at least 1.");
+        if (IntStream.of(nodes, rounds, keys, maxInFlight).anyMatch(value -> value < 1)) {
+            throw new IllegalArgumentException("--nodes, --rounds, --keys and --max-in-flight must be at least 1.");
         }
         if (callers.isEmpty() || Collections.min(callers) < 1 || Collections.max(callers) > MAX_CALLERS) {
             throw new IllegalArgumentException("--callers must be a list of numbers from 1 to " + MAX_CALLERS + ".");

@@ -45,14 +45,13 @@ final class TransferFixture implements AutoCloseable {
     private @Nullable JtaTransfers jta;
     private final List<String> jtaFailures = new ArrayList<>();
 
-    /** Other pairs of banks, for the methods that need another build or configuration. */
+    /** Other pairs of banks, for the methods that need another build. */
     private final Map<Approach, TransferFixture> variants = new EnumMap<>(Approach.class);
 
     /** A transfer method. */
     enum Approach {
         ASSENT("Assent"),
         BASELINE("Assent, baseline build"),
-        ACTION("Assent with one action"),
         PLAIN("Two local transactions"),
         JTA("Narayana JTA in one process");
 
@@ -89,12 +88,11 @@ final class TransferFixture implements AutoCloseable {
                     pinning,
                     Files.createDirectories(directory.resolve("jta")));
         }
-        for (Approach variant : List.of(Approach.BASELINE, Approach.ACTION)) {
-            if (approaches.contains(variant)) {
-                Path own = Files.createDirectories(directory.resolve(variant.name()));
-                TransferStage.makeTraversable(own);
-                variants.put(variant, new TransferFixture(engine, cluster, settings, pinning, own, variant));
-            }
+        if (approaches.contains(Approach.BASELINE)) {
+            Path own = Files.createDirectories(directory.resolve(Approach.BASELINE.name()));
+            TransferStage.makeTraversable(own);
+            variants.put(
+                    Approach.BASELINE, new TransferFixture(engine, cluster, settings, pinning, own, Approach.BASELINE));
         }
     }
 
@@ -112,11 +110,7 @@ final class TransferFixture implements AutoCloseable {
                 .map(name -> Databases.start(engine, name, pinning, directory))
                 .toList();
         Path bankJar = variant == Approach.BASELINE ? Objects.requireNonNull(settings.baseline()) : settings.bankJar();
-        BankProgram program = new BankProgram(
-                bankJar,
-                settings.bankLibrary(),
-                List.of("-Dbenchmark.action=" + (variant == Approach.ACTION)),
-                pinning);
+        BankProgram program = new BankProgram(bankJar, settings.bankLibrary(), List.of(), pinning);
         this.banks = Banks.start(program, databases, cluster.urls(), new Control(), directory);
     }
 

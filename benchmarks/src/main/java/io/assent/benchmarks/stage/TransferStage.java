@@ -55,7 +55,7 @@ public final class TransferStage {
     }
 
     /** Compares a transfer through Assent with two local transactions and with Narayana JTA. */
-    public void compareTransfers(Report report) throws IOException {
+    public void run(Report report) throws IOException {
         Set<Approach> approaches = EnumSet.of(Approach.ASSENT, Approach.PLAIN);
         if (settings.baseline() != null) {
             approaches.add(Approach.BASELINE);
@@ -72,7 +72,7 @@ public final class TransferStage {
                 "Context switches",
                 "CPU share of coordinator / services / databases",
                 "Relative cost of Assent");
-        measureEngines("Transfers on real databases", table, approaches, report, (engine, results) -> {
+        measureEngines(table, approaches, report, (engine, results) -> {
             results.byApproach()
                     .forEach((approach, rounds) -> table.row(
                             engine.title(),
@@ -90,27 +90,8 @@ public final class TransferStage {
         });
     }
 
-    /** Compares a transfer that runs one action with one that does not. */
-    public void measureAction(Report report) throws IOException {
-        Table table = new Table(
-                "Database",
-                "Without an action, core-us",
-                "With one action, core-us",
-                "Added by the action, round by round");
-        measureEngines(
-                "The cost of an action",
-                table,
-                EnumSet.of(Approach.ASSENT, Approach.ACTION),
-                report,
-                (engine, results) -> table.row(
-                        engine.title(),
-                        results.of(Approach.ASSENT).withRange(TransferSlice::cost),
-                        results.of(Approach.ACTION).withRange(TransferSlice::cost),
-                        Math.round(100 * (results.cost(Approach.ACTION, Approach.ASSENT) - 1)) + "%"));
-    }
-
     private void measureEngines(
-            String title, Table table, Set<Approach> approaches, Report report, BiConsumer<Engine, Results> addRows)
+            Table table, Set<Approach> approaches, Report report, BiConsumer<Engine, Results> addRows)
             throws IOException {
         makeTraversable(directory);
         try {
@@ -125,7 +106,7 @@ public final class TransferStage {
             }
         } finally {
             // Report partial results even if a later engine fails.
-            report.section(title, table);
+            report.section("Transfers on real databases", table);
             skipped.forEach(report::paragraph);
             failures.forEach(report::failedRequests);
         }

@@ -4,14 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
-import io.assent.benchmarks.participant.Participants.Participant;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
-import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -23,8 +20,6 @@ import tools.jackson.databind.json.JsonMapper;
 
 /** Tests the creation of many committed transactions in batches, against a stub of a coordinator. */
 class BulkTransactionsTest {
-
-    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private final AtomicInteger ids = new AtomicInteger();
     private final Queue<JsonNode> commits = new ConcurrentLinkedQueue<>();
@@ -70,28 +65,17 @@ class BulkTransactionsTest {
     }
 
     @Test
-    void replacesRejectedTransactionsUntilTheRequestedNumberHasCommitted() throws IOException {
+    void anAttemptCountsAsCommittedOnlyIfItsWholeBatchCommits() throws IOException {
         try (HttpCalls http = new HttpCalls(4)) {
-            assertThat(new BulkTransactions(http, url(), List.of()).make(600, TIMEOUT))
-                    .hasSize(600)
-                    .doesNotContain("t0")
-                    .doesNotHaveDuplicates();
+            Workload batches = new BulkTransactions(http, url()).keyedBatches(3);
+
+            assertThat(batches.attempt(0).status()).isEqualTo("incomplete batch");
+            assertThat(batches.attempt(1).status()).isEqualTo(Attempt.COMMITTED);
         }
         assertThat(commits)
-                .allSatisfy(commit -> assertThat(commit.path("branches")).isEmpty());
-    }
-
-    @Test
-    void commitRequestsIncludeYesVotesAndWaitOnlyForTheDecision() throws IOException {
-        try (HttpCalls http = new HttpCalls(4)) {
-            Participant bank = new Participant("bank-0", URI.create("http://127.0.0.1:8091/silent/bank-0"));
-            assertThat(new BulkTransactions(http, url(), List.of(bank)).make(3, TIMEOUT))
-                    .hasSize(3);
-        }
-        assertThat(commits).hasSize(3).allSatisfy(commit -> {
-            assertThat(commit.path("await").asString()).isEqualTo("DECISION");
-            assertThat(commit.path("branches").path(0).path("vote").asString()).isEqualTo("YES");
-        });
+                .hasSize(5)
+                .allSatisfy(
+                        commit -> assertThat(commit.path("await").asString()).isEqualTo("DECISION"));
     }
 
     private URI url() {

@@ -86,18 +86,6 @@ class NoOpServletTest {
                 .isNull();
     }
 
-    @Test
-    void silentModeRespondsToPrepareAndAbortButNotToCommit() throws Exception {
-        assertThat(replies(new NoOpServlet(), "/silent", message("PREPARE", null)))
-                .extracting(ReplyForm::vote)
-                .containsExactly("YES");
-        assertThat(replies(new NoOpServlet(), "/silent", message("COMMIT", null)))
-                .isEmpty();
-        assertThat(replies(new NoOpServlet(), "/silent", message("ABORT", null)))
-                .extracting(ReplyForm::type)
-                .containsExactly("ACK");
-    }
-
     private VotesForm nextVote() throws InterruptedException {
         return votes.poll(30, TimeUnit.SECONDS);
     }

@@ -28,21 +28,6 @@ class ProcessOutputParsingTest {
     }
 
     @Test
-    void sumsAllSeriesOfAPrometheusMetric() {
-        Metrics metrics = Metrics.parse("""
-                # HELP assent_phase_seconds Time
-                assent_phase_seconds_sum{phase="deciding"} 1.5
-                assent_phase_seconds_sum{phase="committing"} 2.5
-                assent_phase_seconds_sum_of_another 9
-                assent_leader 1.0
-                """);
-
-        assertThat(metrics.sum("assent_phase_seconds_sum")).isEqualTo(4);
-        assertThat(metrics.sum("assent_leader")).isEqualTo(1);
-        assertThat(metrics.sum("assent_nothing")).isZero();
-    }
-
-    @Test
     void readsAFieldOfAProcessStatusAndFailsIfItIsMissing() {
         assertThat(Footprint.field("Name:\tjava\nThreads:\t41\n", "Threads")).isEqualTo(41);
         assertThatThrownBy(() -> Footprint.field("Name:\tjava\n", "Threads")).hasMessageContaining("Threads");
