@@ -1,10 +1,12 @@
 package io.assent.coordinator.raft;
 
+import io.assent.coordinator.node.DurableFiles;
 import io.assent.coordinator.node.PropertiesFile;
 import io.assent.coordinator.node.StartupRefusedException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Objects;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.jspecify.annotations.Nullable;
 
@@ -42,6 +44,13 @@ record GroupFiles(Topology.Group group, Path directory) {
         membership().recover(group, replica, log, snapshotIndex);
         log.repair();
         return log.nextIndex();
+    }
+
+    /** Makes the path from the data directory to the group durable. Ratis creates it without a sync. */
+    void syncPath() throws IOException {
+        Path groups = Objects.requireNonNull(directory.toAbsolutePath().getParent());
+        DurableFiles.forceDirectory(groups);
+        DurableFiles.forceDirectory(groups.resolveSibling("."));
     }
 
     /**

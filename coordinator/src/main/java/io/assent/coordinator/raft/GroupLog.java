@@ -343,6 +343,7 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
         SnapshotInfo snapshot = machine.getLatestSnapshot();
         long nextIndex = files().recover(replica(), snapshot == null ? null : snapshot.getTermIndex());
         indexes.open(files().directory(), nextIndex);
+        files().syncPath();
     }
 
     @Override

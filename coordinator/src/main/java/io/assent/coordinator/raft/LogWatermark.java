@@ -7,6 +7,7 @@ import java.nio.channels.ClosedChannelException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import org.apache.ratis.conf.RaftProperties;
@@ -20,13 +21,15 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Ratis has no callback for that moment. However, its log worker calls {@link #flush} before the fsync, waits for
  * the returned future after it, and only then acknowledges. The returned future therefore does its work when it is
- * waited for. The same holds for {@link #truncate}.
+ * waited for. The same holds for {@link #truncate}. Both futures first make the changes to the
+ * {@link SegmentDirectory} durable, so that the watermark never covers a segment that a power failure can remove.
  */
 final class LogWatermark implements StateMachine.DataApi {
 
     static final String FILE_NAME = "watermark";
 
     private @Nullable Watermark watermark;
+    private volatile @Nullable SegmentDirectory segments;
     private long nextIndex;
     private int pendingTruncations;
     /** The lowest index that a pending truncation removes. Entries from there on may still be queued for writing. */
@@ -41,13 +44,17 @@ final class LogWatermark implements StateMachine.DataApi {
     synchronized void open(Path directory, long next) throws IOException {
         watermark = new Watermark(
                 FileChannel.open(directory.resolve(FILE_NAME), StandardOpenOption.CREATE, StandardOpenOption.WRITE));
+        segments = new SegmentDirectory(directory.resolve("current"));
         reset(next);
         DurableFiles.forceDirectory(directory);
     }
 
     @Override
     public CompletableFuture<Void> flush(long lastIndex) {
-        return new Deferred(() -> raise(lastIndex + 1));
+        return new Deferred(() -> {
+            segments().syncIfRolled();
+            raise(lastIndex + 1);
+        });
     }
 
     /**
@@ -63,7 +70,10 @@ final class LogWatermark implements StateMachine.DataApi {
         } catch (IOException e) {
             return CompletableFuture.failedFuture(e);
         }
-        return new Deferred(this::onTruncated);
+        return new Deferred(() -> {
+            segments().sync();
+            onTruncated();
+        });
     }
 
     private synchronized void onTruncated() {
@@ -87,6 +97,10 @@ final class LogWatermark implements StateMachine.DataApi {
             throw new ClosedChannelException();
         }
         return watermark;
+    }
+
+    private SegmentDirectory segments() {
+        return Objects.requireNonNull(segments, "The log has not been opened");
     }
 
     /** Syncs and closes the file. Later writes to the log fail instead of being acknowledged. */

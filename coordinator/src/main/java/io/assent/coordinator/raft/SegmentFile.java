@@ -15,6 +15,7 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -117,6 +118,13 @@ record SegmentFile(
             return new TreeMap<>();
         }
         return ranges;
+    }
+
+    /** Returns the last segment if it is still being written, according to the file names. */
+    static Optional<Path> findOpen(Path directory) throws IOException {
+        return Optional.ofNullable(ranges(directory).lastEntry())
+                .filter(last -> last.getValue() == OPEN)
+                .map(last -> directory.resolve("log_inprogress_" + last.getKey()));
     }
 
     private static SegmentFile scan(Path file, long first, long declaredNext) throws IOException {
