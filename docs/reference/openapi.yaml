@@ -55,6 +55,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "406":
+          description: "about:blank: Not Acceptable"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "409":
           description: "urn:assent:problem:saga-conflict: Saga state does not allow\
             \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
@@ -81,6 +87,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "415":
+          description: "about:blank: Unsupported Media Type"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "422":
           description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
             \ used"
@@ -90,6 +102,12 @@ paths:
                 $ref: "#/components/schemas/ProblemView"
         "429":
           description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "500":
+          description: "about:blank: Internal Server Error"
           content:
             application/problem+json:
               schema:
@@ -159,6 +177,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "406":
+          description: "about:blank: Not Acceptable"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "409":
           description: "urn:assent:problem:saga-conflict: Saga state does not allow\
             \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
@@ -185,6 +209,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "415":
+          description: "about:blank: Unsupported Media Type"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "422":
           description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
             \ used"
@@ -194,6 +224,12 @@ paths:
                 $ref: "#/components/schemas/ProblemView"
         "429":
           description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "500":
+          description: "about:blank: Internal Server Error"
           content:
             application/problem+json:
               schema:
@@ -321,6 +357,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "406":
+          description: "about:blank: Not Acceptable"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "409":
           description: "urn:assent:problem:saga-conflict: Saga state does not allow\
             \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
@@ -347,6 +389,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "415":
+          description: "about:blank: Unsupported Media Type"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "422":
           description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
             \ used"
@@ -356,6 +404,12 @@ paths:
                 $ref: "#/components/schemas/ProblemView"
         "429":
           description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "500":
+          description: "about:blank: Internal Server Error"
           content:
             application/problem+json:
               schema:
@@ -434,6 +488,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "406":
+          description: "about:blank: Not Acceptable"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "409":
           description: "urn:assent:problem:saga-conflict: Saga state does not allow\
             \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
@@ -460,6 +520,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "415":
+          description: "about:blank: Unsupported Media Type"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "422":
           description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
             \ used"
@@ -469,6 +535,12 @@ paths:
                 $ref: "#/components/schemas/ProblemView"
         "429":
           description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "500":
+          description: "about:blank: Internal Server Error"
           content:
             application/problem+json:
               schema:
@@ -550,6 +622,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "406":
+          description: "about:blank: Not Acceptable"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "409":
           description: "urn:assent:problem:saga-conflict: Saga state does not allow\
             \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
@@ -576,6 +654,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "415":
+          description: "about:blank: Unsupported Media Type"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "422":
           description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
             \ used"
@@ -585,6 +669,12 @@ paths:
                 $ref: "#/components/schemas/ProblemView"
         "429":
           description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "500":
+          description: "about:blank: Internal Server Error"
           content:
             application/problem+json:
               schema:
@@ -670,6 +760,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "406":
+          description: "about:blank: Not Acceptable"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "409":
           description: "urn:assent:problem:saga-conflict: Saga state does not allow\
             \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
@@ -696,6 +792,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "415":
+          description: "about:blank: Unsupported Media Type"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "422":
           description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
             \ used"
@@ -705,6 +807,12 @@ paths:
                 $ref: "#/components/schemas/ProblemView"
         "429":
           description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "500":
+          description: "about:blank: Internal Server Error"
           content:
             application/problem+json:
               schema:
@@ -784,6 +892,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "406":
+          description: "about:blank: Not Acceptable"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "409":
           description: "urn:assent:problem:saga-conflict: Saga state does not allow\
             \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
@@ -810,6 +924,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "415":
+          description: "about:blank: Unsupported Media Type"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "422":
           description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
             \ used"
@@ -819,6 +939,12 @@ paths:
                 $ref: "#/components/schemas/ProblemView"
         "429":
           description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "500":
+          description: "about:blank: Internal Server Error"
           content:
             application/problem+json:
               schema:
@@ -898,6 +1024,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "406":
+          description: "about:blank: Not Acceptable"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "409":
           description: "urn:assent:problem:saga-conflict: Saga state does not allow\
             \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
@@ -924,6 +1056,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "415":
+          description: "about:blank: Unsupported Media Type"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "422":
           description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
             \ used"
@@ -933,6 +1071,12 @@ paths:
                 $ref: "#/components/schemas/ProblemView"
         "429":
           description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "500":
+          description: "about:blank: Internal Server Error"
           content:
             application/problem+json:
               schema:
@@ -1011,6 +1155,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "406":
+          description: "about:blank: Not Acceptable"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "409":
           description: "urn:assent:problem:saga-conflict: Saga state does not allow\
             \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
@@ -1037,6 +1187,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "415":
+          description: "about:blank: Unsupported Media Type"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "422":
           description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
             \ used"
@@ -1046,6 +1202,12 @@ paths:
                 $ref: "#/components/schemas/ProblemView"
         "429":
           description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "500":
+          description: "about:blank: Internal Server Error"
           content:
             application/problem+json:
               schema:
@@ -1116,6 +1278,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "406":
+          description: "about:blank: Not Acceptable"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "409":
           description: "urn:assent:problem:saga-conflict: Saga state does not allow\
             \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
@@ -1142,6 +1310,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "415":
+          description: "about:blank: Unsupported Media Type"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "422":
           description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
             \ used"
@@ -1151,6 +1325,12 @@ paths:
                 $ref: "#/components/schemas/ProblemView"
         "429":
           description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "500":
+          description: "about:blank: Internal Server Error"
           content:
             application/problem+json:
               schema:
@@ -1221,6 +1401,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "406":
+          description: "about:blank: Not Acceptable"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "409":
           description: "urn:assent:problem:saga-conflict: Saga state does not allow\
             \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
@@ -1247,6 +1433,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "415":
+          description: "about:blank: Unsupported Media Type"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "422":
           description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
             \ used"
@@ -1256,6 +1448,12 @@ paths:
                 $ref: "#/components/schemas/ProblemView"
         "429":
           description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "500":
+          description: "about:blank: Internal Server Error"
           content:
             application/problem+json:
               schema:
@@ -1327,6 +1525,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "406":
+          description: "about:blank: Not Acceptable"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "409":
           description: "urn:assent:problem:saga-conflict: Saga state does not allow\
             \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
@@ -1353,6 +1557,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "415":
+          description: "about:blank: Unsupported Media Type"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "422":
           description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
             \ used"
@@ -1362,6 +1572,12 @@ paths:
                 $ref: "#/components/schemas/ProblemView"
         "429":
           description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "500":
+          description: "about:blank: Internal Server Error"
           content:
             application/problem+json:
               schema:
@@ -1433,6 +1649,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "406":
+          description: "about:blank: Not Acceptable"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "409":
           description: "urn:assent:problem:saga-conflict: Saga state does not allow\
             \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
@@ -1459,6 +1681,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "415":
+          description: "about:blank: Unsupported Media Type"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "422":
           description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
             \ used"
@@ -1468,6 +1696,12 @@ paths:
                 $ref: "#/components/schemas/ProblemView"
         "429":
           description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "500":
+          description: "about:blank: Internal Server Error"
           content:
             application/problem+json:
               schema:
@@ -1531,6 +1765,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "406":
+          description: "about:blank: Not Acceptable"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "409":
           description: "urn:assent:problem:saga-conflict: Saga state does not allow\
             \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
@@ -1557,6 +1797,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "415":
+          description: "about:blank: Unsupported Media Type"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "422":
           description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
             \ used"
@@ -1566,6 +1812,12 @@ paths:
                 $ref: "#/components/schemas/ProblemView"
         "429":
           description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "500":
+          description: "about:blank: Internal Server Error"
           content:
             application/problem+json:
               schema:
@@ -1631,6 +1883,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "406":
+          description: "about:blank: Not Acceptable"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "409":
           description: "urn:assent:problem:saga-conflict: Saga state does not allow\
             \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
@@ -1657,6 +1915,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "415":
+          description: "about:blank: Unsupported Media Type"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "422":
           description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
             \ used"
@@ -1666,6 +1930,12 @@ paths:
                 $ref: "#/components/schemas/ProblemView"
         "429":
           description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "500":
+          description: "about:blank: Internal Server Error"
           content:
             application/problem+json:
               schema:
@@ -1728,6 +1998,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "406":
+          description: "about:blank: Not Acceptable"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "409":
           description: "urn:assent:problem:saga-conflict: Saga state does not allow\
             \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
@@ -1754,6 +2030,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "415":
+          description: "about:blank: Unsupported Media Type"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "422":
           description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
             \ used"
@@ -1763,6 +2045,12 @@ paths:
                 $ref: "#/components/schemas/ProblemView"
         "429":
           description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "500":
+          description: "about:blank: Internal Server Error"
           content:
             application/problem+json:
               schema:
@@ -1824,6 +2112,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "406":
+          description: "about:blank: Not Acceptable"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "409":
           description: "urn:assent:problem:saga-conflict: Saga state does not allow\
             \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
@@ -1850,6 +2144,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "415":
+          description: "about:blank: Unsupported Media Type"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "422":
           description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
             \ used"
@@ -1859,6 +2159,12 @@ paths:
                 $ref: "#/components/schemas/ProblemView"
         "429":
           description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "500":
+          description: "about:blank: Internal Server Error"
           content:
             application/problem+json:
               schema:
@@ -1924,6 +2230,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "406":
+          description: "about:blank: Not Acceptable"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "409":
           description: "urn:assent:problem:saga-conflict: Saga state does not allow\
             \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
@@ -1950,6 +2262,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "415":
+          description: "about:blank: Unsupported Media Type"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "422":
           description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
             \ used"
@@ -1959,6 +2277,12 @@ paths:
                 $ref: "#/components/schemas/ProblemView"
         "429":
           description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "500":
+          description: "about:blank: Internal Server Error"
           content:
             application/problem+json:
               schema:
@@ -2020,6 +2344,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "406":
+          description: "about:blank: Not Acceptable"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "409":
           description: "urn:assent:problem:saga-conflict: Saga state does not allow\
             \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
@@ -2046,6 +2376,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "415":
+          description: "about:blank: Unsupported Media Type"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "422":
           description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
             \ used"
@@ -2055,6 +2391,12 @@ paths:
                 $ref: "#/components/schemas/ProblemView"
         "429":
           description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "500":
+          description: "about:blank: Internal Server Error"
           content:
             application/problem+json:
               schema:
@@ -2114,6 +2456,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "406":
+          description: "about:blank: Not Acceptable"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "409":
           description: "urn:assent:problem:saga-conflict: Saga state does not allow\
             \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
@@ -2140,6 +2488,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "415":
+          description: "about:blank: Unsupported Media Type"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "422":
           description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
             \ used"
@@ -2149,6 +2503,12 @@ paths:
                 $ref: "#/components/schemas/ProblemView"
         "429":
           description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "500":
+          description: "about:blank: Internal Server Error"
           content:
             application/problem+json:
               schema:
@@ -2216,6 +2576,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "406":
+          description: "about:blank: Not Acceptable"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "409":
           description: "urn:assent:problem:saga-conflict: Saga state does not allow\
             \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
@@ -2242,6 +2608,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "415":
+          description: "about:blank: Unsupported Media Type"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "422":
           description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
             \ used"
@@ -2251,6 +2623,12 @@ paths:
                 $ref: "#/components/schemas/ProblemView"
         "429":
           description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "500":
+          description: "about:blank: Internal Server Error"
           content:
             application/problem+json:
               schema:
@@ -2288,10 +2666,6 @@ paths:
         "202":
           description: The transfer has started. It succeeds only if the leader can
             reach the target node.
-          content:
-            application/json:
-              schema:
-                type: object
         "400":
           description: "urn:assent:problem:invalid-request: Invalid request; urn:assent:problem:malformed-id:\
             \ Malformed transaction ID; urn:assent:problem:endpoint-not-allowed: Endpoint\
@@ -2315,6 +2689,12 @@ paths:
         "404":
           description: "urn:assent:problem:not-found: Transaction not found; urn:assent:problem:saga-not-found:\
             \ Saga not found"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "406":
+          description: "about:blank: Not Acceptable"
           content:
             application/problem+json:
               schema:
@@ -2345,6 +2725,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "415":
+          description: "about:blank: Unsupported Media Type"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "422":
           description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
             \ used"
@@ -2354,6 +2740,12 @@ paths:
                 $ref: "#/components/schemas/ProblemView"
         "429":
           description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "500":
+          description: "about:blank: Internal Server Error"
           content:
             application/problem+json:
               schema:
@@ -2426,6 +2818,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "406":
+          description: "about:blank: Not Acceptable"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "409":
           description: "urn:assent:problem:saga-conflict: Saga state does not allow\
             \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
@@ -2452,6 +2850,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "415":
+          description: "about:blank: Unsupported Media Type"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "422":
           description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
             \ used"
@@ -2461,6 +2865,12 @@ paths:
                 $ref: "#/components/schemas/ProblemView"
         "429":
           description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "500":
+          description: "about:blank: Internal Server Error"
           content:
             application/problem+json:
               schema:
@@ -2514,6 +2924,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "406":
+          description: "about:blank: Not Acceptable"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "409":
           description: "urn:assent:problem:saga-conflict: Saga state does not allow\
             \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
@@ -2540,6 +2956,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "415":
+          description: "about:blank: Unsupported Media Type"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "422":
           description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
             \ used"
@@ -2549,6 +2971,12 @@ paths:
                 $ref: "#/components/schemas/ProblemView"
         "429":
           description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "500":
+          description: "about:blank: Internal Server Error"
           content:
             application/problem+json:
               schema:
@@ -2621,6 +3049,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "406":
+          description: "about:blank: Not Acceptable"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "409":
           description: "urn:assent:problem:saga-conflict: Saga state does not allow\
             \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
@@ -2647,6 +3081,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "415":
+          description: "about:blank: Unsupported Media Type"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "422":
           description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
             \ used"
@@ -2656,6 +3096,12 @@ paths:
                 $ref: "#/components/schemas/ProblemView"
         "429":
           description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "500":
+          description: "about:blank: Internal Server Error"
           content:
             application/problem+json:
               schema:
@@ -2728,6 +3174,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "406":
+          description: "about:blank: Not Acceptable"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "409":
           description: "urn:assent:problem:saga-conflict: Saga state does not allow\
             \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
@@ -2754,6 +3206,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "415":
+          description: "about:blank: Unsupported Media Type"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "422":
           description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
             \ used"
@@ -2763,6 +3221,12 @@ paths:
                 $ref: "#/components/schemas/ProblemView"
         "429":
           description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "500":
+          description: "about:blank: Internal Server Error"
           content:
             application/problem+json:
               schema:
@@ -2817,6 +3281,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "406":
+          description: "about:blank: Not Acceptable"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "409":
           description: "urn:assent:problem:saga-conflict: Saga state does not allow\
             \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
@@ -2843,6 +3313,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "415":
+          description: "about:blank: Unsupported Media Type"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "422":
           description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
             \ used"
@@ -2852,6 +3328,12 @@ paths:
                 $ref: "#/components/schemas/ProblemView"
         "429":
           description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "500":
+          description: "about:blank: Internal Server Error"
           content:
             application/problem+json:
               schema:
@@ -2916,6 +3398,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "406":
+          description: "about:blank: Not Acceptable"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "409":
           description: "urn:assent:problem:saga-conflict: Saga state does not allow\
             \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
@@ -2942,6 +3430,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "415":
+          description: "about:blank: Unsupported Media Type"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "422":
           description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
             \ used"
@@ -2951,6 +3445,12 @@ paths:
                 $ref: "#/components/schemas/ProblemView"
         "429":
           description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "500":
+          description: "about:blank: Internal Server Error"
           content:
             application/problem+json:
               schema:
@@ -3030,6 +3530,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "406":
+          description: "about:blank: Not Acceptable"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "409":
           description: "urn:assent:problem:saga-conflict: Saga state does not allow\
             \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
@@ -3056,6 +3562,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "415":
+          description: "about:blank: Unsupported Media Type"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "422":
           description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
             \ used"
@@ -3065,6 +3577,12 @@ paths:
                 $ref: "#/components/schemas/ProblemView"
         "429":
           description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "500":
+          description: "about:blank: Internal Server Error"
           content:
             application/problem+json:
               schema:
@@ -3127,6 +3645,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "406":
+          description: "about:blank: Not Acceptable"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "409":
           description: "urn:assent:problem:saga-conflict: Saga state does not allow\
             \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
@@ -3153,6 +3677,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "415":
+          description: "about:blank: Unsupported Media Type"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "422":
           description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
             \ used"
@@ -3162,6 +3692,12 @@ paths:
                 $ref: "#/components/schemas/ProblemView"
         "429":
           description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "500":
+          description: "about:blank: Internal Server Error"
           content:
             application/problem+json:
               schema:
@@ -3259,6 +3795,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "406":
+          description: "about:blank: Not Acceptable"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "409":
           description: "urn:assent:problem:saga-conflict: Saga state does not allow\
             \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
@@ -3285,6 +3827,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "415":
+          description: "about:blank: Unsupported Media Type"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "422":
           description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
             \ used"
@@ -3294,6 +3842,12 @@ paths:
                 $ref: "#/components/schemas/ProblemView"
         "429":
           description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "500":
+          description: "about:blank: Internal Server Error"
           content:
             application/problem+json:
               schema:
@@ -3356,6 +3910,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "406":
+          description: "about:blank: Not Acceptable"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "409":
           description: "urn:assent:problem:saga-conflict: Saga state does not allow\
             \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
@@ -3382,6 +3942,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "415":
+          description: "about:blank: Unsupported Media Type"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "422":
           description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
             \ used"
@@ -3391,6 +3957,12 @@ paths:
                 $ref: "#/components/schemas/ProblemView"
         "429":
           description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "500":
+          description: "about:blank: Internal Server Error"
           content:
             application/problem+json:
               schema:
@@ -3445,6 +4017,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "406":
+          description: "about:blank: Not Acceptable"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "409":
           description: "urn:assent:problem:saga-conflict: Saga state does not allow\
             \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
@@ -3471,6 +4049,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "415":
+          description: "about:blank: Unsupported Media Type"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "422":
           description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
             \ used"
@@ -3480,6 +4064,12 @@ paths:
                 $ref: "#/components/schemas/ProblemView"
         "429":
           description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "500":
+          description: "about:blank: Internal Server Error"
           content:
             application/problem+json:
               schema:
@@ -3533,6 +4123,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "406":
+          description: "about:blank: Not Acceptable"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "409":
           description: "urn:assent:problem:saga-conflict: Saga state does not allow\
             \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
@@ -3559,6 +4155,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "415":
+          description: "about:blank: Unsupported Media Type"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "422":
           description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
             \ used"
@@ -3568,6 +4170,12 @@ paths:
                 $ref: "#/components/schemas/ProblemView"
         "429":
           description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "500":
+          description: "about:blank: Internal Server Error"
           content:
             application/problem+json:
               schema:
@@ -3623,6 +4231,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "406":
+          description: "about:blank: Not Acceptable"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "409":
           description: "urn:assent:problem:saga-conflict: Saga state does not allow\
             \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
@@ -3649,6 +4263,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "415":
+          description: "about:blank: Unsupported Media Type"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "422":
           description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
             \ used"
@@ -3658,6 +4278,12 @@ paths:
                 $ref: "#/components/schemas/ProblemView"
         "429":
           description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "500":
+          description: "about:blank: Internal Server Error"
           content:
             application/problem+json:
               schema:
@@ -3709,6 +4335,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "406":
+          description: "about:blank: Not Acceptable"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "409":
           description: "urn:assent:problem:saga-conflict: Saga state does not allow\
             \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
@@ -3735,6 +4367,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "415":
+          description: "about:blank: Unsupported Media Type"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "422":
           description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
             \ used"
@@ -3744,6 +4382,12 @@ paths:
                 $ref: "#/components/schemas/ProblemView"
         "429":
           description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "500":
+          description: "about:blank: Internal Server Error"
           content:
             application/problem+json:
               schema:
@@ -3797,6 +4441,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "406":
+          description: "about:blank: Not Acceptable"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "409":
           description: "urn:assent:problem:saga-conflict: Saga state does not allow\
             \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
@@ -3823,6 +4473,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "415":
+          description: "about:blank: Unsupported Media Type"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "422":
           description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
             \ used"
@@ -3832,6 +4488,12 @@ paths:
                 $ref: "#/components/schemas/ProblemView"
         "429":
           description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "500":
+          description: "about:blank: Internal Server Error"
           content:
             application/problem+json:
               schema:
@@ -3886,6 +4548,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "406":
+          description: "about:blank: Not Acceptable"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "409":
           description: "urn:assent:problem:saga-conflict: Saga state does not allow\
             \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
@@ -3912,6 +4580,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "415":
+          description: "about:blank: Unsupported Media Type"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "422":
           description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
             \ used"
@@ -3921,6 +4595,12 @@ paths:
                 $ref: "#/components/schemas/ProblemView"
         "429":
           description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "500":
+          description: "about:blank: Internal Server Error"
           content:
             application/problem+json:
               schema:
@@ -3974,6 +4654,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "406":
+          description: "about:blank: Not Acceptable"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "409":
           description: "urn:assent:problem:saga-conflict: Saga state does not allow\
             \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
@@ -4000,6 +4686,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "415":
+          description: "about:blank: Unsupported Media Type"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "422":
           description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
             \ used"
@@ -4009,6 +4701,12 @@ paths:
                 $ref: "#/components/schemas/ProblemView"
         "429":
           description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "500":
+          description: "about:blank: Internal Server Error"
           content:
             application/problem+json:
               schema:
@@ -4078,6 +4776,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "406":
+          description: "about:blank: Not Acceptable"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "409":
           description: "urn:assent:problem:saga-conflict: Saga state does not allow\
             \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
@@ -4104,6 +4808,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+        "415":
+          description: "about:blank: Unsupported Media Type"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
         "422":
           description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
             \ used"
@@ -4113,6 +4823,12 @@ paths:
                 $ref: "#/components/schemas/ProblemView"
         "429":
           description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "500":
+          description: "about:blank: Internal Server Error"
           content:
             application/problem+json:
               schema:
@@ -4153,15 +4869,21 @@ components:
           type: string
           description: the transaction id
         session:
-          type: string
+          type:
+          - string
+          - "null"
           description: "the branch's session in the participant's database, if it\
             \ has one"
         ageMillis:
-          type: integer
+          type:
+          - integer
+          - "null"
           format: int64
           description: the time since the branch asked for its connection
         waitsFor:
-          $ref: "#/components/schemas/WaitResource"
+          anyOf:
+          - $ref: "#/components/schemas/WaitResource"
+          - type: "null"
           description: "LOCK if all blockers must end before the branch continues,\
             \ CONNECTION if one is enough, and absent if the branch does not wait"
         blockingTransactions:
@@ -4189,18 +4911,26 @@ components:
       type: object
       properties:
         protocol:
-          $ref: "#/components/schemas/Protocol"
+          anyOf:
+          - $ref: "#/components/schemas/Protocol"
+          - type: "null"
           description: the name of the commit Protocol; defaults to TWO_PHASE
         timeout:
-          type: string
+          type:
+          - string
+          - "null"
           description: "the duration, such as 30s or PT30S, within which commit must\
             \ be requested and all votes must arrive, from 100 ms to 24 h; defaults\
             \ to 30 s"
         name:
-          type: string
+          type:
+          - string
+          - "null"
           description: "a human-readable name for the transaction, at most 128 characters"
         initiator:
-          type: string
+          type:
+          - string
+          - "null"
           description: "the name of the application that begins the transaction, at\
             \ most 64 characters"
         labels:
@@ -4234,7 +4964,9 @@ components:
           description: "COMMITTED or ABORTED: the actual state of the branch's data,\
             \ as verified or established by the operator"
         by:
-          type: string
+          type:
+          - string
+          - "null"
           description: "the operator's name; for callers who authenticate with their\
             \ own secret, the name associated with that secret"
         reason:
@@ -4256,11 +4988,15 @@ components:
           type: string
           description: the participant id
         endpoint:
-          type: string
+          type:
+          - string
+          - "null"
           description: the absolute URL of the participant's endpoint; required unless
             the branch is already enlisted
         fallbackEndpoint:
-          type: string
+          type:
+          - string
+          - "null"
           description: the URL for second-phase messages if the endpoint refuses connections
         protocols:
           type:
@@ -4271,20 +5007,28 @@ components:
           items:
             $ref: "#/components/schemas/Protocol"
         onePhase:
-          type: boolean
+          type:
+          - boolean
+          - "null"
           description: whether the participant supports one-phase commit and can prove
             its outcome afterwards; defaults to false
         token:
-          type: string
+          type:
+          - string
+          - "null"
           description: the token that identifies the live branch that did the work
             (rule L8)
         calls:
-          type: integer
+          type:
+          - integer
+          - "null"
           format: int32
           description: "the number of business calls for which the initiator received\
             \ a response (rule L8), 0 or more"
         vote:
-          $ref: "#/components/schemas/Vote"
+          anyOf:
+          - $ref: "#/components/schemas/Vote"
+          - type: "null"
           description: "YES, READ_ONLY or NO if the branch has already reported its\
             \ vote; YES and READ_ONLY are used only by TWO_PHASE"
       required:
@@ -4301,11 +5045,15 @@ components:
           items:
             $ref: "#/components/schemas/CommitBranch"
         await:
-          $ref: "#/components/schemas/Awaited"
+          anyOf:
+          - $ref: "#/components/schemas/Awaited"
+          - type: "null"
           description: "when to respond: COMPLETION (the default) after every branch\
             \ has acknowledged, or DECISION as soon as the outcome is decided"
         wait:
-          type: string
+          type:
+          - string
+          - "null"
           description: "the maximum time to wait before responding, as a duration\
             \ such as 5s or PT5S, at most 60 s; defaults to 10 s"
     Vote:
@@ -4324,7 +5072,9 @@ components:
           type: string
           description: the absolute URL of the participant's endpoint
         fallbackEndpoint:
-          type: string
+          type:
+          - string
+          - "null"
           description: the URL for second-phase messages if the endpoint refuses connections
         protocols:
           type:
@@ -4335,20 +5085,28 @@ components:
           items:
             $ref: "#/components/schemas/Protocol"
         onePhase:
-          type: boolean
+          type:
+          - boolean
+          - "null"
           description: whether the participant supports one-phase commit and can prove
             its outcome afterwards; defaults to false
         token:
-          type: string
+          type:
+          - string
+          - "null"
           description: the token that identifies the live branch doing the work (rule
             L8)
         calls:
-          type: integer
+          type:
+          - integer
+          - "null"
           format: int32
           description: "the number of business calls that have received a response\
             \ so far (rule L8), 0 or more"
         vote:
-          $ref: "#/components/schemas/Vote"
+          anyOf:
+          - $ref: "#/components/schemas/Vote"
+          - type: "null"
           description: YES or READ_ONLY if the branch has already voted; used only
             by TWO_PHASE
       required:
@@ -4358,7 +5116,9 @@ components:
       type: object
       properties:
         message:
-          type: string
+          type:
+          - string
+          - "null"
           description: "the initiator's explanation, which is included in the abort\
             \ reason"
         branches:
@@ -4371,27 +5131,37 @@ components:
           items:
             $ref: "#/components/schemas/CommitBranch"
         deadlock:
-          type: boolean
+          type:
+          - boolean
+          - "null"
           description: "whether the transaction is the victim of a deadlock, which\
             \ then becomes the abort reason"
     SagaActionRequest:
       type: object
       properties:
         step:
-          type: integer
+          type:
+          - integer
+          - "null"
           format: int32
           description: "the number of a step; required to settle, optional to retry,\
             \ and otherwise not allowed"
         result:
-          type: string
+          type:
+          - string
+          - "null"
           description: "COMPENSATED or COMPLETED, whichever the operator has done;\
             \ only to settle, and required for a step of a nested saga"
         by:
-          type: string
+          type:
+          - string
+          - "null"
           description: "the operator's name; optional for a retry, and for callers\
             \ who authenticate with their own secret"
         reason:
-          type: string
+          type:
+          - string
+          - "null"
           description: the operator's explanation; optional for a retry
     LookupRequest:
       type: object
@@ -4459,7 +5229,9 @@ components:
       type: object
       properties:
         begin:
-          $ref: "#/components/schemas/BeginRequest"
+          anyOf:
+          - $ref: "#/components/schemas/BeginRequest"
+          - type: "null"
           description: the body of the begin request that applies to each transaction
         count:
           type: integer
@@ -4481,28 +5253,42 @@ components:
       type: object
       properties:
         drain:
-          type: string
+          type:
+          - string
+          - "null"
           description: the id of a node to drain
         cancelDrain:
-          type: string
+          type:
+          - string
+          - "null"
           description: the id of a node whose drain to cancel
         remove:
-          type: string
+          type:
+          - string
+          - "null"
           description: the id of a node to remove
         force:
-          type: boolean
+          type:
+          - boolean
+          - "null"
           description: whether to remove a node that does not respond; only together
             with remove
         groups:
-          type: integer
+          type:
+          - integer
+          - "null"
           format: int32
           description: the number of groups; may be combined with replicas
         replicas:
-          type: integer
+          type:
+          - integer
+          - "null"
           format: int32
           description: the number of replicas of each group
         version:
-          type: integer
+          type:
+          - integer
+          - "null"
           format: int32
           description: the cluster version
     JoinForm:
@@ -4531,17 +5317,27 @@ components:
       type: object
       properties:
         transaction:
-          type: string
+          type:
+          - string
+          - "null"
           description: the id of the transaction to commit or abort
         key:
-          type: string
+          type:
+          - string
+          - "null"
           description: the optional idempotency key of a begin request
         begin:
-          $ref: "#/components/schemas/BeginRequest"
+          anyOf:
+          - $ref: "#/components/schemas/BeginRequest"
+          - type: "null"
         commit:
-          $ref: "#/components/schemas/CommitRequest"
+          anyOf:
+          - $ref: "#/components/schemas/CommitRequest"
+          - type: "null"
         abort:
-          $ref: "#/components/schemas/AbortRequest"
+          anyOf:
+          - $ref: "#/components/schemas/AbortRequest"
+          - type: "null"
     ActionReport:
       type: object
       properties:
@@ -4549,12 +5345,16 @@ components:
           type: string
           description: the participant id
         total:
-          type: integer
+          type:
+          - integer
+          - "null"
           format: int64
           description: "the number of troubled actions, including those that are not\
             \ listed"
         failed:
-          type: integer
+          type:
+          - integer
+          - "null"
           format: int64
           description: the number of troubled actions that have failed permanently
         actions:
@@ -4583,18 +5383,26 @@ components:
           description: "CONFIRM if the work around the action has committed, otherwise\
             \ CANCEL"
         attempts:
-          type: integer
+          type:
+          - integer
+          - "null"
           format: int64
           description: the number of times that the step has been started
         failed:
-          type: boolean
+          type:
+          - boolean
+          - "null"
           description: whether the action has failed permanently
         ageMillis:
-          type: integer
+          type:
+          - integer
+          - "null"
           format: int64
           description: the age of the action at the time of the report
         lastError:
-          type: string
+          type:
+          - string
+          - "null"
           description: the reason why the action has not completed
       required:
       - handler
@@ -4610,9 +5418,13 @@ components:
       type: object
       properties:
         participant:
-          type: string
+          type:
+          - string
+          - "null"
         endpoint:
-          type: string
+          type:
+          - string
+          - "null"
     VotesForm:
       type: object
       properties:
@@ -4661,14 +5473,22 @@ components:
       type: object
       properties:
         transaction:
-          type: string
+          type:
+          - string
+          - "null"
         branch:
-          type: string
+          type:
+          - string
+          - "null"
         accepted:
-          type: boolean
+          type:
+          - boolean
+          - "null"
           description: whether the acceptor has durably accepted the vote
         promised:
-          type: integer
+          type:
+          - integer
+          - "null"
           format: int64
           description: "the promised ballot that prevented acceptance, or null if\
             \ there is none"
@@ -4701,7 +5521,9 @@ components:
           description: "ACTIVE, ENDING (a callback is due), FAILED (an operator must\
             \ act) or FINISHED"
         attention:
-          type: string
+          type:
+          - string
+          - "null"
           description: "FAILED, HELD (after a restore) or STUCK (callbacks have been\
             \ due for too long), or null"
         createdAt:
@@ -4712,15 +5534,21 @@ components:
           format: date-time
           description: the time at which the saga entered its phase
         deadline:
-          type: string
+          type:
+          - string
+          - "null"
           format: date-time
           description: "the time at which the saga is cancelled, or null if it has\
             \ ended"
         decidedAt:
-          type: string
+          type:
+          - string
+          - "null"
           format: date-time
         endedBy:
-          type: string
+          type:
+          - string
+          - "null"
           description: "CLIENT, TIMEOUT or OPERATOR, or null while the saga is active"
         stepCount:
           type: integer
@@ -4743,7 +5571,9 @@ components:
           items:
             $ref: "#/components/schemas/SagaSummary"
         next:
-          type: string
+          type:
+          - string
+          - "null"
           description: "the cursor value for the next page, or null if this is the\
             \ last page; a page that is not the last can be short or empty"
         missingGroups:
@@ -4803,18 +5633,24 @@ components:
           description: "the number of messages pending for this endpoint, summed over\
             \ all nodes"
         lastError:
-          type: string
+          type:
+          - string
+          - "null"
           description: "the reason why the endpoint is not responding, or null if\
             \ no problem is known"
         breaker:
-          $ref: "#/components/schemas/BreakerState"
+          anyOf:
+          - $ref: "#/components/schemas/BreakerState"
+          - type: "null"
           description: "the circuit breaker state: CLOSED, HALF_OPEN or OPEN; nothing\
             \ is sent while it is OPEN; null if no request was sent recently"
         node:
           type: string
           description: the node that reported this status
         oldest:
-          $ref: "#/components/schemas/ParticipantsOwed"
+          anyOf:
+          - $ref: "#/components/schemas/ParticipantsOwed"
+          - type: "null"
           description: "the oldest transaction that is awaiting a reply from this\
             \ endpoint, or null"
       required:
@@ -4833,7 +5669,9 @@ components:
           type: string
           description: the branch whose reply is outstanding
         since:
-          type: string
+          type:
+          - string
+          - "null"
           format: date-time
           description: "the time at which the transaction began, or was decided if\
             \ the begin time is unknown; null if neither is known"
@@ -4874,7 +5712,9 @@ components:
           type: string
           description: "the X.509 SubjectPublicKeyInfo, in Base64"
         bindsEndpoint:
-          type: boolean
+          type:
+          - boolean
+          - "null"
           description: "true if the coordinator sends signatures that are bound to\
             \ the endpoint, in which case a participant must reject its unbound ones"
       required:
@@ -4907,11 +5747,15 @@ components:
           format: int32
           description: the group number
         incarnation:
-          type: string
+          type:
+          - string
+          - "null"
           description: the 16-character prefix shared by the group's transaction ids;
             null until it is known
         leader:
-          type: string
+          type:
+          - string
+          - "null"
           description: the id of the leader node; null if no leader is known
         term:
           type: integer
@@ -4923,7 +5767,9 @@ components:
           items:
             $ref: "#/components/schemas/ClusterReplica"
         version:
-          type: integer
+          type:
+          - integer
+          - "null"
           format: int32
           description: the cluster version whose formats the group uses; null if unknown
       required:
@@ -4943,15 +5789,21 @@ components:
           $ref: "#/components/schemas/NodeState"
           description: "UP, DOWN or UNKNOWN"
         version:
-          type: string
+          type:
+          - string
+          - "null"
           description: the Assent version that the node runs; null if unknown
         supportedClusterVersion:
-          type: integer
+          type:
+          - integer
+          - "null"
           format: int32
           description: the highest cluster version that the node supports; null if
             unknown
         persistedClusterVersion:
-          type: integer
+          type:
+          - integer
+          - "null"
           format: int32
           description: the cluster version that the node's data requires of a release;
             null if unknown
@@ -4969,12 +5821,16 @@ components:
           $ref: "#/components/schemas/ReplicaRole"
           description: "LEADER, FOLLOWER, CANDIDATE or UNKNOWN"
         lastIndex:
-          type: integer
+          type:
+          - integer
+          - "null"
           format: int64
           description: the highest log index that the replica is known to have; null
             if unknown
         lag:
-          type: integer
+          type:
+          - integer
+          - "null"
           format: int64
           description: the number of entries by which the replica trails the leader;
             null if unknown
@@ -4999,7 +5855,9 @@ components:
           description: "accept if votes handed over by clients are used, or ignore\
             \ if PREPARE is always sent"
         version:
-          type: integer
+          type:
+          - integer
+          - "null"
           format: int32
           description: "the cluster version, which is the lowest version of any group;\
             \ null if unknown"
@@ -5089,7 +5947,9 @@ components:
           items:
             $ref: "#/components/schemas/MeasurementsReplica"
         ready:
-          type: boolean
+          type:
+          - boolean
+          - "null"
           description: "whether the node has joined and caught up, as its readiness\
             \ probe requires; null if unknown"
       required:
@@ -5136,7 +5996,9 @@ components:
       type: object
       properties:
         code:
-          type: string
+          type:
+          - string
+          - "null"
           description: "the abort reason, or null if the leader did not know it"
         count:
           type: integer
@@ -5165,18 +6027,26 @@ components:
           format: int64
           description: the number of transactions that finished as aborted
         commit:
-          $ref: "#/components/schemas/ActivityLatency"
+          anyOf:
+          - $ref: "#/components/schemas/ActivityLatency"
+          - type: "null"
           description: the time from a commit request until the last acknowledgement;
             null if nothing was measured
         voting:
-          $ref: "#/components/schemas/ActivityLatency"
+          anyOf:
+          - $ref: "#/components/schemas/ActivityLatency"
+          - type: "null"
           description: the time spent waiting for votes or for a one-phase commit;
             null if nothing was measured
         decision:
-          $ref: "#/components/schemas/ActivityLatency"
+          anyOf:
+          - $ref: "#/components/schemas/ActivityLatency"
+          - type: "null"
           description: the time spent persisting a decision; null if nothing was measured
         acknowledgement:
-          $ref: "#/components/schemas/ActivityLatency"
+          anyOf:
+          - $ref: "#/components/schemas/ActivityLatency"
+          - type: "null"
           description: the time spent waiting for acknowledgements of a commit or
             pre-commit; null if nothing was measured
       required:
@@ -5270,7 +6140,9 @@ components:
           format: int64
           description: the age of the action at the time of the report
         lastError:
-          type: string
+          type:
+          - string
+          - "null"
           description: the reason why the action has not completed
       required:
       - ageMillis
@@ -5345,18 +6217,26 @@ components:
           format: int32
           description: the HTTP status code
         retryAfter:
-          type: string
+          type:
+          - string
+          - "null"
           description: the number of seconds to wait before retrying the request;
             usually absent
         leader:
-          type: string
+          type:
+          - string
+          - "null"
           description: the base URL of the group's leader; present only if the leader
             is not the node that received the batch
         transaction:
-          $ref: "#/components/schemas/TransactionView"
+          anyOf:
+          - $ref: "#/components/schemas/TransactionView"
+          - type: "null"
           description: the transaction; absent if the request failed
         problem:
-          $ref: "#/components/schemas/ProblemView"
+          anyOf:
+          - $ref: "#/components/schemas/ProblemView"
+          - type: "null"
           description: the error details; absent if the request succeeded
       required:
       - request
@@ -5376,26 +6256,36 @@ components:
           type: string
           description: "the participant id, which is also the branch id"
         endpoint:
-          type: string
+          type:
+          - string
+          - "null"
           description: the URL to which the branch's messages are sent; null if only
             the branch's vote is still retained
         fallbackEndpoint:
-          type: string
+          type:
+          - string
+          - "null"
           description: "the URL for second-phase messages if the endpoint refuses\
             \ connections, or null"
         state:
           $ref: "#/components/schemas/BranchState"
           description: "WORKING, PREPARED, PRE_COMMITTED, COMMITTED or ABORTED"
         vote:
-          $ref: "#/components/schemas/Vote"
+          anyOf:
+          - $ref: "#/components/schemas/Vote"
+          - type: "null"
           description: "YES, NO or READ_ONLY; null if the branch has not voted"
         attempts:
-          type: integer
+          type:
+          - integer
+          - "null"
           format: int32
           description: the number of messages sent to the branch; null after a leader
             change
         lastError:
-          type: string
+          type:
+          - string
+          - "null"
           description: "the reason why the last message received no reply; null if\
             \ it received one, or after a leader change"
       required:
@@ -5418,7 +6308,9 @@ components:
           $ref: "#/components/schemas/HeuristicKind"
           description: the name of a HeuristicKind
         resolved:
-          type: boolean
+          type:
+          - boolean
+          - "null"
           description: true once an operator has resolved the heuristic outcome; absent
             until then
       required:
@@ -5518,16 +6410,24 @@ components:
           format: int32
           description: the HTTP status code
         detail:
-          type: string
+          type:
+          - string
+          - "null"
           description: a description of what happened and what to do next
         instance:
-          type: string
+          type:
+          - string
+          - "null"
           description: the request path
         transaction:
-          type: string
+          type:
+          - string
+          - "null"
           description: the id of the affected transaction; absent if there is none
         reason:
-          $ref: "#/components/schemas/ReasonView"
+          anyOf:
+          - $ref: "#/components/schemas/ReasonView"
+          - type: "null"
           description: the abort reason; present only if the transaction aborted
         errors:
           type:
@@ -5537,10 +6437,14 @@ components:
           items:
             $ref: "#/components/schemas/ProblemFieldError"
         current:
-          $ref: "#/components/schemas/TransactionView"
+          anyOf:
+          - $ref: "#/components/schemas/TransactionView"
+          - type: "null"
           description: the decided transaction; present only for branch-mismatch
         instanceUrl:
-          type: string
+          type:
+          - string
+          - "null"
           description: the base URL at which to send the call again; only in the response
             of a participant
       required:
@@ -5554,11 +6458,15 @@ components:
           $ref: "#/components/schemas/AbortCode"
           description: the name of an AbortReason.Code
         branch:
-          type: string
+          type:
+          - string
+          - "null"
           description: the participant that caused the abort; absent if no participant
             did
         message:
-          type: string
+          type:
+          - string
+          - "null"
           description: the explanation supplied by the participant or the initiator;
             absent if there is none
       required:
@@ -5589,10 +6497,14 @@ components:
             \ or ABORTED; PENDING only while the responding node cannot determine\
             \ the state"
         outcome:
-          $ref: "#/components/schemas/Outcome"
+          anyOf:
+          - $ref: "#/components/schemas/Outcome"
+          - type: "null"
           description: COMMITTED or ABORTED; null while the outcome is unknown
         reason:
-          $ref: "#/components/schemas/ReasonView"
+          anyOf:
+          - $ref: "#/components/schemas/ReasonView"
+          - type: "null"
           description: the abort reason; null if the transaction did not abort or
             the reason is no longer known
         heuristics:
@@ -5601,11 +6513,15 @@ components:
           items:
             $ref: "#/components/schemas/HeuristicView"
         deadline:
-          type: string
+          type:
+          - string
+          - "null"
           format: date-time
           description: "the time by which all votes must arrive, or null"
         name:
-          type: string
+          type:
+          - string
+          - "null"
           description: "the human-readable name of the transaction, or null"
         labels:
           type:
@@ -5615,7 +6531,9 @@ components:
             type: string
           description: "the transaction's labels, or null if they are no longer known"
         initiator:
-          type: string
+          type:
+          - string
+          - "null"
           description: "the name of the application that began the transaction, or\
             \ null"
         branches:
@@ -5633,16 +6551,22 @@ components:
           format: int64
           description: the term of the leader that owns the transaction
         createdAt:
-          type: string
+          type:
+          - string
+          - "null"
           format: date-time
           description: "the time at which the transaction began, or null"
         decidedAt:
-          type: string
+          type:
+          - string
+          - "null"
           format: date-time
           description: "the time at which the outcome became known to this node, or\
             \ null"
         completedAt:
-          type: string
+          type:
+          - string
+          - "null"
           format: date-time
           description: "the time at which the last branch acknowledged the outcome,\
             \ or null"
@@ -5700,11 +6624,15 @@ components:
             \ PRE_COMMITTED, ACKNOWLEDGED, ABORTED, ADOPTED, RETRIED, HEURISTIC or\
             \ RESOLVED; later versions may add values"
         branch:
-          type: string
+          type:
+          - string
+          - "null"
           description: the affected participant; absent if the event is not specific
             to one branch
         detail:
-          type: string
+          type:
+          - string
+          - "null"
           description: "additional information, such as a vote, an abort reason, an\
             \ error or an operator's comment; absent if there is none"
       required:
@@ -5745,10 +6673,14 @@ components:
           items:
             type: string
         joining:
-          type: string
+          type:
+          - string
+          - "null"
           description: the node whose replica is being added; null if there is none
         leaving:
-          type: string
+          type:
+          - string
+          - "null"
           description: the node whose replica is being removed; null if there is none
         slots:
           type: integer
@@ -5766,11 +6698,15 @@ components:
           type: string
           description: the node id
         url:
-          type: string
+          type:
+          - string
+          - "null"
           description: the base URL of the REST API; null for a single node without
             a configured address
         zone:
-          type: string
+          type:
+          - string
+          - "null"
           description: the configured zone; null if there is none
         state:
           $ref: "#/components/schemas/MembershipState"
@@ -5834,7 +6770,9 @@ components:
           format: int32
           description: the slots that are moving or still have to move
         waitingFor:
-          type: string
+          type:
+          - string
+          - "null"
           description: "what the change in progress is waiting for; null if nothing,\
             \ or if unknown"
         nodes:
@@ -5848,7 +6786,9 @@ components:
           items:
             $ref: "#/components/schemas/LayoutGroup"
         slotMove:
-          $ref: "#/components/schemas/LayoutSlotMove"
+          anyOf:
+          - $ref: "#/components/schemas/LayoutSlotMove"
+          - type: "null"
           description: the slot move in progress; null if there is none
       required:
       - epoch
@@ -5872,7 +6812,9 @@ components:
           type: string
           description: the transaction id
         name:
-          type: string
+          type:
+          - string
+          - "null"
           description: the transaction's name; absent if it has none
         at:
           type: string
@@ -5884,9 +6826,13 @@ components:
         type:
           type: string
         branch:
-          type: string
+          type:
+          - string
+          - "null"
         detail:
-          type: string
+          type:
+          - string
+          - "null"
       required:
       - at
       - node
@@ -5901,12 +6847,16 @@ components:
             \ DRAIN_NODE, ACTIVATE_NODE, REMOVE_NODE, SET_REPLICAS or RAISE_VERSION;\
             \ later versions may add values"
         group:
-          type: integer
+          type:
+          - integer
+          - "null"
           format: int32
           description: "the affected group, which for MOVE_SLOTS is the source; null\
             \ if there is none"
         node:
-          type: string
+          type:
+          - string
+          - "null"
           description: the affected node; null if there is none
         description:
           type: string
@@ -5924,11 +6874,15 @@ components:
           items:
             $ref: "#/components/schemas/PlanStep"
         waitingFor:
-          type: string
+          type:
+          - string
+          - "null"
           description: an obstacle that would halt the change after it is accepted;
             null if none is known
         layout:
-          $ref: "#/components/schemas/LayoutView"
+          anyOf:
+          - $ref: "#/components/schemas/LayoutView"
+          - type: "null"
           description: the layout after the last step; null for a change of the version
       required:
       - steps
@@ -5965,10 +6919,14 @@ components:
           type: string
           format: date-time
         deadline:
-          type: string
+          type:
+          - string
+          - "null"
           format: date-time
         endedBy:
-          type: string
+          type:
+          - string
+          - "null"
           description: "CLIENT, TIMEOUT or PARENT, or null while the saga is active"
       required:
       - createdAt
@@ -6000,7 +6958,9 @@ components:
           type: string
           format: date-time
         callback:
-          type: string
+          type:
+          - string
+          - "null"
           description: "the request that is due (COMPLETE, COMPENSATE, FORGET or AFTER),\
             \ or null; a step that is COMPENSATING has none while it waits for a later\
             \ step"
@@ -6010,10 +6970,14 @@ components:
           description: the number of callbacks; unsuccessful ones of an earlier leader
             may be missing
         lastError:
-          type: string
+          type:
+          - string
+          - "null"
           description: "the result of the last unsuccessful callback, or null"
         nextAttemptAt:
-          type: string
+          type:
+          - string
+          - "null"
           format: date-time
           description: "the earliest time of the next attempt, or null if none is\
             \ scheduled"
@@ -6023,7 +6987,9 @@ components:
           items:
             type: string
         settlement:
-          $ref: "#/components/schemas/SagaIntervention"
+          anyOf:
+          - $ref: "#/components/schemas/SagaIntervention"
+          - type: "null"
           description: "the operator's settlement, or null"
       required:
       - actions
@@ -6051,7 +7017,9 @@ components:
           items:
             $ref: "#/components/schemas/SagaStep"
         intervention:
-          $ref: "#/components/schemas/SagaIntervention"
+          anyOf:
+          - $ref: "#/components/schemas/SagaIntervention"
+          - type: "null"
           description: "the last time that an operator ended or released the saga,\
             \ or null"
       required:
@@ -6078,11 +7046,15 @@ components:
             \ WAITS_FOR_ACCEPTORS, HEURISTIC, FORGOTTEN_BY_PARTICIPANT, EXPIRED or\
             \ SLOW; later versions may add values"
         since:
-          type: string
+          type:
+          - string
+          - "null"
           format: date-time
           description: the time at which the problem began; absent if unknown
         branch:
-          type: string
+          type:
+          - string
+          - "null"
           description: the affected branch; absent if the problem is not specific
             to one branch
         message:
@@ -6110,10 +7082,14 @@ components:
             \ or ABORTED; PENDING only while the responding node cannot determine\
             \ the state"
         outcome:
-          $ref: "#/components/schemas/Outcome"
+          anyOf:
+          - $ref: "#/components/schemas/Outcome"
+          - type: "null"
           description: COMMITTED or ABORTED; null while the outcome is unknown
         reason:
-          $ref: "#/components/schemas/ReasonView"
+          anyOf:
+          - $ref: "#/components/schemas/ReasonView"
+          - type: "null"
           description: the abort reason; null if the transaction did not abort or
             the reason is no longer known
         heuristics:
@@ -6122,11 +7098,15 @@ components:
           items:
             $ref: "#/components/schemas/HeuristicView"
         deadline:
-          type: string
+          type:
+          - string
+          - "null"
           format: date-time
           description: "the time by which all votes must arrive, or null"
         name:
-          type: string
+          type:
+          - string
+          - "null"
           description: "the human-readable name of the transaction, or null"
         labels:
           type:
@@ -6136,7 +7116,9 @@ components:
             type: string
           description: "the transaction's labels, or null if they are no longer known"
         initiator:
-          type: string
+          type:
+          - string
+          - "null"
           description: "the name of the application that began the transaction, or\
             \ null"
         branches:
@@ -6154,26 +7136,36 @@ components:
           format: int64
           description: the term of the leader that owns the transaction
         createdAt:
-          type: string
+          type:
+          - string
+          - "null"
           format: date-time
           description: "the time at which the transaction began, or null"
         decidedAt:
-          type: string
+          type:
+          - string
+          - "null"
           format: date-time
           description: "the time at which the outcome became known to this node, or\
             \ null"
         completedAt:
-          type: string
+          type:
+          - string
+          - "null"
           format: date-time
           description: "the time at which the last branch acknowledged the outcome,\
             \ or null"
         age:
-          type: string
+          type:
+          - string
+          - "null"
           description: "the time elapsed since the transaction began, or since it\
             \ was decided if the begin time is no longer known; null if neither is\
             \ known"
         attention:
-          $ref: "#/components/schemas/AttentionView"
+          anyOf:
+          - $ref: "#/components/schemas/AttentionView"
+          - type: "null"
           description: "the reason why the transaction needs an operator's attention,\
             \ or null"
       required:
@@ -6193,7 +7185,9 @@ components:
           items:
             $ref: "#/components/schemas/FoundTransactionView"
         next:
-          type: string
+          type:
+          - string
+          - "null"
           description: "the cursor value for the next page, or null if this is the\
             \ last page"
         missing:

@@ -539,4 +539,3 @@ POST /v1/cluster/groups/{group}/leader:
   responses:
     "202":
       description: The transfer has started. It succeeds only if the leader can reach the target node.
-      content: {application/json: {schema: {type: object}}}

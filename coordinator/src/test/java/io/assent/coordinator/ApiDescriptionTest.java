@@ -56,7 +56,8 @@ class ApiDescriptionTest {
     }
 
     private List<String> enumValues(String schema, String field) {
-        String type = schema(schema).at("/properties/" + field + "/$ref").asString();
+        String type =
+                schema(schema).path("properties").path(field).findPath("$ref").asString();
         assertThat(type).as(schema + "." + field).startsWith(SCHEMAS);
         return texts(schema(type.substring(SCHEMAS.length())).path("enum"));
     }

@@ -45,6 +45,7 @@ import org.springdoc.core.customizers.OpenApiCustomizer;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.io.ClassPathResource;
+import org.springframework.http.HttpStatus;
 
 /** Builds the OpenAPI document at {@code /v3/api-docs} from the controllers and {@code api-operations.yaml}. */
 @Configuration(proxyBeanMethods = false)
@@ -58,6 +59,10 @@ class ApiDescription {
     /** The problem types of the coordinator API, excluding those of participants. */
     private static final List<ProblemType> PROBLEMS =
             List.copyOf(EnumSet.range(ProblemType.INVALID_REQUEST, ProblemType.NOT_READY));
+
+    /** The errors that the status alone describes. */
+    private static final List<HttpStatus> PLAIN_ERRORS =
+            List.of(HttpStatus.NOT_ACCEPTABLE, HttpStatus.UNSUPPORTED_MEDIA_TYPE, HttpStatus.INTERNAL_SERVER_ERROR);
 
     /** The response types that appear in no controller signature. */
     private static final List<Class<?>> EXTRA_RESPONSE_TYPES = List.of(
@@ -178,6 +183,7 @@ class ApiDescription {
         Map<Integer, String> byStatus = new TreeMap<>();
         PROBLEMS.forEach(
                 type -> byStatus.merge(type.status(), type.urn() + ": " + type.title(), (a, b) -> a + "; " + b));
+        PLAIN_ERRORS.forEach(status -> byStatus.put(status.value(), "about:blank: " + status.getReasonPhrase()));
         Content problem =
                 new Content().addMediaType(PROBLEM, new MediaType().schema(new Schema<>().$ref(PROBLEM_SCHEMA)));
         byStatus.forEach((status, types) -> responses.addApiResponse(

@@ -15,6 +15,7 @@ import io.assent.protocol.message.VotesForm;
 import io.swagger.v3.core.converter.AnnotatedType;
 import io.swagger.v3.core.converter.ModelConverter;
 import io.swagger.v3.core.converter.ModelConverterContext;
+import io.swagger.v3.oas.models.media.JsonSchema;
 import io.swagger.v3.oas.models.media.Schema;
 import java.io.IOException;
 import java.lang.reflect.RecordComponent;
@@ -100,15 +101,15 @@ final class ApiSchemas implements ModelConverter {
         List<String> required = required(described);
         definition.setRequired(required);
         definition.getProperties().replaceAll((field, schema) -> {
-            if (!required.contains(field)) {
-                markNullable(schema);
-            }
             Schema<?> documented = ApiEnum.ofField(name, field)
                     .<Schema<?>>map(values -> {
                         context.defineModel(values.schema(), values.definition());
                         return withEnum(schema, values);
                     })
                     .orElse(schema);
+            if (!required.contains(field)) {
+                documented = nullable(documented);
+            }
             documented.setDescription(description(name, field));
             if (INSTANTS.contains(field)) {
                 documented.setFormat("date-time");
@@ -132,14 +133,19 @@ final class ApiSchemas implements ModelConverter {
     }
 
     /**
-     * Marks an array or object as nullable. Otherwise, generated clients send an unset list as an empty one, and a
-     * commit request that omits {@code branches} differs from one with an empty list.
+     * Allows {@code null} for an optional field, which responses can contain. It also keeps generated clients from
+     * sending an unset list as an empty one: a commit request without {@code branches} has a different meaning.
      */
-    private static void markNullable(Schema<?> schema) {
-        if (schema.getTypes() != null
-                && (schema.getTypes().contains("array") || schema.getTypes().contains("object"))) {
+    private static Schema<?> nullable(Schema<?> schema) {
+        if (schema.get$ref() != null) {
+            return new JsonSchema()
+                    .addAnyOfItem(new JsonSchema().$ref(schema.get$ref()))
+                    .addAnyOfItem(new JsonSchema().types(Set.of("null")));
+        }
+        if (schema.getTypes() != null) {
             schema.addType("null");
         }
+        return schema;
     }
 
     private static List<String> required(Class<?> described) {
