@@ -78,6 +78,7 @@
         <hdrhistogram.version>2.2.2</hdrhistogram.version>
         <helm-java.version>0.0.21</helm-java.version>
         <jdbi.version>3.49.5</jdbi.version>
+        <json-schema-validator.version>3.0.9</json-schema-validator.version>
         <mybatis.version>3.5.19</mybatis.version>
         <mybatis-spring.version>4.0.0</mybatis-spring.version>
         <picocli.version>4.7.7</picocli.version>

@@ -17,7 +17,10 @@ import java.util.stream.StreamSupport;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** A plain HTTP client for a coordinator's REST API, independent of the SDK. */
+/**
+ * A plain HTTP client for a coordinator's REST API, independent of the SDK. It fails the test if the
+ * {@linkplain ResponseValidator OpenAPI document} does not declare a response.
+ */
 final class Api {
 
     private static final JsonMapper JSON = JsonMapper.builder().build();
@@ -25,9 +28,20 @@ final class Api {
     private final HttpClient client =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
     private final String url;
+    private final boolean validating;
 
     Api(int port) {
+        this(port, true);
+    }
+
+    private Api(int port, boolean validating) {
         this.url = "http://127.0.0.1:" + port;
+        this.validating = validating;
+    }
+
+    /** Creates a client for a coordinator that relays the arbitrary responses of a stub. */
+    static Api withoutValidation(int port) {
+        return new Api(port, false);
     }
 
     String url() {
@@ -119,12 +133,24 @@ final class Api {
             builder.headers(headers);
         }
         try {
-            return new Reply(client.send(builder.build(), BodyHandlers.ofString()));
+            HttpResponse<String> response = client.send(builder.build(), BodyHandlers.ofString());
+            return new Reply(validating ? validated(response) : response);
         } catch (IOException e) {
             throw new AssertionError("No response from " + url + path, e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new AssertionError("Interrupted", e);
         }
+    }
+
+    private static HttpResponse<String> validated(HttpResponse<String> response) {
+        String method = response.request().method();
+        String path = response.request().uri().getRawPath();
+        String type = response.headers().firstValue("Content-Type").orElse("");
+        var received = new ResponseValidator.Response(response.statusCode(), type, response.body());
+        assertThat(ResponseValidator.violations(method, path, received))
+                .as("differences from %s in the response to %s %s: %s", ResponseValidator.FILE, method, path, received)
+                .isEmpty();
+        return response;
     }
 }

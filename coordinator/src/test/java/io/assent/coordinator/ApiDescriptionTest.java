@@ -27,7 +27,7 @@ class ApiDescriptionTest {
 
     private static final String SCHEMAS = "#/components/schemas/";
 
-    private static final Path CHECKED_IN = Path.of("..", "docs", "reference", "openapi.yaml");
+    private static final Path CHECKED_IN = ResponseValidator.FILE;
 
     private final FakeGroup group;
     private final Api api;

@@ -63,7 +63,7 @@ class ForwardingTest {
     ForwardingTest(FakeGroup group, ForwardingTimeoutExtender timeoutExtender, @LocalServerPort int port) {
         this.group = group;
         this.timeoutExtender = timeoutExtender;
-        this.api = new Api(port);
+        this.api = Api.withoutValidation(port);
     }
 
     @DynamicPropertySource

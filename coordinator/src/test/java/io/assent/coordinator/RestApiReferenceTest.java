@@ -5,11 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.assent.protocol.AbortReason;
 import io.assent.protocol.DocumentedResponse;
 import io.assent.protocol.ReferencePage;
-import io.assent.protocol.ResponseCoverage;
 import io.assent.protocol.api.Headers;
 import io.assent.protocol.api.ProblemType;
 import java.util.EnumSet;
-import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
@@ -19,56 +17,21 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 import tools.jackson.databind.JsonNode;
 
-/** Verifies that the REST reference is complete, agrees with the OpenAPI document, and has a test for each response. */
+/** Verifies that the REST reference is complete and agrees with the OpenAPI document. */
 @ApiTest
 class RestApiReferenceTest {
 
     private static final ReferencePage PAGE = ReferencePage.read("rest-api.md");
 
-    private static final ResponseCoverage COVERAGE =
-            ResponseCoverage.read("io.assent.coordinator", "io.assent.protocol");
-
     /** Never reported, because resolving a branch does not decide a transaction. */
     private static final Set<AbortReason.Code> RESERVED_REASONS = EnumSet.of(AbortReason.Code.OPERATOR);
-
-    /** The routes between coordinators, which the OpenAPI document omits. */
-    private static final Set<String> INTERNAL_ROUTES = Set.of(
-            "POST /v1/cluster/members",
-            "POST /v1/cluster/version",
-            "GET /v1/cluster/catalog",
-            "POST /v1/cluster/catalog",
-            "POST /v1/cluster/keys",
-            "GET /v1/acceptor",
-            "POST /v1/acceptor/relays",
-            "POST /v1/acceptor/promises",
-            "POST /v1/acceptor/acceptances",
-            "POST /v1/acceptor/seals",
-            "POST /v1/acceptor/unlearned",
-            "POST /v1/acceptor/reports");
 
     private final Api api;
 
     RestApiReferenceTest(Api api) {
         this.api = api;
-    }
-
-    static List<ResponseCoverage.Entry> entries() {
-        return COVERAGE.entries();
-    }
-
-    @ParameterizedTest
-    @MethodSource("entries")
-    void eachTestListedForAResponseExistsAndExpectsItsProblemType(ResponseCoverage.Entry entry) {
-        assertThat(COVERAGE.violations(entry)).isEmpty();
-    }
-
-    @Test
-    void everyDocumentedResponseHasAListedTestAndViceVersa() {
-        assertThat(PAGE.responses()).containsExactlyInAnyOrderElementsOf(COVERAGE.responses());
     }
 
     @Test
@@ -131,7 +94,7 @@ class RestApiReferenceTest {
     private static Map<String, Set<String>> statuses(Predicate<DocumentedResponse> wanted) {
         return PAGE.responses().stream()
                 .filter(DocumentedResponse::isOfRoute)
-                .filter(row -> !INTERNAL_ROUTES.contains(row.request()))
+                .filter(row -> !ResponseValidator.INTERNAL_ROUTES.contains(row.request()))
                 .filter(row -> row.status().isPresent())
                 .filter(wanted)
                 .collect(Collectors.groupingBy(
