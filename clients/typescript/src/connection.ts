@@ -10,6 +10,8 @@ type Rows = unknown[][];
 interface DriverConnection extends EventEmitter {
     query(query: object, callback?: (error: Error | null, rows: Rows) => void): Promise<unknown>;
     end(): Promise<void>;
+    /** The original `end` of a pooled connection of mysql2, whose own `end` only releases it. */
+    _realEnd?(): unknown;
     destroy(): void;
 }
 
@@ -17,6 +19,7 @@ interface DriverConnection extends EventEmitter {
 export class Connection<Db> {
     released = false;
     private broken = false;
+    private unanswered = 0;
     private readonly raw: DriverConnection;
     private readonly listener = (error: Error) => {
         this.broken = true;
@@ -52,7 +55,8 @@ export class Connection<Db> {
     /** Runs SQL, and returns its first row. */
     async query(sql: string): Promise<unknown[]> {
         if (this.released) throw new Error("The connection has been released");
-        return (await this.rows(sql))?.[0] ?? [];
+        this.unanswered++;
+        return (await this.rows(sql).finally(() => this.unanswered--))?.[0] ?? [];
     }
 
     private async rows(sql: string): Promise<Rows> {
@@ -74,11 +78,21 @@ export class Connection<Db> {
         close ||= this.broken;
         if (!close) this.raw.off("error", this.listener);
         else if (this.driver === "pg") this.raw.end().catch(() => {});
-        else this.raw.destroy();
+        else this.closeMySql();
         try {
             await this.lease.release(close);
         } catch (error) {
             warn(`The pool did not take a connection back: ${messageOf(error)}`);
         }
+    }
+
+    /** Sends COM_QUIT on an idle connection, so that the server logs no warning. It never waits for the server. */
+    private closeMySql(): void {
+        if (!this.broken && this.unanswered === 0) {
+            if (this.driver === "mariadb") this.lease.quit?.();
+            else if (this.raw._realEnd) this.raw._realEnd();
+            else void this.raw.end();
+        }
+        this.raw.destroy();
     }
 }

@@ -26,6 +26,8 @@ export interface Lease<Db> {
     onAbandon?(listener: (error: unknown, canceling?: boolean) => void): void;
     /** Runs the library's before-commit hooks. */
     flush?(): Promise<void>;
+    /** Sends COM_QUIT for the driver `mariadb`, whose borrowed connections have no method for that. */
+    quit?(): void;
     /** Returns the connection to the pool, which must discard it if it is closed. */
     release(closed: boolean): unknown;
 }

@@ -22,8 +22,18 @@ interface Internals {
 }
 
 interface DriverAdapter {
-    underlyingDriver(): Record<"connect" | "getConnection", () => Promise<{ release(closed?: boolean): unknown }>>;
+    underlyingDriver(): Record<"connect" | "getConnection", () => Promise<{ info: object; release(): unknown }>> & {
+        on(event: "acquire", listener: (connection: MariaDbConnection) => void): void;
+    };
 }
+
+/** A connection inside the pool of the driver `mariadb`. A borrower receives a wrapper that has the same `info`. */
+interface MariaDbConnection {
+    info: object;
+    forceEnd?(options: null, resolve: () => void, reject: () => void): void;
+}
+
+const ignore = () => {};
 
 /**
  * Adapts a Prisma client that uses `@prisma/adapter-pg` or `@prisma/adapter-mariadb`. Call it before the client
@@ -43,10 +53,12 @@ export function prisma<Client extends { $connect(): Promise<void> }>(
         );
     }
     const handover = new AsyncLocalStorage<object[]>();
+    const pooled = new WeakMap<object, MariaDbConnection>();
     let adapter: DriverAdapter | undefined;
     replace(factory, "connect", (connect) => async () => {
         const connected = (await connect.call(factory)) as DriverAdapter;
         acceptHandover(connected, handover);
+        if (driver === "mariadb") connected.underlyingDriver().on("acquire", (inner) => pooled.set(inner.info, inner));
         return (adapter = connected);
     });
     return {
@@ -72,7 +84,8 @@ export function prisma<Client extends { $connect(): Promise<void> }>(
                     "The Prisma client had already connected. Call prisma(client) before its first query.",
                 );
             const connection = await adapter.underlyingDriver()[driver === "pg" ? "connect" : "getConnection"]();
-            return lease(internals, connection, handover);
+            const quit = () => pooled.get(connection.info)?.forceEnd?.(null, ignore, ignore);
+            return { ...lease(internals, connection, handover), quit };
         },
     };
 }
