@@ -21,7 +21,9 @@ enum Difference {
     CAUGHT_SUPPORTS("A `SUPPORTS` or read-only method fails, and its caller continues"),
     TEMPORARY_TABLE("The transaction uses a temporary table"),
     LATE_RESULT("The method returns a future"),
-    READ_ONLY_WRITE("A read-only method changes data");
+    READ_ONLY_WRITE("A read-only method changes data"),
+    FIRST_INSERT("Transactions run concurrently above READ COMMITTED"),
+    LATE_SERIALIZATION_FAILURE("PostgreSQL finds a serialization failure at the commit");
 
     final String text;
 

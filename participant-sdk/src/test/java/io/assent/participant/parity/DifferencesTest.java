@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Tests that every deliberate difference from {@code @Transactional} has a scenario and a row in the manual. */
@@ -13,9 +14,10 @@ class DifferencesTest {
     @Test
     void everyDifferenceIsAssertedByAScenario() {
         assertThat(ParityContract.all()).hasSizeGreaterThanOrEqualTo(60);
-        assertThat(ParityContract.all().stream()
-                        .flatMap(scenario -> scenario.differences().values().stream())
-                        .map(Scenario.Expected::difference))
+        Stream<Difference> sequential = ParityContract.all().stream()
+                .flatMap(scenario -> scenario.differences().values().stream())
+                .map(Scenario.Expected::difference);
+        assertThat(Stream.concat(sequential, ConcurrentParityContract.DIFFERENCES.keySet().stream()))
                 .contains(Difference.values());
     }
 
