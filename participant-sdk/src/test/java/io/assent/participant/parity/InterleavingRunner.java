@@ -26,8 +26,8 @@ final class InterleavingRunner {
 
     private static final Duration STEP_TIMEOUT = Duration.ofSeconds(45);
     private static final Pattern DEADLOCK = Pattern.compile(".* (40P01 0|40001 1213)");
-    private static final String POSTGRES_WAITS =
-            "SELECT pid FROM pg_locks JOIN pg_stat_activity USING (pid) WHERE NOT granted AND query LIKE '%parity_row%'";
+    private static final String POSTGRES_WAITS = "SELECT pid FROM pg_locks JOIN pg_stat_activity USING (pid)"
+            + " WHERE NOT granted AND query LIKE '%parity_row%'";
     private static final String MYSQL_WAITS = "SELECT DISTINCT engine_transaction_id FROM performance_schema.data_locks"
             + " WHERE lock_status = 'WAITING' AND object_name = 'parity_row'";
     private static final Pattern MARIADB_WAIT = Pattern.compile("TRX HAS BEEN WAITING.*\\n.*parity_row");
