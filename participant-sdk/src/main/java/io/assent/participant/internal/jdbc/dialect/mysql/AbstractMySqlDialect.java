@@ -29,13 +29,17 @@ abstract class AbstractMySqlDialect implements Dialect, BuiltInDialect {
 
     private static final Logger LOG = LoggerFactory.getLogger(AbstractMySqlDialect.class);
 
-    /** Fails startup on an older version. Queries the server, as each engine's driver misreads the other's version. */
-    final void requireVersion(Connection connection, int major, int minor, int patch) throws SQLException {
+    /**
+     * Returns the server's version, and fails startup on an older one. Queries the server, as each engine's driver
+     * misreads the other's version.
+     */
+    final String requireVersion(Connection connection, int major, int minor, int patch) throws SQLException {
         String version = Sql.text(connection, "SELECT VERSION()").orElse("");
         if (!isAtLeast(version, major, minor, patch)) {
             throw new StartupRefusedException(
                     "The SDK does not support this database version: " + version + ".", "Use " + versions() + ".");
         }
+        return version;
     }
 
     /** Returns whether the server's version string denotes the given version or a later one. */

@@ -8,14 +8,19 @@ import java.sql.Connection;
 import java.sql.DatabaseMetaData;
 import java.sql.SQLException;
 import java.time.Duration;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
  * The dialect for MySQL. It requires 8.0.30, the first version in which prepared transactions are consistent with the
- * binary log after a crash.
+ * binary log after a crash. Before 8.0.33, its recovery compares XIDs only up to their first zero byte, and so takes
+ * different branches for the same one.
  */
 final class MySqlDialect extends AbstractMySqlDialect {
+
+    private static final Logger LOG = LoggerFactory.getLogger(MySqlDialect.class);
 
     private volatile Prepared prepared = Prepared.BOUND_TO_CONNECTION;
 
@@ -26,7 +31,7 @@ final class MySqlDialect extends AbstractMySqlDialect {
 
     @Override
     public String versions() {
-        return "MySQL 8.0.30 and later";
+        return "MySQL 8.0.33 and later";
     }
 
     @Override
@@ -36,7 +41,14 @@ final class MySqlDialect extends AbstractMySqlDialect {
 
     @Override
     public void makeReady(Connection connection, int branches) throws SQLException {
-        requireVersion(connection, 8, 0, 30);
+        String version = requireVersion(connection, 8, 0, 30);
+        // Only a warning, because services already run on these versions and may have branches to recover.
+        if (!isAtLeast(version, 8, 0, 33) && Sql.number(connection, "SELECT @@GLOBAL.log_bin") != 0) {
+            LOG.warn(
+                    "MySQL {} fails to start after a crash if its binary log contains concurrent branches."
+                            + " Upgrade to 8.0.33 or later.",
+                    version);
+        }
         checkDurability(connection);
         try {
             Sql.execute(connection, "XA RECOVER");
