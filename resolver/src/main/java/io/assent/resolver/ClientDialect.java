@@ -26,10 +26,10 @@ interface ClientDialect {
     long routinesVersion(Connection connection) throws SQLException;
 
     /** Waits until no other instance installs the routines, unless the script does that itself. */
-    default void lockRoutines(Connection connection) throws SQLException {}
+    default void beginInstallation(Connection connection) throws SQLException {}
 
-    /** Releases the lock of {@link #lockRoutines}. */
-    default void unlockRoutines(Connection connection) throws SQLException {}
+    /** Undoes {@link #beginInstallation}. */
+    default void endInstallation(Connection connection) throws SQLException {}
 
     /** Returns a query for the session, transaction ID and age in milliseconds of each open branch. */
     String openBranchesQuery();

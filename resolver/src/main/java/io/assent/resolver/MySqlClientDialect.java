@@ -44,15 +44,18 @@ final class MySqlClientDialect implements ClientDialect {
                 WHERE routine_schema = DATABASE() AND routine_name = 'assent_enter'""");
     }
 
+    /** Also limits the wait for a routine that is in use, because new calls of that routine wait behind it. */
     @Override
-    public void lockRoutines(Connection connection) throws SQLException {
+    public void beginInstallation(Connection connection) throws SQLException {
         if (Sql.number(connection, "SELECT GET_LOCK(" + LOCK + ", 60)") != 1) {
             throw new SQLException("Another resolver has been installing the routines for a minute");
         }
+        Sql.execute(connection, "SET SESSION lock_wait_timeout = 1");
     }
 
     @Override
-    public void unlockRoutines(Connection connection) throws SQLException {
+    public void endInstallation(Connection connection) throws SQLException {
+        Sql.execute(connection, "SET SESSION lock_wait_timeout = DEFAULT");
         Sql.execute(connection, "DO RELEASE_LOCK(" + LOCK + ")");
     }
 

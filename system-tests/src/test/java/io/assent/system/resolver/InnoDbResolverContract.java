@@ -4,7 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.contentOf;
 
+import io.assent.launcher.Polling;
+import io.assent.launcher.Server;
+import io.assent.system.Timeouts;
 import java.sql.SQLException;
+import java.util.Map;
 import java.util.concurrent.Future;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -31,7 +35,7 @@ abstract class InnoDbResolverContract extends ResolverContract {
     }
 
     @Test
-    void replacesEarlierRoutinesWhileABranchIsOpenAndOnlyIfItMayCreateThem() throws SQLException {
+    void replacesEarlierRoutinesDespiteAPreparedBranchAndOnlyIfItMayCreateThem() throws SQLException {
         fixture.sql("DROP PROCEDURE assent_enter");
         fixture.sql("DROP PROCEDURE assent_leave");
         String earlier = contentOf(getClass().getResource("/routines/mysql-1.sql"));
@@ -41,10 +45,17 @@ abstract class InnoDbResolverContract extends ResolverContract {
                 .contains("has kept outdated SQL routines", "routines/mysql.sql");
         assertThat(seesACommitAfterOpening()).isFalse();
 
-        work();
-        assertThat(fixture.logOfAnotherResolver("create")).doesNotContain("outdated");
-        client.prepare();
-        assertCommitsOnce();
+        id = fixture.begin();
+        call();
+        try (Server upgraded = fixture.newResolver(Map.of())) {
+            upgraded.start();
+            upgraded.awaitReady(Timeouts.CONDITION, upgraded::reportsReady);
+            assertCommitsOnce();
+            Polling.until(
+                    "the routines are replaced",
+                    Timeouts.CONDITION,
+                    () -> contentOf(upgraded.log().toFile()).contains("Installed version 2"));
+        }
         assertThat(seesACommitAfterOpening()).isTrue();
     }
 

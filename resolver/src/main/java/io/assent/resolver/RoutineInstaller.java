@@ -1,0 +1,135 @@
+package io.assent.resolver;
+
+import io.assent.participant.StartupRefusedException;
+import io.assent.participant.facts.Dialect;
+import io.assent.participant.internal.jdbc.Schema;
+import io.assent.participant.internal.jdbc.sql.Sql;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.concurrent.locks.LockSupport;
+import javax.sql.DataSource;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.core.io.ClassPathResource;
+
+/**
+ * Creates the SQL routines of the client protocol, and replaces those of an earlier release.
+ *
+ * <p>Outdated routines never prevent or delay the startup, because prepared branches would keep their locks meanwhile.
+ * On MySQL, those locks include the routines that they have called, so the replacement may have to follow their end.
+ */
+final class RoutineInstaller {
+
+    /** The version that both scripts declare. Routines of a later release are not replaced. */
+    private static final int VERSION = 2;
+
+    private static final Duration RETRY_DELAY = Duration.ofSeconds(10);
+    private static final int MAX_RETRIES = 60;
+
+    private static final Logger LOG = LoggerFactory.getLogger(RoutineInstaller.class);
+
+    private final DataSource dataSource;
+    private final Dialect dialect;
+    private final ClientDialect clients;
+    private final Schema schema;
+
+    RoutineInstaller(DataSource dataSource, Dialect dialect, Schema schema) {
+        this.dataSource = dataSource;
+        this.dialect = dialect;
+        this.clients = ClientDialect.of(dialect);
+        this.schema = schema;
+    }
+
+    /**
+     * Installs the routines if they are missing or outdated. Continues in the background if they are in use.
+     *
+     * @throws StartupRefusedException if they are missing and cannot be created
+     */
+    void provide(Connection connection) throws SQLException {
+        try {
+            if (!isCurrent(connection) && !tryToInstall(connection)) {
+                LOG.info("Branches are using the SQL routines, which will be replaced when those branches have ended");
+                Thread.ofPlatform().daemon().name("assent-routines").start(this::retry);
+            }
+        } catch (StartupRefusedException e) {
+            if (!clients.hasRoutines(connection)) {
+                throw e;
+            }
+            reportOutdated(e.getMessage() + " " + e.action());
+        }
+    }
+
+    private boolean isCurrent(Connection connection) throws SQLException {
+        return clients.hasRoutines(connection) && clients.routinesVersion(connection) >= VERSION;
+    }
+
+    private void retry() {
+        String cause = "Branches kept using them.";
+        for (int i = 0; i < MAX_RETRIES; i++) {
+            LockSupport.parkNanos(RETRY_DELAY.toNanos());
+            try (Connection connection = dataSource.getConnection()) {
+                if (tryToInstall(connection)) {
+                    return;
+                }
+            } catch (SQLException | StartupRefusedException e) {
+                cause = String.valueOf(e.getMessage());
+            }
+        }
+        reportOutdated(cause + " Restart the resolver when no branch is in doubt.");
+    }
+
+    private static void reportOutdated(String advice) {
+        LOG.error(
+                "The resolver has kept outdated SQL routines, with which a branch is not isolated like a local"
+                        + " transaction. {}",
+                advice);
+    }
+
+    /** Returns false if a routine is in use. */
+    private boolean tryToInstall(Connection connection) {
+        String manually = "run the script BOOT-INF/classes/" + clients.script() + " from the resolver's jar.";
+        if (schema != Schema.CREATE) {
+            throw new StartupRefusedException(
+                    "The resolver's SQL routines are missing or outdated.",
+                    "Set assent.participant.schema=create, or " + manually);
+        }
+        try {
+            clients.beginInstallation(connection);
+            try {
+                if (!isCurrent(connection)) {
+                    runScript(connection);
+                    LOG.info("Installed version {} of the SQL routines", VERSION);
+                }
+            } finally {
+                clients.endInstallation(connection);
+            }
+            return true;
+        } catch (SQLException | IOException e) {
+            if (e instanceof SQLException failure && dialect.isLockTimeout(failure)) {
+                return false;
+            }
+            throw new StartupRefusedException(
+                    "Unable to create the resolver's SQL routines: " + e.getMessage(),
+                    "Grant the database user permission to create and alter routines, or " + manually);
+        }
+    }
+
+    private void runScript(Connection connection) throws SQLException, IOException {
+        String script = new ClassPathResource(clients.script()).getContentAsString(StandardCharsets.UTF_8);
+        connection.setAutoCommit(false);
+        try {
+            for (String statements : script.split("(?m)^//$", -1)) {
+                if (!statements.isBlank()) {
+                    Sql.execute(connection, statements);
+                }
+            }
+            connection.commit();
+        } finally {
+            connection.rollback();
+            connection.setAutoCommit(true);
+        }
+    }
+}
