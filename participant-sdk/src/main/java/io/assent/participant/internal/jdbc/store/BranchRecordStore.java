@@ -98,28 +98,30 @@ public final class BranchRecordStore {
             if (!(dialect instanceof PipelinedInsert pipeline) || seesLatest(connection)) {
                 return insertAndCheckHorizon(connection, transaction);
             }
-            XaSession.of(connection).deferRow(() -> insertDeferred(pipeline, connection, transaction));
+            XaSession.of(connection).deferRow(deferredInsert(pipeline, connection, transaction));
             return insertPipelined(pipeline, connection, transaction, true);
         });
     }
 
     /** Needs no other connection, because its snapshot shows any horizon that had freed the key for the trial. */
-    private void insertDeferred(PipelinedInsert pipeline, Connection branch, TransactionId transaction)
-            throws SQLException {
-        try {
-            if (!insertPipelined(pipeline, branch, transaction, false)) {
-                return;
+    private XaSession.JdbcCall deferredInsert(PipelinedInsert pipeline, Connection branch, TransactionId transaction) {
+        return () -> {
+            try {
+                if (!insertPipelined(pipeline, branch, transaction, false)) {
+                    return;
+                }
+            } catch (SQLException e) {
+                if (!dialect.isDuplicateKey(e) && !dialect.isLockTimeout(e)) {
+                    throw e;
+                }
             }
-        } catch (SQLException e) {
-            if (!dialect.isDuplicateKey(e) && !dialect.isLockTimeout(e)) {
-                throw e;
-            }
-        }
-        // Without the cause, because the application would take it for a conflict of its own statement.
-        throw new SQLTransactionRollbackException(
-                "The branch of " + transaction + " has been ended or opened elsewhere since this call began. Retry the"
-                        + " whole distributed transaction.",
-                "40000");
+            // Without the cause, because the application would take it for a conflict of its own statement.
+            throw new SQLTransactionRollbackException(
+                    "The branch of " + transaction
+                            + " has been ended or opened elsewhere since this call began. Retry the"
+                            + " whole distributed transaction.",
+                    "40000");
+        };
     }
 
     /** Runs an insert that returns whether the transaction is at or below the horizon. */
