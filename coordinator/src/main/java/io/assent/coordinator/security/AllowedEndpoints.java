@@ -2,17 +2,14 @@ package io.assent.coordinator.security;
 
 import io.assent.coordinator.node.StartupRefusedException;
 import io.assent.protocol.api.HostNames;
+import io.assent.transport.HostList;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.List;
 import java.util.Locale;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 
 /**
  * An allowlist of the URLs that this node may call as participant endpoints.
@@ -30,36 +27,10 @@ public class AllowedEndpoints {
     /** The maximum length of a cached URL. Longer URLs are checked every time, which bounds the cache's memory. */
     private static final int MAX_CACHED_URL_LENGTH = 1_024;
 
-    /** An IPv6 address or range in brackets, as in a URL. */
-    private static final Pattern BRACKETED = Pattern.compile("\\[(.*:.*)]");
-
-    /** A host or bracketed IPv6 address, followed by a port. */
-    private static final Pattern WITH_PORT = Pattern.compile("(?:([^:]+)|\\[(.+)]):([0-9]{1,5})");
-
-    private final List<Rule> rules;
+    private final HostList hosts;
 
     /** A cache of accepted URLs. Commits repeat the same few URLs, and the rules never change. */
     private final Set<String> allowedUrls = ConcurrentHashMap.newKeySet();
-
-    private record Rule(HostRule host, @Nullable Integer port) {
-
-        static Rule parse(String text) {
-            Matcher bracketed = BRACKETED.matcher(text.strip());
-            if (bracketed.matches()) {
-                return new Rule(HostRule.parse(bracketed.group(1)), null);
-            }
-            Matcher parts = WITH_PORT.matcher(text.strip());
-            return parts.matches()
-                    ? new Rule(
-                            HostRule.parse(Objects.requireNonNullElse(parts.group(1), parts.group(2))),
-                            Integer.valueOf(parts.group(3)))
-                    : new Rule(HostRule.parse(text), null);
-        }
-
-        boolean allows(String name, int actualPort) {
-            return host.allows(name) && (port == null || port == actualPort);
-        }
-    }
 
     /** The reason for rejecting a URL. */
     public enum Refusal {
@@ -82,7 +53,7 @@ public class AllowedEndpoints {
      * @throws IllegalArgumentException if a rule is not valid
      */
     public AllowedEndpoints(List<String> rules) {
-        this.rules = rules.stream().map(Rule::parse).toList();
+        this.hosts = new HostList(rules);
     }
 
     /** Returns the list that a property configures, or throws {@link StartupRefusedException} if it is not valid. */
@@ -90,10 +61,7 @@ public class AllowedEndpoints {
         try {
             return new AllowedEndpoints(rules);
         } catch (IllegalArgumentException e) {
-            throw new StartupRefusedException(
-                    property + " is not valid: " + e.getMessage() + ".",
-                    "Use host names, patterns with *, IP addresses, or ranges such as 10.1.0.0/16, each with an"
-                            + " optional :port.");
+            throw new StartupRefusedException(property + " is not valid: " + e.getMessage() + ".", HostList.SYNTAX);
         }
     }
 
@@ -142,18 +110,12 @@ public class AllowedEndpoints {
         if (uri.getRawUserInfo() != null || uri.getRawFragment() != null) {
             return reject(Refusal.NOT_ALLOWED, "must not contain user info or a fragment");
         }
-        int defaultPort = scheme.equals("https") ? 443 : 80;
-        return allows(host, uri.getPort() < 0 ? defaultPort : uri.getPort())
+        return hosts.contains(uri)
                 ? Optional.empty()
                 : reject(
                         Refusal.NOT_ALLOWED,
                         "names a host that this coordinator may not call; an operator can add it to"
                                 + " assent.delivery.allowed-hosts");
-    }
-
-    private boolean allows(String host, int port) {
-        String name = HostRule.normalize(host);
-        return rules.stream().anyMatch(rule -> rule.allows(name, port));
     }
 
     private static Optional<Refused> reject(Refusal kind, String sentence) {

@@ -1,5 +1,7 @@
 package io.assent.coordinator.security;
 
+import io.assent.transport.HostList;
+import io.assent.transport.IpAddresses;
 import jakarta.servlet.http.HttpServletRequest;
 import java.net.InetAddress;
 import java.net.URI;
@@ -23,7 +25,7 @@ public final class LocalHosts {
 
     /** Accepts these configured host names in addition to localhost and the loopback addresses. */
     public LocalHosts(Collection<String> names) {
-        this.names = names.stream().map(HostRule::normalize).collect(Collectors.toUnmodifiableSet());
+        this.names = names.stream().map(HostList::normalize).collect(Collectors.toUnmodifiableSet());
     }
 
     /** Throws {@link AccessRefusedException} if the request is addressed to a foreign host or has a foreign origin. */
@@ -45,7 +47,7 @@ public final class LocalHosts {
         if (host == null) {
             return false;
         }
-        String name = HostRule.normalize(host);
+        String name = HostList.normalize(host);
         return name.equals("127.0.0.1")
                 || name.equals("localhost")
                 || name.endsWith(".localhost")

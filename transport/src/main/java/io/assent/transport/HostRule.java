@@ -1,4 +1,4 @@
-package io.assent.coordinator.security;
+package io.assent.transport;
 
 import java.math.BigInteger;
 import java.net.InetAddress;
@@ -8,10 +8,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/**
- * The host part of one entry in a list of permitted participant hosts, such as {@code assent.delivery.allowed-hosts}.
- * It is a name, a pattern with wildcards, or a range of IP addresses.
- */
+/** The host part of one entry in a {@link HostList}: a name, a pattern with wildcards, or a range of IP addresses. */
 sealed interface HostRule {
 
     /** Returns whether the rule matches the host, which is a lower-case name or an IP address literal. */
@@ -78,15 +75,6 @@ sealed interface HostRule {
         int lastLabel = rule.lastIndexOf('.') + 1;
         return new Name(
                 Pattern.compile(regex(rule.substring(0, lastLabel), ".*") + regex(rule.substring(lastLabel), "[^.]*")));
-    }
-
-    /** Returns the host of a URL in lower case, without brackets or a trailing dot. */
-    static String normalize(String host) {
-        String name = host.toLowerCase(Locale.ROOT);
-        if (name.startsWith("[") && name.endsWith("]")) {
-            return name.substring(1, name.length() - 1);
-        }
-        return name.endsWith(".") ? name.substring(0, name.length() - 1) : name;
     }
 
     private static String regex(String pattern, String wildcard) {

@@ -1,4 +1,4 @@
-package io.assent.coordinator.security;
+package io.assent.transport;
 
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -6,7 +6,7 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /** Parses IP address literals, without ever querying a name service. */
-final class IpAddresses {
+public final class IpAddresses {
 
     private static final String OCTET = "(?:25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])";
 
@@ -18,7 +18,7 @@ final class IpAddresses {
     private IpAddresses() {}
 
     /** Returns the address that the text denotes, or empty if the text is a host name or malformed. */
-    static Optional<InetAddress> parse(String text) {
+    public static Optional<InetAddress> parse(String text) {
         if (!V4.matcher(text).matches() && !V6.matcher(text).matches()) {
             return Optional.empty();
         }
