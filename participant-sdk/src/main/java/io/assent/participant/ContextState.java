@@ -365,6 +365,18 @@ public final class ContextState {
         return this::endCall;
     }
 
+    /**
+     * Like {@link #beginCall}, but returns null if the context has ended.
+     *
+     * @param awaited whether the call must end before the context does
+     */
+    public synchronized @Nullable Scope tryBeginCall(boolean awaited) {
+        if (ended) {
+            return null;
+        }
+        return awaited ? beginCall() : () -> {};
+    }
+
     private synchronized void endCall() {
         callsInFlight--;
     }
@@ -375,8 +387,9 @@ public final class ContextState {
             setRollbackOnly(new AbortReason(
                     AbortReason.Code.INITIATOR,
                     null,
-                    "A call on another thread was still in flight when the method finished. Wait for every call"
-                            + " before returning, for example with join() or block()"));
+                    "A call on another thread was still in flight when the method finished. Wait for it"
+                            + " with join() or block(), or leave a host that takes no part out of"
+                            + " assent.propagation.hosts"));
         }
     }
 

@@ -27,7 +27,7 @@ import org.springframework.transaction.support.TransactionSynchronization;
 })
 public final class TransactionContext {
 
-    // The only static state. Like Spring's own transaction, the context belongs to the thread.
+    // Like Spring's own transaction, the context belongs to the thread.
     private static final ThreadLocal<@Nullable TransactionContext> CURRENT = new ThreadLocal<>();
 
     /** A binding that must be closed on the thread that created it. */
@@ -70,7 +70,11 @@ public final class TransactionContext {
     public static Scope suspend() {
         TransactionContext before = CURRENT.get();
         CURRENT.remove();
-        return () -> restore(before);
+        Scope notCarried = CarriedTransaction.bind(null);
+        return () -> {
+            notCarried.close();
+            restore(before);
+        };
     }
 
     /** Returns the transaction's commit protocol. */

@@ -102,6 +102,7 @@ class ApplicationApiTest {
                         "Propagation",
                         "Saga",
                         "SagaContext",
+                        "SagaPropagation",
                         "SagaStatus",
                         "SagaStep",
                         "Sagas",

@@ -1,8 +1,7 @@
 package io.assent.test;
 
 import io.assent.participant.Deadline;
-import io.assent.participant.internal.http.ClientSecurity;
-import io.assent.participant.internal.http.coordinator.TextRequests;
+import io.assent.participant.internal.http.coordinator.RestCoordinatorClient;
 import io.assent.participant.internal.saga.LraClient;
 import io.assent.participant.internal.saga.SagaObserver;
 import io.assent.participant.saga.SagaContext;
@@ -51,8 +50,8 @@ final class TestCoordinator {
     private TestCoordinator(IsolatedNode node) {
         this.node = node;
         this.sagas = new LraClient(
-                new TextRequests(
-                        ClientSecurity.of(null), List.of(node.url()), SEARCH_TIMEOUT, SEARCH_TIMEOUT, SEARCH_TIMEOUT),
+                new RestCoordinatorClient(List.of(node.url()), null, SEARCH_TIMEOUT, SEARCH_TIMEOUT)
+                        .textRequests(SEARCH_TIMEOUT),
                 SagaObserver.NONE);
     }
 

@@ -4,8 +4,6 @@ import io.assent.participant.CoordinatorClient;
 import io.assent.participant.LocalBranches;
 import io.assent.participant.initiator.DistributedTransactions;
 import io.assent.participant.internal.http.coordinator.RestCoordinatorClient;
-import io.assent.participant.internal.http.propagation.PropagationInterceptor;
-import io.assent.participant.internal.http.propagation.Propagator;
 import io.assent.participant.internal.http.propagation.TransactionFilter;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -39,7 +37,7 @@ public final class InitiatorAutoConfiguration {
 
     @Bean
     @ConditionalOnMissingBean(CoordinatorClient.class)
-    RestCoordinatorClient assentCoordinatorClient(InitiatorProperties properties, ServiceSecurity security) {
+    static RestCoordinatorClient assentCoordinatorClient(InitiatorProperties properties, ServiceSecurity security) {
         RestCoordinatorClient client = new RestCoordinatorClient(
                 security.forCoordinators(),
                 properties.coordinators(),
@@ -63,19 +61,6 @@ public final class InitiatorAutoConfiguration {
                 properties.initiator().timeout(),
                 environment.getProperty("spring.application.name"),
                 tracing.getIfAvailable(() -> Tracing.OFF).observations());
-    }
-
-    @Bean
-    Propagator assentPropagator(CoordinatorClient coordinators) {
-        return new Propagator(
-                coordinators.coordinators(),
-                () -> !(coordinators instanceof RestCoordinatorClient rest) || rest.acceptsVotes());
-    }
-
-    @Bean
-    @ConditionalOnMissingBean
-    PropagationInterceptor assentPropagationInterceptor(Propagator propagator) {
-        return new PropagationInterceptor(propagator);
     }
 
     @Bean

@@ -1,24 +1,96 @@
 package io.assent.participant.autoconfigure;
 
 import feign.Capability;
+import io.assent.participant.CoordinatorClient;
+import io.assent.participant.internal.http.coordinator.RestCoordinatorClient;
 import io.assent.participant.internal.http.propagation.FeignPropagation;
 import io.assent.participant.internal.http.propagation.PropagationInterceptor;
 import io.assent.participant.internal.http.propagation.Propagator;
+import io.assent.participant.internal.http.propagation.ReadFailureObserver;
+import io.assent.participant.internal.http.propagation.StreamingRequests;
 import io.assent.participant.internal.http.propagation.WebClientPropagation;
+import io.assent.participant.internal.saga.SagaHeaderOwnership;
+import io.assent.participant.internal.saga.StepCatalog;
+import io.assent.participant.internal.saga.async.FallbackPropagation;
+import io.assent.participant.internal.saga.async.PropagatingCircuitBreaker;
+import io.assent.participant.internal.saga.async.ResilientMethods;
+import io.github.resilience4j.spring6.fallback.FallbackDecorators;
+import io.micrometer.observation.ObservationRegistry;
+import org.springframework.aop.Advisor;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.BeanDefinition;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.restclient.RestClientCustomizer;
 import org.springframework.boot.restclient.RestTemplateCustomizer;
 import org.springframework.boot.webclient.WebClientCustomizer;
+import org.springframework.cloud.client.circuitbreaker.CircuitBreakerFactory;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
+import org.springframework.context.annotation.Role;
 import org.springframework.core.Ordered;
 import org.springframework.core.annotation.Order;
 import org.springframework.web.reactive.function.client.WebClient;
 
-/** Makes the HTTP clients that Spring Boot and Spring Cloud configure propagate the current transaction. */
+/** Carries transactions and sagas through circuit breakers and the HTTP clients of Spring Boot and Spring Cloud. */
+@EnableConfigurationProperties(PropagationProperties.class)
 @Configuration(proxyBeanMethods = false)
 final class PropagationConfiguration {
+
+    @Bean
+    SagaHeaderOwnership assentSagaHeaderOwnership(
+            ObjectProvider<StepCatalog> catalog, ConfigurableListableBeanFactory beans) {
+        return () -> catalog.getObject().anyUser().isPresent() || beans.getDependentBeans("assentSagas").length > 0;
+    }
+
+    @Bean
+    Propagator assentPropagator(
+            CoordinatorClient coordinators, PropagationProperties properties, SagaHeaderOwnership ownership) {
+        return new Propagator(
+                coordinators.coordinators(),
+                () -> !(coordinators instanceof RestCoordinatorClient rest) || rest.acceptsVotes(),
+                properties.toPredicate(),
+                ownership);
+    }
+
+    @Bean
+    @ConditionalOnMissingBean
+    PropagationInterceptor assentPropagationInterceptor(Propagator propagator) {
+        return new PropagationInterceptor(propagator);
+    }
+
+    @Bean
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    static ResilientMethods assentResilientMethods() {
+        return new ResilientMethods();
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    @ConditionalOnClass(CircuitBreakerFactory.class)
+    static final class CircuitBreakers {
+
+        @Bean
+        @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+        static Advisor assentCircuitBreakerAdvisor() {
+            return PropagatingCircuitBreaker.advisor();
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    @ConditionalOnClass(FallbackDecorators.class)
+    static final class Fallbacks {
+
+        @Bean
+        @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+        static Advisor assentFallbackAdvisor() {
+            return FallbackPropagation.advisor();
+        }
+    }
 
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(RestClientCustomizer.class)
@@ -33,7 +105,39 @@ final class PropagationConfiguration {
         @Bean
         @Order(Ordered.LOWEST_PRECEDENCE)
         RestTemplateCustomizer assentPropagatingRestTemplates(PropagationInterceptor interceptor) {
-            return template -> template.getInterceptors().add(interceptor);
+            return template -> {
+                template.getInterceptors().add(interceptor);
+                StreamingRequests.applyTo(template);
+            };
+        }
+
+        @Bean
+        @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+        static StreamingRequests assentStreamingRequests() {
+            return new StreamingRequests();
+        }
+
+        /** Spring Boot adds this to the application's registry, if there is one. */
+        @Bean
+        ReadFailureObserver assentReadFailures() {
+            return new ReadFailureObserver();
+        }
+
+        /** The first customizer, so that the application's registry replaces this one. */
+        @Bean
+        @Order(Ordered.HIGHEST_PRECEDENCE)
+        RestClientCustomizer assentRestClientObservations(ReadFailureObserver observer) {
+            return builder -> builder.observationRegistry(observer.asRegistry());
+        }
+
+        @Bean
+        @Order(Ordered.HIGHEST_PRECEDENCE)
+        RestTemplateCustomizer assentRestTemplateObservations(ReadFailureObserver observer) {
+            return template -> {
+                if (template.getObservationRegistry() == ObservationRegistry.NOOP) {
+                    template.setObservationRegistry(observer.asRegistry());
+                }
+            };
         }
     }
 

@@ -1,7 +1,9 @@
 package io.assent.participant.autoconfigure;
 
+import io.assent.participant.CoordinatorClient;
 import io.assent.participant.StartupRefusedException;
 import io.assent.participant.action.ActionContext;
+import io.assent.participant.internal.http.coordinator.RestCoordinatorClient;
 import io.assent.participant.internal.http.coordinator.TextRequests;
 import io.assent.participant.internal.saga.DisabledSagas;
 import io.assent.participant.internal.saga.LraClient;
@@ -102,22 +104,20 @@ public final class SagaAutoConfiguration {
 
         @Bean
         LraClient assentSagas(
+                CoordinatorClient coordinators,
                 InitiatorProperties properties,
                 ServiceSecurity security,
                 ObjectProvider<SagaObserver> observer,
                 ConfigurableApplicationContext context) {
-            InitiatorProperties.Initiator limits = properties.initiator();
-            TextRequests requests = new TextRequests(
-                    security.forCoordinators(),
-                    properties.coordinators(),
-                    limits.connectTimeout(),
-                    limits.requestTimeout(),
-                    limits.timeout());
+            // An application's own client has no requests for sagas.
+            RestCoordinatorClient client = coordinators instanceof RestCoordinatorClient rest
+                    ? rest
+                    : InitiatorAutoConfiguration.assentCoordinatorClient(properties, security);
+            TextRequests requests = client.textRequests(properties.initiator().timeout());
             Supplier<StepCatalog> catalog = SingletonSupplier.of(() -> context.getBean(StepCatalog.class));
             RequestSessions sessions = new RequestSessions(
                     UnitAutoConfiguration.orm(context), () -> catalog.get().hasSteps());
-            return new LraClient(
-                    requests, observer.getIfAvailable(() -> SagaObserver.NONE), sessions, context.getBeanFactory());
+            return new LraClient(requests, observer.getIfAvailable(() -> SagaObserver.NONE), sessions);
         }
     }
 }

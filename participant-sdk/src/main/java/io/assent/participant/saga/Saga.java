@@ -15,8 +15,8 @@ import java.lang.annotation.Target;
  * compensated if its parent is cancelled later.
  *
  * <p>The method throws {@link SagaCancelledException} if the saga was cancelled before it could close, and {@link
- * SagaOutcomeUnknownException} if no coordinator reported the outcome in time. It must not run in a read-write or
- * distributed transaction, which could roll back after the saga has closed.
+ * SagaOutcomeUnknownException} if no coordinator reported the outcome in time. It must not run in a distributed
+ * transaction, nor, unless it is nested, in a read-write one. Those could roll back after the saga has closed.
  */
 @Target(ElementType.METHOD)
 @Retention(RetentionPolicy.RUNTIME)
@@ -31,4 +31,13 @@ public @interface Saga {
 
     /** A human-readable name of at most 128 characters. Defaults to the class and method name. */
     String name() default "";
+
+    /**
+     * A SpEL expression, such as {@code "#order.id"}, for the business key by which operators recognize the saga. The
+     * coordinators store its first 128 characters. Sagas with the same key are independent of each other.
+     */
+    String key() default "";
+
+    /** Whether the method needs an enclosing saga. */
+    SagaPropagation propagation() default SagaPropagation.NESTED;
 }

@@ -6,7 +6,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Controls sagas that outlast one method call. Store the URL that {@link #start} returns. Any instance of any service
+ * Runs optional work in a saga, and controls sagas that outlast one method call. Store the URL that {@link #start} returns. Any instance of any service
  * that uses the same coordinators can continue the saga with it.
  *
  * <p>The methods that contact a coordinator retry for {@code assent.initiator.timeout}. They throw {@link
@@ -23,6 +23,35 @@ public interface Sagas {
      * @throws io.assent.participant.CoordinatorUnavailableException if no coordinator could start it
      */
     String start(String name, Duration timeout);
+
+    /**
+     * Like {@link #start(String, Duration)}, with a business key by which operators recognize the saga.
+     *
+     * @param key a value such as an order number, of which the coordinators store the first 128 characters
+     */
+    default String start(String name, String key, Duration timeout) {
+        return start(name, timeout);
+    }
+
+    /** Runs optional work, as {@link #attempt(Supplier)} does. */
+    default void attempt(Runnable work) {
+        attempt(() -> {
+            work.run();
+            return true;
+        });
+    }
+
+    /**
+     * Runs work that the current saga can do without, in a nested saga. If the work throws, its steps are compensated,
+     * including those whose outcome is unknown, and the caller may catch the exception and continue. Otherwise its steps
+     * become part of the current saga.
+     *
+     * @throws org.springframework.transaction.IllegalTransactionStateException if the thread has no saga
+     * @throws SagaCancelledException if the work has returned although it may have a hidden step, and was compensated
+     */
+    default <T extends @Nullable Object> T attempt(Supplier<T> work) {
+        throw new UnsupportedOperationException(getClass().getName() + " does not support Sagas.attempt.");
+    }
 
     /** Runs the work in the saga, as {@link #call} does. */
     default void run(String saga, Runnable work) {

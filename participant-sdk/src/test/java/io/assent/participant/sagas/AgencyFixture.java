@@ -18,7 +18,6 @@ import org.springframework.cloud.client.circuitbreaker.CircuitBreaker;
 abstract class AgencyFixture extends HotelFixture {
 
     Agency.Futures futures;
-    Agency.Trips trips;
 
     @Override
     String newDatabase() {
@@ -46,7 +45,6 @@ abstract class AgencyFixture extends HotelFixture {
     @BeforeEach
     void findBeans() {
         futures = service.getBean(Agency.Futures.class);
-        trips = service.getBean(Agency.Trips.class);
         service.getBean(Hotel.Routes.class).scripts.clear();
     }
 

@@ -289,7 +289,7 @@ class H2StepTest extends StepContract {
         assertThatThrownBy(() -> work.local(() -> work.saga(() -> {})))
                 .hasMessageContaining("cannot run inside a transaction");
         assertThatThrownBy(() -> work.distributed(() -> work.saga(() -> {})))
-                .hasMessageContaining("cannot run inside a transaction");
+                .hasMessageContaining("cannot run inside a distributed transaction");
 
         assertThat(guests(hotel)).isEmpty();
     }

@@ -6,6 +6,7 @@ import io.assent.participant.initiator.DistributedTransactional;
 import io.assent.participant.parity.InProcessCoordinator;
 import io.assent.participant.saga.Compensate;
 import io.assent.participant.saga.Saga;
+import io.assent.participant.saga.SagaPropagation;
 import io.assent.participant.saga.SagaStep;
 import io.assent.participant.server.DatabaseServer;
 import jakarta.servlet.http.HttpServletRequest;
@@ -160,6 +161,11 @@ class Hotel {
 
         @Saga(name = "trip & more", timeout = "${trip.timeout:90s}")
         public void saga(Script work) throws Exception {
+            work.run();
+        }
+
+        @Saga(key = "#p0", propagation = SagaPropagation.MANDATORY)
+        public void part(String key, Script work) throws Exception {
             work.run();
         }
 

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import feign.Capability;
 import feign.Feign;
-import feign.RequestInterceptor;
 import io.assent.participant.saga.SagaCancelledException;
 import io.assent.participant.saga.SagaContext;
 import io.assent.participant.saga.Sagas;
@@ -137,13 +136,27 @@ abstract class HotelFixture {
 
     /** Returns an OpenFeign builder with the SDK's beans, as Spring Cloud configures it. */
     Feign.Builder feign() {
-        Feign.Builder builder = Feign.builder().requestInterceptor(service.getBean(RequestInterceptor.class));
+        Feign.Builder builder = Feign.builder();
         service.getBeanProvider(Capability.class).orderedStream().forEach(builder::addCapability);
         return builder;
     }
 
     String url(String path) {
         return "http://127.0.0.1:" + service.getEnvironment().getRequiredProperty("local.server.port") + path;
+    }
+
+    /** Lets a participant without receipts join the latest saga, as a Quarkus service does. */
+    void joinPlainParticipant() {
+        coordinator.last().links.add(coordinator.url() + "/echo");
+    }
+
+    void postToThirdParty(String path) {
+        service.getBean(RestClient.Builder.class)
+                .build()
+                .post()
+                .uri(coordinator.url() + path)
+                .retrieve()
+                .toBodilessEntity();
     }
 
     void postWithRestClient(String path) {

@@ -139,10 +139,10 @@ class IgnoredFailureTest extends HotelFixture {
     }
 
     @Test
-    void exceptionThatAHandlerReportsWithStatus200CancelsTheSaga() {
-        assertCancelled("status 200 instead of", () -> {
-            steps.room(ADA);
+    void exceptionAfterAStepThatAHandlerReportsWithStatus200CancelsTheSaga() {
+        assertCancelled("which responded with status 200", () -> {
             remotely(() -> {
+                steps.room(ADA);
                 throw new UnsupportedOperationException();
             });
         });
@@ -151,7 +151,7 @@ class IgnoredFailureTest extends HotelFixture {
     @Test
     void failedStepThatAServiceReportsWithStatus200CancelsTheSaga() {
         for (Script step : List.<Script>of(() -> steps.room(BOB), () -> postWithRestClient("/rooms/bob"))) {
-            assertCancelled("status 200 instead of", () -> {
+            assertCancelled("which responded with status 200", () -> {
                 steps.meal(ADA);
                 steps.next(IgnoredFailureTest::conflict);
                 remotely(() -> ignore("409", step));
@@ -234,24 +234,29 @@ class IgnoredFailureTest extends HotelFixture {
 
     @Test
     void retryOfARequestThatClosesANestedSagaCancelsTheParent() {
-        Script nested = () -> work.saga(() -> {});
+        Script nested = () -> work.saga(() -> steps.room(ADA));
         onNextRequest(nested);
 
-        assertCancelled("each attempt may have closed a nested saga", () -> {
-            ignore("lost", () -> postAndLoseTheResponse("/script"));
-            remotely(nested);
-        });
+        ignore(
+                "each attempt may have closed a nested saga",
+                () -> work.saga(() -> {
+                    ignore("lost", () -> postAndLoseTheResponse("/script"));
+                    remotely(nested);
+                }));
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"close", "cancel"})
-    void nestedSagaWithAnUnknownOutcomeCancelsItsParent(String end) {
-        assertCancelled(
-                "the request to " + end + " its nested saga",
-                () -> ignore(
-                        "is unknown",
-                        () -> work.respond(
-                                end.equals("close") ? 200 : 409, () -> coordinator.last().status = "Unreadable")));
+    void nestedSagaWithAStepAndAnUnknownOutcomeCancelsItsParent(String end) {
+        Script stepAndOutage = () -> {
+            steps.room(ADA);
+            coordinator.last().status = "Unreadable";
+        };
+
+        ignore(
+                "did not " + end,
+                () -> work.saga(() ->
+                        ignore("is unknown", () -> work.respond(end.equals("close") ? 200 : 409, stepAndOutage))));
     }
 
     /** Sends a request to one path and then to another, as a proxy does after a timeout. The SDK sees only the last. */
@@ -346,7 +351,7 @@ class IgnoredFailureTest extends HotelFixture {
         steps.next(IgnoredFailureTest::conflict);
 
         assertCancelled(
-                "status 200 instead of",
+                "which responded with status 200",
                 () -> remotely(() -> {
                     ignore("409", () -> steps.room(ADA));
                     rest.post().uri(coordinator.url() + "/echo").retrieve().toBodilessEntity();
@@ -376,7 +381,7 @@ class IgnoredFailureTest extends HotelFixture {
                 .build();
 
         assertCancelled(
-                "must not copy",
+                "Exclude both from the headers",
                 () -> copying.post().uri(url("/rooms/ada")).retrieve().toBodilessEntity());
     }
 }

@@ -8,8 +8,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.assent.participant.saga.SagaContext;
 import io.assent.participant.sagas.Hotel.Script;
-import io.micrometer.context.ContextExecutorService;
-import io.micrometer.context.ContextSnapshotFactory;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -18,7 +16,6 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
@@ -343,45 +340,44 @@ class SagaOnOtherThreadsTest extends AgencyFixture {
     }
 
     @Test
-    void stepBehindAFutureThatTheMethodCouldAbandonUnnoticedCancelsTheSaga() throws Exception {
-        Runnable booking = () -> postWithRestClient("/rooms/ada");
-        Executor propagating = ContextExecutorService.wrap(
-                new ExecutorServiceAdapter(Agency.NEW_THREAD::execute),
-                ContextSnapshotFactory.builder().build());
-        String cause = "its code can continue without the result of a future";
-
-        ignore(cause, () -> trips.continueAfterTimeout(() -> CompletableFuture.runAsync(booking, propagating)));
-        ignore(cause, () -> trips.continueAfterTimeoutOfAll(() -> futures.async(booking::run)));
-        assertThat(guests(hotel)).isEmpty();
-
-        trips.continueAfterTimeout(() -> futures.async(booking::run));
-        trips.continueAfterTimeout(() -> CompletableFuture.runAsync(() -> {}, propagating));
-        assertThat(guests(hotel)).containsExactly("ada");
-    }
-
-    @Test
-    void stepBehindAFutureThatALongRunningSagaCouldAbandonUnnoticedCancelsIt() {
-        Executor propagating = ContextExecutorService.wrap(
-                new ExecutorServiceAdapter(Agency.NEW_THREAD::execute),
-                ContextSnapshotFactory.builder().build());
-        Supplier<String> booking = supplier(() -> postWithRestClient("/rooms/ada"));
-
-        ignore(
-                "its code can continue without the result of a future",
-                () -> new Agency.Resumption(sagas, startSaga().url)
-                        .continueAfterTimeout(() -> CompletableFuture.supplyAsync(booking, propagating)));
-
-        assertThat(guests(hotel)).isEmpty();
-    }
-
-    @Test
-    void unfinishedFutureCancelsTheSaga() {
+    void unfinishedFutureCancelsTheSagaOnlyIfItHasRunAStep() throws Exception {
         CompletableFuture<Void> ended = new CompletableFuture<>();
+        Function<Script, Script> unfinishedAfter = call -> () -> {
+            CompletableFuture<Void> called = new CompletableFuture<>();
+            var unused = futures.async(() -> {
+                call.run();
+                called.complete(null);
+                ended.join();
+            });
+            called.join();
+        };
 
-        assertCancelled("it has not waited for the future of", () -> {
-            var unused = futures.async(ended::join);
+        assertCancelled("has not waited for the future of", unfinishedAfter.apply(() -> steps.room(ADA)));
+        work.saga(unfinishedAfter.apply(() -> postToThirdParty("/echo")));
+
+        assertThat(coordinator.last().status).isEqualTo("Closed");
+        ended.complete(null);
+    }
+
+    @Test
+    void abandonedTaskMaySendRequestsOnceItsSagaHasEnded() throws Exception {
+        CompletableFuture<Void> ended = new CompletableFuture<>();
+        CompletableFuture<Void> sent = new CompletableFuture<>();
+        work.saga(() -> {
+            CompletableFuture<String> future = futures.async(() -> {
+                ended.join();
+                sent.completeAsync(
+                        () -> {
+                            postToThirdParty("/echo");
+                            return null;
+                        },
+                        Runnable::run);
+            });
+            assertThatThrownBy(() -> future.get(1, MILLISECONDS)).isInstanceOf(TimeoutException.class);
         });
         ended.complete(null);
+
+        assertThat(sent).succeedsWithin(Duration.ofMinutes(1));
     }
 
     @Test

@@ -12,7 +12,6 @@ import io.assent.participant.sagas.StubCoordinator.Lra;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Arrays;
-import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -45,6 +44,9 @@ class SagaOverHttpTest extends HotelFixture {
 
         @RequestLine("POST /rooms/ada")
         String book();
+
+        @RequestLine("GET /echo")
+        String echo();
     }
 
     @Test
@@ -210,16 +212,9 @@ class SagaOverHttpTest extends HotelFixture {
                 rest.get().uri(echo).retrieve().body(String.class),
                 service.getBean(RestTemplateBuilder.class).build().getForObject(echo, String.class),
                 reactive.then(reactive).block(),
-                feignHeader());
+                feign().target(Rooms.class, coordinator.url()).echo());
 
         assertThat(sagas.call(saga, calls)).containsOnly("[" + saga + "]");
         assertThat(calls.get()).containsOnly("null");
-    }
-
-    private String feignHeader() {
-        feign.RequestTemplate request = new feign.RequestTemplate();
-        service.getBean(feign.RequestInterceptor.class).apply(request);
-        Collection<String> values = request.headers().get(SagaContext.HEADER);
-        return values == null ? "null" : List.copyOf(values).toString();
     }
 }

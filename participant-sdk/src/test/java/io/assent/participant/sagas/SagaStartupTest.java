@@ -179,7 +179,7 @@ class SagaStartupTest {
                 arguments(InvalidName.class, "invalid step name"),
                 arguments(TransactionalSaga.class, "both a saga and a transaction"),
                 arguments(UnfinishedSaga.class, "returns before its work is done"),
-                arguments(InvalidTimeout.class, "invalid name or timeout"));
+                arguments(InvalidTimeout.class, "invalid name, key or timeout"));
     }
 
     @ParameterizedTest

@@ -24,7 +24,8 @@ import java.util.stream.Stream;
 
 /**
  * A minimal LRA coordinator. It sends one round of callbacks when a saga ends, and lets a test send others. Its path
- * {@code /echo} returns the saga header of the request, and {@code /truncated} an incomplete body.
+ * {@code /echo} returns the saga header of the request, {@code /broken} status 500, and {@code /truncated} an incomplete
+ * body.
  */
 final class StubCoordinator implements AutoCloseable {
 
@@ -47,6 +48,11 @@ final class StubCoordinator implements AutoCloseable {
         /** If set, the status of every response about the saga, as from a proxy. */
         volatile int rejection;
 
+        /** If set, the coordinator behaves like a release without the strict close. */
+        volatile boolean lacksStrictClose;
+
+        volatile String reason = "";
+
         Lra(String url, String query) {
             this.url = url;
             this.query = query;
@@ -64,6 +70,7 @@ final class StubCoordinator implements AutoCloseable {
                         exchange,
                         new Answer(
                                 200, String.valueOf(exchange.getRequestHeaders().get(SagaContext.HEADER)))));
+        server.createContext("/broken", exchange -> respond(exchange, new Answer(500, "broken")));
         server.createContext("/truncated", exchange -> {
             try (exchange) {
                 exchange.sendResponseHeaders(200, 1_000_000);
@@ -98,7 +105,12 @@ final class StubCoordinator implements AutoCloseable {
                         : checkReceipts(saga, exchange).orElseGet(() -> switch (path.length == 3 ? "join" : path[3]) {
                             case "join" -> join(saga, exchange);
                             case "close" -> end(saga, "Closed", "complete", 404);
-                            case "cancel" -> end(saga, "Cancelled", "compensate", 412);
+                            case "strict-close" -> closeStrictly(saga, exchange);
+                            case "cancel" -> {
+                                saga.reason = String.valueOf(
+                                        exchange.getRequestHeaders().getFirst(LraHeaders.REASON));
+                                yield end(saga, "Cancelled", "compensate", 412);
+                            }
                             default -> new Answer(200, saga.status);
                         }))
                 .orElse(new Answer(404, "The saga is unknown."));
@@ -132,6 +144,20 @@ final class StubCoordinator implements AutoCloseable {
                         && Stream.of(step.getValue().split(" ", -1)).skip(1).noneMatch(header::contains))
                 .map(step -> new Answer(409, step.getKey() + "/compensate"))
                 .findFirst();
+    }
+
+    /** Rejects the request if the saga has a participant without the initiator's token. */
+    private Answer closeStrictly(Lra saga, HttpExchange exchange) {
+        if (saga.lacksStrictClose) {
+            return new Answer(404, "No such route.");
+        }
+        String token =
+                exchange.getRequestHeaders().getFirst(LraHeaders.RECEIPTS).substring(0, 8);
+        return saga.links.stream()
+                .filter(link -> !saga.data.getOrDefault(link, "").startsWith(token))
+                .map(link -> new Answer(409, link + "/compensate"))
+                .findFirst()
+                .orElseGet(() -> end(saga, "Closed", "complete", 404));
     }
 
     private Answer end(Lra saga, String outcome, String relation, int rejection) {

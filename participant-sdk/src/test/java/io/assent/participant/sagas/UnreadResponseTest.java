@@ -19,7 +19,7 @@ class UnreadResponseTest extends HotelFixture {
     }
 
     @Test
-    void ignoredIncompleteResponseCancelsTheSaga() {
+    void ignoredIncompleteResponseCancelsASagaWithAPlainParticipant() {
         String url = coordinator.url() + "/truncated";
         Feign.Builder feign = feign().client(new ApacheHttp5Client());
         List<Script> calls = List.of(
@@ -39,9 +39,10 @@ class UnreadResponseTest extends HotelFixture {
                 () -> feign.target(SagaOverHttpTest.Rooms.class, url).book());
 
         for (Script call : calls) {
-            assertCancelled(
-                    "has an incomplete response",
-                    () -> assertThatThrownBy(call::run).isInstanceOf(RuntimeException.class));
+            assertCancelled("has an incomplete response", () -> {
+                joinPlainParticipant();
+                assertThatThrownBy(call::run).isInstanceOf(RuntimeException.class);
+            });
         }
     }
 

@@ -75,7 +75,7 @@ public final class Headers {
      */
     public static final String PATH = "Assent-Path";
 
-    /** On a call without a transaction: the caller has one, which did not reach the thread that sent the call. */
+    /** On a call without a transaction: the caller has one, which has ended or does not include this host. */
     public static final String UNPROPAGATED = "Assent-Unpropagated";
 
     /**

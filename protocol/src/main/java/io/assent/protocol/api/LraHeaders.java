@@ -27,5 +27,7 @@ public final class LraHeaders {
     /** Assent's extension for close, cancel and status requests: an initiator's token, and the receipts that it knows. */
     public static final String RECEIPTS = "Assent-Receipts";
 
+    public static final String REASON = "Assent-Reason";
+
     private LraHeaders() {}
 }

@@ -2,17 +2,13 @@ package io.assent.participant.internal.advice;
 
 import java.io.IOException;
 import java.io.InputStream;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.function.BiFunction;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.springframework.asm.ClassReader;
 import org.springframework.asm.ClassVisitor;
 import org.springframework.asm.Handle;
 import org.springframework.asm.MethodVisitor;
 import org.springframework.asm.SpringAsmInfo;
-import org.springframework.asm.Type;
 import org.springframework.core.io.ClassPathResource;
 
 /** Reads the instructions of an application's methods. */
@@ -43,24 +39,6 @@ public final class Bytecode {
         } catch (IOException | IllegalArgumentException e) {
             // Nothing is known about the class.
         }
-    }
-
-    /**
-     * Returns whether a method of this name calls or refers to one that matches, written as {@code java/util/List.get}.
-     */
-    public static boolean calls(Class<?> type, String method, Pattern callee) {
-        List<String> called = new ArrayList<>();
-        MethodVisitor collector = new CallVisitor() {
-            @Override
-            public void visitMethodInsn(int opcode, String owner, String name, String descriptor, boolean isInterface) {
-                called.add(owner + "." + name);
-            }
-        };
-        read(
-                Type.getInternalName(type),
-                type.getClassLoader(),
-                (access, signature) -> signature.startsWith(method + "(") ? collector : null);
-        return called.stream().anyMatch(callee.asMatchPredicate());
     }
 
     /** Treats lambdas and method references as calls. */

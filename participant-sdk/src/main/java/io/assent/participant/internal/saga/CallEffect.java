@@ -12,7 +12,10 @@ import java.util.stream.Stream;
 /** One fact about the work of a request in a saga. The response lists these in {@value SagaCall#EFFECTS_HEADER}. */
 enum CallEffect {
 
-    /** A step is in effect, in this service or in one that it called. */
+    /**
+     * A step is in effect, in this service or in one that it called. Without a receipt, only a call to a service without
+     * the SDK has succeeded.
+     */
     APPLIED,
 
     /** A nested saga has closed. Unlike a step, it would run again if the request were repeated. */
@@ -22,7 +25,10 @@ enum CallEffect {
     FAILED,
 
     /** A step may be in effect although its caller has seen no success. */
-    UNCERTAIN;
+    UNCERTAIN,
+
+    /** A call may have had an effect that its caller has not seen, but is not known to have reached a step. */
+    UNCONFIRMED;
 
     private static final String NONE = "none";
 

@@ -4,12 +4,19 @@ import io.assent.participant.saga.SagaStatus;
 import io.assent.participant.saga.Sagas;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Rejects sagas if {@code assent.enabled} is false, because nothing would compensate their steps. */
 public final class DisabledSagas implements Sagas {
 
     @Override
     public String start(String name, Duration timeout) {
+        throw disabled();
+    }
+
+    @Override
+    public <T extends @Nullable Object> T attempt(Supplier<T> work) {
         throw disabled();
     }
 

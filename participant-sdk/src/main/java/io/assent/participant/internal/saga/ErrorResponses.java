@@ -44,12 +44,27 @@ final class ErrorResponses {
         return MVC && Mvc.hasErrorStatus();
     }
 
+    /** Returns a header of the request that this thread handles, or null. */
+    static @Nullable String requestHeader(String name) {
+        return MVC ? Mvc.requestHeader(name) : null;
+    }
+
     /** Loaded only if Spring MVC is present. */
     private static final class Mvc {
 
         static boolean isErrorView(@Nullable Object result) {
             HttpStatusCode status = result instanceof ModelAndView view ? view.getStatus() : null;
             return status != null && status.isError();
+        }
+
+        static @Nullable String requestHeader(String name) {
+            try {
+                return RequestContextHolder.getRequestAttributes() instanceof ServletRequestAttributes request
+                        ? request.getRequest().getHeader(name)
+                        : null;
+            } catch (IllegalStateException e) {
+                return null; // The request has ended, and had passed its attributes to this thread.
+            }
         }
 
         static boolean hasErrorStatus() {

@@ -4,11 +4,13 @@ import io.assent.participant.CoordinatorUnavailableException;
 import io.assent.participant.internal.http.coordinator.TextRequests;
 import io.assent.participant.internal.http.coordinator.TextRequests.Reply;
 import io.assent.participant.internal.http.coordinator.TextRequests.Request;
+import io.assent.participant.saga.SagaBinding;
 import io.assent.participant.saga.SagaCancelledException;
 import io.assent.participant.saga.SagaContext;
 import io.assent.participant.saga.SagaEndedException;
 import io.assent.participant.saga.SagaException;
 import io.assent.participant.saga.SagaOutcomeUnknownException;
+import io.assent.participant.saga.SagaPropagation;
 import io.assent.participant.saga.SagaStatus;
 import io.assent.participant.saga.Sagas;
 import io.assent.protocol.api.LraHeaders;
@@ -16,6 +18,7 @@ import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -24,18 +27,20 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
-import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpMethod;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.HttpStatusCode;
+import org.springframework.transaction.IllegalTransactionStateException;
 
 /** Starts, joins and ends sagas through the LRA routes of the configured coordinators. */
 public final class LraClient implements Sagas {
 
     private static final String BASE = "/lra-coordinator/";
+    private static final String HIDDEN_STEP = "hidden-step";
     private static final int MAX_NAME_LENGTH = 128;
+    private static final int MAX_KEY_LENGTH = 128;
+    private static final int MAX_REASON_LENGTH = 256;
     private static final Duration MIN_TIMEOUT = Duration.ofMillis(100);
     private static final Duration MAX_TIMEOUT = Duration.ofDays(365);
     private static final Logger LOG = LoggerFactory.getLogger(LraClient.class);
@@ -43,23 +48,17 @@ public final class LraClient implements Sagas {
     private final TextRequests requests;
     private final SagaObserver observer;
     private final RequestSessions sessions;
-    private final MethodWatcher watcher;
 
-    /** Creates a client for a caller that has no database and no beans. */
+    /** Creates a client for a caller that has no database. */
     public LraClient(TextRequests requests, SagaObserver observer) {
-        this(requests, observer, RequestSessions.NONE, new DefaultListableBeanFactory());
+        this(requests, observer, RequestSessions.NONE);
     }
 
     /** Creates the client of an application. */
-    public LraClient(
-            TextRequests requests,
-            SagaObserver observer,
-            RequestSessions sessions,
-            ConfigurableListableBeanFactory beans) {
+    public LraClient(TextRequests requests, SagaObserver observer, RequestSessions sessions) {
         this.requests = requests;
         this.observer = observer;
         this.sessions = sessions;
-        this.watcher = new MethodWatcher(beans);
     }
 
     RequestSessions sessions() {
@@ -83,19 +82,24 @@ public final class LraClient implements Sagas {
 
     @Override
     public String start(String name, Duration timeout) {
+        return start(name, "", timeout);
+    }
+
+    @Override
+    public String start(String name, String key, Duration timeout) {
         checkSettings(name, timeout);
         SagaContext parent = SagaContext.current();
         if (parent == null) {
-            UnpropagatedWork.checkStart(name);
+            rejectUnpropagatedRequest(name);
         } else {
             SagaTask.requireNotAbandoned(parent);
-            UnpropagatedWork.onCallWithSaga();
         }
         String target = BASE + "start?ClientID=" + encode(name) + "&TimeLimit=" + timeout.toMillis()
+                + (key.isBlank() ? "" : "&Key=" + encode(cut(key, MAX_KEY_LENGTH)))
                 + (parent == null ? "" : "&ParentLRA=" + encode(parent.url()));
         Reply reply = requests.send(new Request(HttpMethod.POST, target, Map.of(), false));
         if (parent != null && isTooLate(reply)) {
-            throw ended("The saga \"" + name + "\" cannot start in its parent", reply);
+            throw ended("The saga \"" + name + "\" cannot start in its parent " + parent, reply);
         }
         if (reply.status() != HttpStatus.CREATED.value()) {
             throw rejected("start the saga \"" + name + "\"", reply);
@@ -103,6 +107,15 @@ public final class LraClient implements Sagas {
         SagaContext saga = SagaContext.of(reply.body().strip());
         observer.entered(saga);
         return saga.url();
+    }
+
+    private static void rejectUnpropagatedRequest(String name) {
+        if (!SagaBinding.isSuspended() && SagaCall.UNPROPAGATED.equals(ErrorResponses.requestHeader(SagaCall.HEADER))) {
+            throw new IllegalTransactionStateException("The saga \"" + name + "\" cannot start, because the calling"
+                    + " service has a saga that it did not send, and this one would survive its cancellation. List this"
+                    + " host in the caller's assent.propagation.hosts. For independent work, make the call within"
+                    + " SagaContext.suspend().");
+        }
     }
 
     /**
@@ -125,25 +138,19 @@ public final class LraClient implements Sagas {
             throw ended("The step \"" + step + "\" cannot join the saga " + saga, reply);
         }
         if (reply.status() != HttpStatus.OK.value()) {
-            throw rejected("add the step \"" + step + "\" to its saga", reply);
+            throw rejected("add the step \"" + step + "\" to the saga " + saga, reply);
         }
     }
 
     @Override
-    public void run(String saga, Runnable work) {
-        callWatched(saga, watcher.watchWork(work, "run"), () -> {
-            work.run();
-            return true;
-        });
+    public <T extends @Nullable Object> T attempt(Supplier<T> work) {
+        // The parent's timeout applies.
+        return new SagaScope("Sagas.attempt", null, MAX_TIMEOUT, SagaPropagation.MANDATORY)
+                .<T, RuntimeException>run(this, work::get, result -> false);
     }
 
     @Override
     public <T extends @Nullable Object> T call(String saga, Supplier<T> work) {
-        return callWatched(saga, watcher.watchWork(work, "get"), work);
-    }
-
-    private <T extends @Nullable Object> T callWatched(
-            String saga, UnpropagatedWork.WatchedMethod code, Supplier<T> work) {
         SagaContext context = SagaContext.of(saga);
         SagaContext current = SagaContext.current();
         if (current != null && current.id().equals(context.id())) {
@@ -152,79 +159,114 @@ public final class LraClient implements Sagas {
         SagaWork done = SagaWork.beginInitiator(context, null);
         T result;
         SagaContext.Scope bound = context.bind();
-        SagaContext.Scope running = code.enter(context);
-        try (bound;
-                running) {
+        try (bound) {
             result = work.get();
         }
         Map<String, String> receipts = done.receipts().asHeader();
-        done.firstDoubt().or(() -> checkReceipts(context, receipts)).ifPresent(doubt -> {
-            throw cancelBecause(context, doubt);
-        });
+        Optional<Doubt> doubt = done.doubts().stream()
+                .findFirst()
+                .map(first -> first.certain() ? first : first.unverified("its step could still join the open saga"))
+                .or(() -> checkReceipts(context, receipts));
+        if (doubt.isPresent()) {
+            throw cancelBecause(context, doubt.get());
+        }
         return result;
     }
 
     /** Describes a step without a receipt. Only a status of the saga shows that there is none. */
-    private Optional<String> checkReceipts(SagaContext saga, Map<String, String> receipts) {
+    private Optional<Doubt> checkReceipts(SagaContext saga, Map<String, String> receipts) {
         Reply reply = requestStatus(saga, receipts);
         if (isTooLate(reply)) {
             throw ended("The work has run in the saga " + saga, reply);
         }
-        Optional<String> unknownStep = unknownStep(reply);
-        if (unknownStep.isEmpty() && parse(reply).isEmpty()) {
+        if (reply.status() == HttpStatus.CONFLICT.value()) {
+            return Optional.of(Doubt.ofRefusal(reply.body(), List.of()));
+        }
+        if (parse(reply).isEmpty()) {
             throw rejected("check the steps of the saga " + saga + ", so repeat the work or cancel the saga", reply);
         }
-        return unknownStep;
+        return Optional.empty();
     }
 
-    /** Describes the step whose receipt a coordinator has missed, given its response to a request with receipts. */
-    private static Optional<String> unknownStep(Reply reply) {
-        return reply.status() == HttpStatus.CONFLICT.value()
-                ? Optional.of("the result of the step " + reply.body().replaceFirst("/[0-9a-f]{64}/compensate$", "")
-                        + " has not reached it. The step is"
-                        + " still running, an HTTP client or proxy has retried its request or followed a redirect, or a"
-                        + " proxy drops the header " + SagaCall.EFFECTS_HEADER)
-                : Optional.empty();
+    private SagaCancelledException cancelBecause(SagaContext saga, Doubt doubt) {
+        cancel(saga, HIDDEN_STEP, doubt.cause());
+        return doubt.toException(saga);
     }
 
-    private SagaCancelledException cancelBecause(SagaContext saga, String doubt) {
-        cancel(saga.url());
-        return SagaWork.cancelled(saga.toString(), doubt);
+    /** Sends the cancellation after a failure, also on an interrupted thread, and adds its own failure to that one. */
+    static void cancelQuietly(Runnable cancellation, SagaContext saga, Throwable failure) {
+        boolean interrupted = Thread.interrupted();
+        try {
+            cancellation.run();
+        } catch (RuntimeException e) {
+            LOG.warn("Failed to cancel a saga. If it is still active, its timeout will cancel it: saga={}", saga, e);
+            failure.addSuppressed(e);
+        } finally {
+            if (interrupted) {
+                Thread.currentThread().interrupt();
+            }
+        }
     }
 
     @Override
     public void close(String saga) {
-        closeWith(SagaContext.of(saga), Map.of());
+        SagaContext context = SagaContext.of(saga);
+        requireClosed(context, end(context, "close", () -> statusAfter(context, "close", Map.of())));
     }
 
-    /** Closes the saga of a saga method, or cancels it if it has a step whose result has not reached that method. */
-    void closeWithReceipts(SagaContext saga, Map<String, String> receipts) {
-        closeWith(saga, receipts);
-        parentOf(saga)
-                .ifPresent(parent -> SagaWork.of(parent)
-                        .receipts()
-                        .addAll(SagaWork.of(saga).receipts().all()));
-    }
-
-    private void closeWith(SagaContext context, Map<String, String> headers) {
-        SagaStatus status = end(context, "close", headers);
-        if (status.isCancelled()) {
-            throw new SagaCancelledException("The saga " + context
-                    + " was cancelled before it could close, by its timeout, its parent,"
-                    + " a participant or an operator. Its steps are compensated, and its status is " + status + ".");
+    /** Closes the saga of a scope, or cancels it if it may have a step whose result has not reached the scope's work. */
+    void closeChecked(SagaContext saga) {
+        SagaWork work = SagaWork.of(saga);
+        Map<String, String> receipts = work.receipts().asHeader();
+        List<Doubt> doubts = work.doubts();
+        if (!doubts.isEmpty() && doubts.getFirst().certain()) {
+            SagaCancelledException failure = doubts.getFirst().toException(saga);
+            cancelQuietly(() -> cancel(saga, HIDDEN_STEP, doubts.getFirst().cause()), saga, failure);
+            throw failure;
         }
-        logIfFailed(context, status);
+        requireClosed(saga, end(saga, "close", () -> requestClose(saga, receipts, doubts)));
+    }
+
+    /** A strict close has a route of its own, so that a coordinator without its check does not close the saga. */
+    private SagaStatus requestClose(SagaContext saga, Map<String, String> receipts, List<Doubt> doubts) {
+        Reply reply = requestEnd(saga, doubts.isEmpty() ? "close" : "strict-close", receipts);
+        if (reply.status() == HttpStatus.CONFLICT.value()) {
+            throw cancelBecause(saga, Doubt.ofRefusal(reply.body(), doubts));
+        }
+        if (doubts.isEmpty() || parse(reply).isPresent()) {
+            return statusOf(saga, "close", reply);
+        }
+        Doubt doubt = doubts.getFirst().unverified("the coordinator is too old to check whether it has reached a step");
+        try {
+            throw cancelBecause(saga, doubt);
+        } catch (SagaEndedException closed) {
+            return SagaStatus.CLOSING; // An earlier attempt has reached a coordinator with the check.
+        }
+    }
+
+    private static void requireClosed(SagaContext saga, SagaStatus status) {
+        if (status.isCancelled()) {
+            throw new SagaCancelledException("The saga " + saga + " was cancelled before it could close, and its"
+                    + " status is " + status + ". The console shows the reason. If that is its timeout, raise it.");
+        }
+        logIfFailed(saga, status);
     }
 
     @Override
     public void cancel(String saga) {
-        SagaContext context = SagaContext.of(saga);
-        SagaStatus status = end(context, "cancel", Map.of());
+        cancel(SagaContext.of(saga), "requested", "");
+    }
+
+    /** Cancels the saga with a reason for operators. */
+    void cancel(SagaContext saga, String cause, String text) {
+        Map<String, String> reason =
+                Map.of(LraHeaders.REASON, (cause + " " + encode(cut(text, MAX_REASON_LENGTH))).strip());
+        SagaStatus status = end(saga, "cancel", () -> statusAfter(saga, "cancel", reason));
         if (status.isClosed()) {
             throw new SagaEndedException(
-                    "The saga " + context + " cannot be cancelled, because it has closed. Its steps stay in effect.");
+                    "The saga " + saga + " cannot be cancelled, because it has closed. Its steps stay in effect.");
         }
-        logIfFailed(context, status);
+        logIfFailed(saga, status);
     }
 
     private static void logIfFailed(SagaContext saga, SagaStatus status) {
@@ -234,15 +276,15 @@ public final class LraClient implements Sagas {
     }
 
     /** Ends the saga, and keeps the thread's persistence contexts from blocking or reverting its callbacks. */
-    private SagaStatus end(SagaContext saga, String operation, Map<String, String> headers) {
+    private SagaStatus end(SagaContext saga, String operation, Supplier<SagaStatus> request) {
         sessions.releaseConnections();
         Optional<SagaContext> parent = parentOf(saga);
         parent.map(SagaWork::of)
                 .ifPresent(work -> work.addDoubt(
-                        saga.id(), "the request to " + operation + " its nested saga " + saga + " has failed"));
+                        saga.id(), Doubt.Kind.END_FAILED.of("its nested saga " + saga, operation, false)));
         SagaStatus status;
         try {
-            status = requestEnd(saga, operation, headers);
+            status = request.get();
         } catch (RuntimeException e) {
             sessions.clear();
             throw e;
@@ -260,7 +302,9 @@ public final class LraClient implements Sagas {
         SagaWork work = SagaWork.of(parent);
         if (status.isClosed()) {
             work.add(CallEffect.NESTED);
-            TrackedCall.addSuccess(parent, nested.id(), "its nested saga " + nested, () -> {});
+            List<String> receipts = SagaWork.of(nested).receipts().all();
+            TrackedCall.addSuccess(parent, nested.id(), "its nested saga " + nested, !receipts.isEmpty(), () -> {});
+            work.receipts().addAll(receipts);
         } else {
             work.resolveDoubt(nested.id());
         }
@@ -272,20 +316,22 @@ public final class LraClient implements Sagas {
                 .filter(current -> !current.id().equals(saga.id()) && saga.url().contains(current.id()));
     }
 
-    /** Requests the end of the saga, and returns its status once it has ended in either way. A rejection names it too. */
-    private SagaStatus requestEnd(SagaContext saga, String operation, Map<String, String> headers) {
-        Reply reply;
+    private SagaStatus statusAfter(SagaContext saga, String operation, Map<String, String> headers) {
+        return statusOf(saga, operation, requestEnd(saga, operation, headers));
+    }
+
+    private Reply requestEnd(SagaContext saga, String operation, Map<String, String> headers) {
         try {
-            reply = requests.send(new Request(HttpMethod.PUT, BASE + saga.id() + "/" + operation, headers, true));
+            return requests.send(new Request(HttpMethod.PUT, BASE + saga.id() + "/" + operation, headers, true));
         } catch (CoordinatorUnavailableException e) {
-            throw unknown(saga, operation, String.valueOf(e.getMessage()), e);
+            throw unknown(saga, operation.replace("strict-", ""), String.valueOf(e.getMessage()), e);
         }
-        Optional<String> unknownStep = headers.isEmpty() ? Optional.empty() : unknownStep(reply);
-        if (unknownStep.isPresent()) {
-            throw cancelBecause(saga, unknownStep.get());
-        }
+    }
+
+    /** Returns the status of a saga that has ended in either way. A rejection names it too. */
+    private static SagaStatus statusOf(SagaContext saga, String operation, Reply reply) {
         if (!isTooLate(reply) && !HttpStatusCode.valueOf(reply.status()).is2xxSuccessful()) {
-            throw rejected(operation + " the saga", reply);
+            throw rejected(operation + " the saga " + saga, reply);
         }
         return parse(reply)
                 .filter(found -> found != SagaStatus.ACTIVE)
@@ -315,6 +361,10 @@ public final class LraClient implements Sagas {
     private static boolean isTooLate(Reply reply) {
         return reply.status() == HttpStatus.NOT_FOUND.value()
                 || reply.status() == HttpStatus.PRECONDITION_FAILED.value();
+    }
+
+    private static String cut(String text, int length) {
+        return text.length() > length ? text.substring(0, length) : text;
     }
 
     private static String encode(String value) {

@@ -1,7 +1,7 @@
 package io.assent.participant.internal.saga;
 
-import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.http.ConnectFailures;
+import io.assent.participant.internal.http.SafeMethods;
 import io.assent.participant.saga.SagaContext;
 import java.util.Collection;
 import java.util.List;
@@ -18,71 +18,54 @@ public final class SagaCall implements AutoCloseable {
     /** The request header with the call's ID, by which a step without a key distinguishes a retry from another call. */
     public static final String HEADER = "Assent-Call";
 
+    /** The value of {@value #HEADER} in a request whose caller has a saga, but does not send it. */
+    public static final String UNPROPAGATED = "unpropagated";
+
     /** The response header that lists the effects of the call. */
     public static final String EFFECTS_HEADER = "Assent-Call-Effects";
 
-    private static final Set<String> SAFE_METHODS = Set.of("GET", "HEAD", "OPTIONS", "TRACE");
-
-    private final Target target;
+    private final boolean mayRunStep;
     private final SagaWork work;
     private final CallIdAllocator.Lease lease;
     private final boolean earlierAttemptInDoubt;
     private final TrackedCall result;
+    private volatile boolean headersReplaced;
 
     /**
-     * A request whose body is not known yet.
+     * Starts a call.
      *
-     * @param inTransaction whether it belongs to a distributed transaction, in which no step can run
+     * @param body null if it cannot be compared, so that the call is never a retry
      */
-    public record Target(SagaContext saga, String method, String url, boolean inTransaction) {
-
-        /** Starts the call. */
-        public SagaCall start(byte @Nullable [] body) {
-            return new SagaCall(this, UUID.nameUUIDFromBytes(body == null ? new byte[0] : body));
+    public SagaCall(SagaContext saga, String method, String url, byte @Nullable [] body) {
+        mayRunStep = !SafeMethods.contains(method);
+        if (mayRunStep) {
+            SagaTask.requireNotAbandoned(saga);
         }
-
-        /** Starts a call whose body cannot be compared, so that it is never a retry. */
-        public SagaCall startStreaming() {
-            return new SagaCall(this, UUID.randomUUID());
-        }
-
-        private boolean mayRunStep() {
-            return !inTransaction && !isSafe(method);
-        }
-    }
-
-    private SagaCall(Target target, UUID body) {
-        if (target.mayRunStep()) {
-            SagaTask.requireNotAbandoned(target.saga());
-            UnpropagatedWork.onCallWithSaga();
-        }
-        this.target = target;
-        work = SagaWork.of(target.saga());
-        lease = work.acquireId(target.method() + " " + target.url() + " " + body);
+        work = SagaWork.of(saga);
+        lease = work.acquireId(
+                method + " " + url + " " + (body == null ? UUID.randomUUID() : UUID.nameUUIDFromBytes(body)));
         earlierAttemptInDoubt = work.hasDoubt(lease.id());
         // The query and the user information can hold secrets.
-        String url = target.url().split("[?#]", 2)[0].replaceFirst("//[^/]*@", "//");
-        String subject = "its request " + target.method() + " " + url;
-        if (target.mayRunStep()) {
-            work.addDoubt(lease.id(), subject + " has no response");
+        String subject = "its request " + method + " " + url.split("[?#]", 2)[0].replaceFirst("//[^/]*@", "//");
+        if (mayRunStep) {
+            work.addDoubt(lease.id(), Doubt.Kind.NO_RESPONSE.of(subject, false));
         }
-        result = TrackedCall.begin(target.saga(), lease.id(), subject, lease.release());
+        result = TrackedCall.begin(saga, lease.id(), subject, lease.release());
     }
 
-    /** Describes a request that the current thread is about to send. */
-    public static Target to(SagaContext saga, String method, String url) {
-        return new Target(saga, method, url, TransactionContext.current() != null);
-    }
-
-    /** Returns whether requests with this method change nothing. */
-    public static boolean isSafe(String method) {
-        return SAFE_METHODS.contains(method);
+    /** Returns the value of {@value #HEADER} for a request in a distributed transaction, in which no step can run. */
+    public static String untrackedId(SagaContext saga) {
+        return withToken(UUID.randomUUID().toString(), SagaWork.of(saga));
     }
 
     /** Returns the value of {@value #HEADER}. */
     public String id() {
+        return withToken(lease.id(), work);
+    }
+
+    private static String withToken(String id, SagaWork work) {
         String initiator = work.receipts().initiator();
-        return initiator.isEmpty() ? lease.id() : lease.id() + ";" + initiator;
+        return initiator.isEmpty() ? id : id + ";" + initiator;
     }
 
     /**
@@ -91,45 +74,45 @@ public final class SagaCall implements AutoCloseable {
      * @param report the values of its header {@value #EFFECTS_HEADER}, which only services with the SDK send
      */
     public void onResponse(int status, Collection<String> report) {
-        result.end(() -> {
-            if (!target.inTransaction()) {
-                evaluate(status, report);
-            }
-        });
+        result.end(() -> evaluate(status, report));
     }
 
     private void evaluate(int status, Collection<String> report) {
         List<String> tokens = CallEffect.tokensOf(report);
         Set<CallEffect> effects = CallEffect.parse(tokens);
-        boolean unreported = target.mayRunStep() && (report.isEmpty() || status == 202);
+        boolean unreported = mayRunStep && (report.isEmpty() || status == 202);
+        boolean step = effects.contains(CallEffect.APPLIED) && tokens.stream().anyMatch(StepReceipts::isToken);
         if (status >= 400) {
             onError(status, effects, unreported);
             lease.release().run();
         } else if (effects.contains(CallEffect.FAILED)) {
-            doubt("failed in the called service, which responded with status " + status
-                    + " instead of 4xx or 5xx (an optional step needs a nested saga in that service)");
+            result.addDoubt(Doubt.Kind.SUCCESS_STATUS, status, true);
             lease.release().run();
         } else {
-            onSuccess(effects, unreported);
+            if (unreported || effects.contains(CallEffect.APPLIED)) {
+                result.onApplied(step);
+            }
+            onSuccess(effects);
+        }
+        if (headersReplaced && mayRunStep) {
+            result.addDoubt(Doubt.Kind.HEADERS_REPLACED, "", effects.contains(CallEffect.APPLIED));
         }
         work.receipts().addAll(tokens);
     }
 
-    private void onSuccess(Set<CallEffect> effects, boolean unreported) {
-        if (unreported || effects.contains(CallEffect.APPLIED)) {
-            result.onApplied();
-        }
-        if (effects.contains(CallEffect.APPLIED)) {
-            work.onStepSucceeded();
-        }
+    private void onSuccess(Set<CallEffect> effects) {
         if (effects.contains(CallEffect.NESTED)) {
             work.add(CallEffect.NESTED);
         }
         if (effects.contains(CallEffect.UNCERTAIN)) {
-            doubt("reached a service that ignored a call with an unknown outcome, as that service's log shows");
+            result.addDoubt(Doubt.Kind.IGNORED_DOWNSTREAM, "", true);
         } else if (earlierAttemptInDoubt && effects.contains(CallEffect.NESTED)) {
-            doubt("was retried, and each attempt may have closed a nested saga");
+            result.addDoubt(Doubt.Kind.NESTED_TWICE, "", false);
         } else {
+            if (effects.contains(CallEffect.UNCONFIRMED)) {
+                // Under an ID of its own, so that no close finds the call without a doubt.
+                work.addDoubt(lease.id() + " downstream", result.describe(Doubt.Kind.IGNORED_DOWNSTREAM));
+            }
             work.resolveDoubt(lease.id());
         }
     }
@@ -138,11 +121,11 @@ public final class SagaCall implements AutoCloseable {
         if (effects.contains(CallEffect.FAILED)) {
             work.add(CallEffect.FAILED);
         }
-        // A gateway also responds with 5xx if it loses the response of a step that has committed.
-        if (effects.contains(CallEffect.APPLIED)
-                || effects.contains(CallEffect.UNCERTAIN)
-                || (unreported && status >= 500)) {
-            doubt("failed with status " + status + " after a step may have committed");
+        if (effects.contains(CallEffect.APPLIED) || effects.contains(CallEffect.UNCERTAIN)) {
+            result.addDoubt(Doubt.Kind.ERROR_STATUS, status + " after a step had committed", true);
+        } else if (effects.contains(CallEffect.UNCONFIRMED) || (unreported && status >= 500)) {
+            // A gateway also responds with 5xx if it loses the response of a step that has committed.
+            result.addDoubt(Doubt.Kind.ERROR_STATUS, status, false);
         } else {
             onNoEffect();
         }
@@ -160,22 +143,17 @@ public final class SagaCall implements AutoCloseable {
 
     /** Notes that the body of the response is incomplete, so that the application sees a failure despite its status. */
     public void onBodyFailure() {
-        result.onResultLost("has an incomplete response");
+        result.onResultLost(Doubt.Kind.INCOMPLETE, "");
     }
 
     /** Notes that the client has failed while it converted or handled the response. */
     public void onReadFailure() {
-        result.onResultLost("succeeded, but the client failed to read its response");
+        result.onResultLost(Doubt.Kind.UNREADABLE, "");
     }
 
-    /** Notes, in place of the response, that the request was sent as part of another saga or call. */
+    /** Notes, before the response, that the request was sent as part of another saga or call. */
     public void onHeadersReplaced() {
-        result.end(() -> {
-            if (target.mayRunStep()) {
-                doubt("passed an interceptor that replaced " + SagaContext.HEADER + " or " + HEADER
-                        + ", which it must not copy");
-            }
-        });
+        headersReplaced = true;
     }
 
     /** Gives up waiting for a response. */
@@ -188,9 +166,5 @@ public final class SagaCall implements AutoCloseable {
         if (!earlierAttemptInDoubt) {
             work.resolveDoubt(lease.id());
         }
-    }
-
-    private void doubt(String problem) {
-        result.addDoubt(problem);
     }
 }

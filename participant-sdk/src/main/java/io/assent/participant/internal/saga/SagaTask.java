@@ -2,13 +2,11 @@ package io.assent.participant.internal.saga;
 
 import io.assent.participant.internal.advice.ThrowingCall;
 import io.assent.participant.saga.SagaContext;
-import java.util.ArrayList;
 import java.util.Collections;
-import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.WeakHashMap;
 import java.util.concurrent.CancellationException;
-import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,65 +21,9 @@ public final class SagaTask {
     /** An entry ends with its context. */
     private static final Map<SagaContext, TaskCalls> ALL = Collections.synchronizedMap(new WeakHashMap<>());
 
-    private static final AtomicLong IDS = new AtomicLong();
-
-    private final String id = "task " + IDS.incrementAndGet();
     private final SagaContext context;
     private final SagaWork work;
     private final TaskCalls calls;
-
-    /** The calls of a task, including those of the tasks within it. */
-    private static final class TaskCalls {
-
-        private final String name;
-        private final SagaWork work;
-        private final @Nullable TaskCalls parent;
-        private final List<TrackedCall> made = new ArrayList<>();
-        private final long starter = Thread.currentThread().threadId();
-        private final boolean attended;
-        private int delivered;
-        private boolean overflowed;
-        private volatile boolean abandoned;
-
-        TaskCalls(String name, SagaWork work, @Nullable TaskCalls parent, boolean attended) {
-            this.name = name;
-            this.work = work;
-            this.parent = parent;
-            this.attended = attended;
-        }
-
-        synchronized void add(TrackedCall call) {
-            if (abandoned) {
-                lose(call);
-            } else if (made.size() < SagaWork.MAX_DOUBTS) {
-                made.add(call);
-            } else {
-                overflowed = true;
-            }
-        }
-
-        synchronized void abandon() {
-            abandoned = true;
-            made.forEach(this::lose);
-            made.clear();
-            delivered = 0;
-            if (overflowed) {
-                work.addDoubt("", name + " failed after more than " + SagaWork.MAX_DOUBTS + " calls");
-            }
-        }
-
-        synchronized void onDelivery() {
-            delivered = made.size();
-        }
-
-        synchronized void loseUndelivered() {
-            made.subList(delivered, made.size()).forEach(this::lose);
-        }
-
-        private void lose(TrackedCall call) {
-            call.onResultLost("succeeded, but " + name + " failed or timed out");
-        }
-    }
 
     private SagaTask(SagaContext saga, String name) {
         this(saga, name, true);
@@ -95,15 +37,13 @@ public final class SagaTask {
     }
 
     /**
-     * Begins a task that is a doubt until it has been completed or abandoned.
+     * Begins a task whose successful calls are in doubt until it has been completed.
      *
      * @param name its name in messages, such as "the circuit breaker hotel"
      */
     public static SagaTask begin(SagaContext saga, String name) {
-        UnpropagatedWork.onCallWithSaga();
         SagaTask task = new SagaTask(saga, name);
-        task.work.addDoubt(
-                task.id, "it has not waited for " + name + ". Wait for that, or start it within SagaContext.suspend()");
+        task.work.unfinishedTasks().add(task.calls);
         return task;
     }
 
@@ -116,7 +56,7 @@ public final class SagaTask {
      * Begins an optional task that the application can also stop waiting for without the SDK noticing. It may be shared
      * with other callers, so its calls are still made, and lost, after it has been abandoned.
      */
-    public static SagaTask beginUnattended(SagaContext saga, String name) {
+    static SagaTask beginUnattended(SagaContext saga, String name) {
         return new SagaTask(saga, name, false);
     }
 
@@ -142,15 +82,6 @@ public final class SagaTask {
         }
     }
 
-    /** Returns the ID of the thread that began the outermost attended task of this context, or else of the current one. */
-    static long originOf(SagaContext saga) {
-        long origin = Thread.currentThread().threadId();
-        for (TaskCalls task = ALL.get(saga); task != null; task = task.parent) {
-            origin = task.attended ? task.starter : origin;
-        }
-        return origin;
-    }
-
     /** Adds a call to the tasks that enclose this context. */
     static void add(SagaContext saga, TrackedCall call) {
         for (TaskCalls task = ALL.get(saga); task != null; task = task.parent) {
@@ -161,13 +92,14 @@ public final class SagaTask {
     /**
      * Checks that a call in this context would have a receiver for its result.
      *
-     * @throws CancellationException if an enclosing attended task is abandoned
+     * @throws CancellationException if an enclosing attended task is abandoned, and the saga continues
      */
     static void requireNotAbandoned(SagaContext saga) {
         for (TaskCalls task = ALL.get(saga); task != null; task = task.parent) {
-            if (task.abandoned && task.attended) {
+            if (task.isAbandoned() && task.attended && !SagaWork.of(saga).hasEnded()) {
                 throw new CancellationException("The call was not made, because " + task.name + " has failed or timed"
-                        + " out, and the saga " + saga + " continues without it.");
+                        + " out, and the saga " + saga
+                        + " continues without it. Leave a host that has no steps out of assent.propagation.hosts.");
             }
         }
     }
@@ -177,23 +109,28 @@ public final class SagaTask {
         return context;
     }
 
+    /** Returns whether a call of the task has run a step, or empty if none has succeeded. */
+    Optional<Boolean> hasRunStep() {
+        return calls.doubt(Doubt.Kind.TASK_FAILED).map(Doubt::certain);
+    }
+
     /** Binds the task to the current thread. */
-    public SagaContext.Scope bind() {
+    SagaContext.Scope bind() {
         return context.bind();
     }
 
     /** Notes that the result is available to the application, which can still abandon it. */
     public void complete() {
-        work.resolveDoubt(id);
+        work.unfinishedTasks().remove(calls);
     }
 
     /** Notes that the application receives one of several results, which stands for the calls so far. */
-    public void onDelivery() {
+    void onDelivery() {
         calls.onDelivery();
     }
 
     /** Notes that the application wants no further result. */
-    public void loseUndelivered() {
+    void loseUndelivered() {
         calls.loseUndelivered();
     }
 

@@ -1,34 +1,40 @@
 package io.assent.participant.internal.saga;
 
-import io.assent.participant.saga.SagaCancelledException;
 import io.assent.participant.saga.SagaContext;
+import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+import org.springframework.util.ClassUtils;
 
 /**
  * The work that one {@link SagaContext} has done: a saga method, a call of {@code Sagas.run} or an incoming request.
  *
- * <p>Closing a saga keeps every step that has committed, so the application must know which those are. A <i>doubt</i> is
+ * <p>Closing a saga keeps every step that has committed, so the application must know which those are. A {@link Doubt} is
  * a call whose real effect may differ from the result that the application has seen, such as a request that timed out.
- * A successful retry resolves it. A request reports its remaining doubts to its caller as a {@link CallEffect}, and a
- * saga method with a doubt cancels its saga. This class is thread-safe.
+ * A successful retry resolves it. A request reports its remaining doubts to its caller as a {@link CallEffect}. A saga
+ * with a certain doubt is cancelled. One with other doubts closes only if the coordinator finds a receipt for every
+ * participant, which shows that those calls have reached none. This class is thread-safe.
  */
 public final class SagaWork {
 
     /** The number of doubts, including requests in progress, that can be resolved. Further ones are permanent. */
     static final int MAX_DOUBTS = 10_000;
 
-    private static final String REMEDY =
-            "Closing it could keep other steps than the application expects. Repeat a failed call"
-                    + " until it succeeds, or make it in a nested @Saga method and catch the exception outside that. If the"
-                    + " call is not a step, wrap it in SagaContext.suspend().";
+    private static final boolean WEB_CLIENT = ClassUtils.isPresent(
+            "org.springframework.web.reactive.function.client.WebClient", SagaWork.class.getClassLoader());
+
+    private static final Logger LOG = LoggerFactory.getLogger(SagaWork.class);
 
     /** An entry ends with its context. */
     private static final Map<SagaContext, SagaWork> ALL = Collections.synchronizedMap(new WeakHashMap<>());
@@ -37,20 +43,21 @@ public final class SagaWork {
     private final StepReceipts receipts;
     private final CallIdAllocator outgoingIds = new CallIdAllocator();
     private final Set<String> unkeyedSteps = ConcurrentHashMap.newKeySet();
+    private final Set<TaskCalls> unfinished = ConcurrentHashMap.newKeySet();
 
-    /** The descriptions of the doubts, by the ID of their request, step or nested saga. */
-    private final Map<String, String> doubts = new LinkedHashMap<>();
+    /** The doubts, by the ID of their request, step or nested saga. */
+    private final Map<String, Doubt> doubts = new LinkedHashMap<>();
 
     private final EnumSet<CallEffect> effects = EnumSet.noneOf(CallEffect.class);
-    private long appliedCalls;
-    private TimeoutScan.Risk risk = TimeoutScan.Risk.NONE;
-
-    /** The ID of the saga method's or controller's thread. The thread itself could keep the context alive. */
-    private long owner;
+    private boolean calledOthers;
+    private volatile boolean ended;
 
     private SagaWork(String callId, String initiator) {
         this.receipts = new StepReceipts(initiator);
         this.callId = callId;
+        if (WEB_CLIENT) {
+            SubscriptionTask.install();
+        }
     }
 
     /** Returns the work of this context. */
@@ -84,11 +91,6 @@ public final class SagaWork {
         return work;
     }
 
-    /** Returns the exception for a saga that is cancelled because of a doubt. */
-    static SagaCancelledException cancelled(String saga, String doubt) {
-        return new SagaCancelledException("The saga " + saga + " is cancelled, because " + doubt + ". " + REMEDY);
-    }
-
     StepReceipts receipts() {
         return receipts;
     }
@@ -107,46 +109,41 @@ public final class SagaWork {
         return unkeyedSteps;
     }
 
-    /** Notes that this thread runs the method of this work, whose code has the given risk. */
-    synchronized void onMethodEntered(TimeoutScan.Risk risk) {
-        this.risk = risk;
-        this.owner = Thread.currentThread().threadId();
+    /** Returns the modifiable set of the tasks for which the application has to wait. */
+    Set<TaskCalls> unfinishedTasks() {
+        return unfinished;
     }
 
-    /** Returns whether the method could abandon a call that this thread makes in the context, without the SDK noticing. */
-    synchronized boolean mayAbandonUnnoticed(SagaContext saga) {
-        return switch (risk) {
-            case NONE -> false;
-            case OWN_FUTURES -> SagaTask.originOf(saga) != owner;
-            case ALL_FUTURES -> Thread.currentThread().threadId() != owner;
-        };
+    /** Notes that the saga has ended, so that the coordinator rejects further steps. */
+    void end() {
+        ended = true;
     }
 
-    /** Notes a successful call that has put a step into effect, or may have. */
-    synchronized void onApplied() {
-        appliedCalls++;
-        effects.add(CallEffect.APPLIED);
+    boolean hasEnded() {
+        return ended;
     }
 
-    /** Notes a call that is known to have run a step, which may replace one that has failed. */
-    synchronized void onStepSucceeded() {
-        effects.remove(CallEffect.FAILED);
-    }
-
-    synchronized long appliedCalls() {
-        return appliedCalls;
+    /** Notes a successful call. Only one that is known to have run a step replaces a step that has failed. */
+    synchronized void onApplied(boolean step) {
+        if (step) {
+            effects.add(CallEffect.APPLIED);
+            effects.remove(CallEffect.FAILED);
+        } else {
+            calledOthers = true;
+        }
     }
 
     synchronized void add(CallEffect effect) {
         effects.add(effect);
     }
 
-    synchronized void addDoubt(String id, String description) {
-        if (doubts.size() < MAX_DOUBTS || doubts.containsKey(id)) {
-            doubts.put(id, description);
-        } else {
-            doubts.put("", "more than " + MAX_DOUBTS + " of its requests had no response at the same time");
-        }
+    /** Adds or replaces the doubt about a call. A certain one stays until it is resolved. */
+    synchronized void addDoubt(String id, Doubt doubt) {
+        boolean fits = doubts.size() < MAX_DOUBTS || doubts.containsKey(id);
+        doubts.merge(
+                fits ? id : "",
+                fits ? doubt : Doubt.Kind.TOO_MANY.of("it", MAX_DOUBTS, doubt.certain()),
+                (earlier, later) -> earlier.certain() && !later.certain() ? earlier : later);
     }
 
     synchronized boolean hasDoubt(String id) {
@@ -157,24 +154,49 @@ public final class SagaWork {
         doubts.remove(id);
     }
 
-    /** Describes the oldest doubt, as a clause such as "its request POST /rooms has no response". */
-    public synchronized Optional<String> firstDoubt() {
-        return doubts.values().stream().findFirst();
+    /** Returns the doubts, with the certain ones first. */
+    List<Doubt> doubts() {
+        // An abandoned task adds its doubts before it counts as finished.
+        List<Doubt> all = new ArrayList<>();
+        unfinished.forEach(task -> task.doubt(Doubt.Kind.NOT_AWAITED).ifPresent(all::add));
+        synchronized (this) {
+            all.addAll(0, doubts.values());
+        }
+        all.sort(Comparator.comparing(doubt -> !doubt.certain()));
+        return all;
     }
 
     /**
      * Returns the value of the header {@value SagaCall#EFFECTS_HEADER}.
      *
-     * @param failed whether to report a failure even if no step has failed
+     * @param error whether the status is 4xx or 5xx
+     * @param thrown whether the handler has thrown an exception
      */
-    public synchronized String report(boolean failed) {
-        Set<CallEffect> all = EnumSet.copyOf(effects);
-        if (!doubts.isEmpty()) {
-            all.add(CallEffect.UNCERTAIN);
+    public String report(boolean error, boolean thrown) {
+        List<String> known = receipts.all();
+        Set<CallEffect> all = EnumSet.noneOf(CallEffect.class);
+        doubts().forEach(doubt -> all.add(doubt.certain() ? CallEffect.UNCERTAIN : CallEffect.UNCONFIRMED));
+        synchronized (this) {
+            all.addAll(effects);
+            if (thrown && !error && effects.contains(CallEffect.APPLIED)) {
+                all.add(CallEffect.FAILED);
+            }
+            if (calledOthers) {
+                all.add(error || thrown ? CallEffect.UNCONFIRMED : CallEffect.APPLIED);
+            }
         }
-        if (failed) {
-            all.add(CallEffect.FAILED);
-        }
-        return CallEffect.format(all, receipts.all());
+        return CallEffect.format(all, known);
+    }
+
+    /** Logs a doubt that the successful response to a request passes on to the caller. */
+    public void logIgnoredDoubt(SagaContext saga) {
+        doubts().stream()
+                .findFirst()
+                .ifPresent(doubt -> LOG.atLevel(doubt.certain() ? Level.WARN : Level.DEBUG)
+                        .log(
+                                "A handler reported success, although {}. {} saga={}",
+                                doubt.cause(),
+                                doubt.remedy(),
+                                saga));
     }
 }

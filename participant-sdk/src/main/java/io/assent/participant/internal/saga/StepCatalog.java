@@ -149,7 +149,7 @@ public final class StepCatalog {
             SagaInterceptor.Settings unused =
                     SagaInterceptor.Settings.of(saga, source.type(), source.method(), beans::resolveEmbeddedValue);
         } catch (IllegalArgumentException e) {
-            throw source.unusable("has an invalid name or timeout", String.valueOf(e.getMessage()));
+            throw source.unusable("has an invalid name, key or timeout", String.valueOf(e.getMessage()));
         }
         TransactionAttribute declared = declared(source);
         boolean writes = declared != null

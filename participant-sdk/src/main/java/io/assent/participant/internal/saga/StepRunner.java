@@ -69,6 +69,12 @@ public final class StepRunner {
             this.row = row;
             this.work = SagaWork.of(saga);
         }
+
+        /** Returns the subject of an error message. */
+        @Override
+        public String toString() {
+            return "The step \"" + step.name() + "\" of the saga " + saga;
+        }
     }
 
     /** Rolls back the transaction of a step whose row exists. */
@@ -141,15 +147,17 @@ public final class StepRunner {
 
     private @Nullable Object run(Call call, MethodInvocation invocation) throws Throwable {
         String name = call.step.name();
+        String subject = "its step \"" + name + "\"";
         ((ProxyMethodInvocation) invocation).setUserAttribute(CALL, call);
         observer.entered(call.saga);
         observer.beforeStep(name);
-        long appliedBefore = call.work.appliedCalls();
+        SagaTask inner = SagaTask.beginOptional(call.saga, "the step " + name);
         Object result;
-        try {
+        SagaContext.Scope bound = inner.bind();
+        try (bound) {
             result = invocation.proceed();
             if (!call.ran) {
-                throw new IllegalStateException("The step \"" + name + "\" was skipped by other advice, so"
+                throw new IllegalStateException(call + " was skipped by other advice, so"
                         + " nothing would compensate it. Remove the idempotency key or fallback from the method.");
             }
             observer.afterStep(name);
@@ -163,15 +171,16 @@ public final class StepRunner {
             if (call.ran) {
                 call.work.unkeyedSteps().remove(name); // The caller has seen no success, and may retry.
             }
-            if (call.work.appliedCalls() > appliedBefore) {
-                call.work.addDoubt(call.row.id(), "its step \"" + name + "\" failed after calling another step");
-            } else if (mayHaveCommitted(call, failure)) {
-                call.work.addDoubt(call.row.id(), "its step \"" + name + "\" failed after it may have committed");
+            inner.hasRunStep()
+                    .ifPresent(
+                            step -> call.work.addDoubt(call.row.id(), Doubt.Kind.FAILED_AFTER_CALL.of(subject, step)));
+            if (mayHaveCommitted(call, failure)) {
+                call.work.addDoubt(call.row.id(), Doubt.Kind.FAILED_AFTER_COMMIT.of(subject, true));
             }
             throw failure;
         }
         Set<String> unkeyed = call.work.unkeyedSteps();
-        TrackedCall.addSuccess(call.saga, call.row.id(), "its step \"" + name + "\"", () -> unkeyed.remove(name));
+        TrackedCall.addSuccess(call.saga, call.row.id(), subject, true, () -> unkeyed.remove(name));
         return result;
     }
 
@@ -196,8 +205,10 @@ public final class StepRunner {
         if (saga == null) {
             throw new IllegalTransactionStateException(subject + " requires a saga, but this thread has none. Call it"
                     + " from a @Saga method or Sagas.run, or in a request with a " + SagaContext.HEADER + " header."
-                    + " On another thread, bind the SagaContext first.");
+                    + " On another thread, bind the SagaContext first. If a calling service sets assent.propagation.hosts,"
+                    + " list this host there.");
         }
+        subject += " of the saga " + saga;
         if (TransactionContext.current() != null) {
             throw new IllegalTransactionStateException(subject + " cannot run inside its caller's distributed"
                     + " transaction, which could abort after the step has succeeded. Put @SagaStep on the"
@@ -233,8 +244,8 @@ public final class StepRunner {
     public @Nullable Object record(MethodInvocation invocation) throws Throwable {
         Call call = (Call) Objects.requireNonNull(((ProxyMethodInvocation) invocation).getUserAttribute(CALL));
         return transaction.run(invocation, () -> {
-            StepTable table = tableInTransaction(call.step);
-            WriteConfinement confinement = WriteConfinement.begin(dataSource -> rejectWrite(call.step, dataSource));
+            StepTable table = tableInTransaction(call);
+            WriteConfinement confinement = WriteConfinement.begin(dataSource -> rejectWrite(call, dataSource));
             try (confinement) {
                 if (!table.insert(call.row.inSchema(table.currentSchema()))) {
                     throw new Repeated(table);
@@ -251,7 +262,7 @@ public final class StepRunner {
                 Object result = callMethod(call, invocation);
                 requireUnchanged(call, invocation.getArguments()[0]);
                 if (!table.setResult(call.row.id(), call.step.result().write(result))) {
-                    throw new UnexpectedRollbackException("The step \"" + call.step.name() + "\" returned normally,"
+                    throw new UnexpectedRollbackException(call + " returned normally,"
                             + " but the database has rolled back its transaction, for example after a failed statement."
                             + " Let the exception propagate.");
                 }
@@ -266,7 +277,7 @@ public final class StepRunner {
         Predicate<@Nullable Object> isError = ErrorResponses.watch();
         Object result = MethodOutcomes.proceedToMethod(invocation);
         if (isError.test(result)) {
-            throw new IllegalStateException("The step \"" + call.step.name() + "\" set an error status and was rolled"
+            throw new IllegalStateException(call + " set an error status and was rolled"
                     + " back, because its caller would consider it failed. Throw a ResponseStatusException instead.");
         }
         return result;
@@ -276,26 +287,26 @@ public final class StepRunner {
     private static void requireUnchanged(Call call, @Nullable Object argument) {
         JsonCodec codec = call.step.argument();
         if (!codec.isSame(CallerContext.argumentOf(call.row.argument()), codec.write(argument))) {
-            throw new IllegalStateException("The step \"" + call.step.name() + "\" changed its argument, and its"
+            throw new IllegalStateException(call + " changed its argument, and its"
                     + " compensation would not see the change. Work on a copy, and return values such as a generated"
                     + " ID as the result.");
         }
     }
 
-    private StepTable tableInTransaction(Step step) {
+    private StepTable tableInTransaction(Call call) {
         List<StepTable> found =
                 tables.stream().filter(StepTable::isInTransaction).toList();
         if (found.size() != 1) {
-            throw new IllegalTransactionStateException("The step \"" + step.name() + "\" must run in a transaction of"
+            throw new IllegalTransactionStateException(call + " must run in a transaction of"
                     + " exactly one participant's database, but has " + found.size() + ". Use the transaction manager"
                     + " of the main database or of one in assent.participant.databases, outside other transactions.");
         }
         return found.getFirst();
     }
 
-    private static void rejectWrite(Step step, String dataSource) {
+    private static void rejectWrite(Call call, String dataSource) {
         if (SagaContext.current() != null) {
-            throw new IllegalTransactionStateException("The step \"" + step.name() + "\" writes to \"" + dataSource
+            throw new IllegalTransactionStateException(call + " writes to \"" + dataSource
                     + "\" outside its transaction, so the change would stay if the step failed. Make it a separate"
                     + " step, or add @DistributedTransactional. For independent work, use SagaContext.suspend().");
         }
@@ -307,14 +318,15 @@ public final class StepRunner {
         sessions.releaseConnections(); // Reading the record takes another connection.
         coordinators.join(call.saga, step.name(), table.linkOf(call.row), "");
         StepRecord stored = table.find(call.row.id())
-                .orElseThrow(() -> new SagaEndedException("The saga of the step \"" + step.name() + "\" has ended."));
+                .orElseThrow(() -> new SagaEndedException(call + " comes too late, because the saga has ended."));
         boolean same = step.argument()
                 .isSame(CallerContext.argumentOf(stored.argument()), CallerContext.argumentOf(call.row.argument()));
         boolean secondCall = step.key() == null
                 && (call.work.unkeyedSteps().contains(step.name())
                         || !stored.call().equals(call.row.call()));
         if (!same || secondCall) {
-            throw new IllegalStateException("The step \"" + step.name() + "\" has already run in this saga"
+            throw new IllegalStateException("The step \"" + step.name() + "\" has already run in this saga ("
+                    + call.saga + ")"
                     + (same ? "" : ", with a different argument") + ". To run it several times, give @SagaStep a key"
                     + " that differs for each call.");
         }
@@ -322,8 +334,9 @@ public final class StepRunner {
             call.work.unkeyedSteps().add(step.name());
             LOG.warn(
                     "Treated a repeated call of a step as a retry, and returned its stored result. If the saga runs the"
-                            + " step several times on purpose, give @SagaStep a key: step={}",
-                    step.name());
+                            + " step several times on purpose, give @SagaStep a key: step={} saga={}",
+                    step.name(),
+                    call.saga);
         }
         Object result = step.result().read(stored.result());
         call.receipt = StepReceipts.ofSuccess(table, call.row);

@@ -1,6 +1,7 @@
 package io.assent.participant.internal.saga;
 
 import io.assent.participant.saga.SagaContext;
+import java.util.Optional;
 
 /**
  * A request, step or nested saga whose result can be lost on the way to the application. That makes it a doubt of its
@@ -13,8 +14,8 @@ final class TrackedCall {
     private final String id;
     private final String subject;
     private final Runnable allowRetry;
-    private final boolean unattended;
     private State state = State.IN_PROGRESS;
+    private boolean step;
 
     private enum State {
         IN_PROGRESS,
@@ -25,7 +26,6 @@ final class TrackedCall {
 
     private TrackedCall(SagaContext saga, String id, String subject, Runnable allowRetry) {
         this.work = SagaWork.of(saga);
-        this.unattended = work.mayAbandonUnnoticed(saga);
         this.id = id;
         this.subject = subject;
         this.allowRetry = allowRetry;
@@ -45,10 +45,9 @@ final class TrackedCall {
     }
 
     /** Adds a call that has succeeded to the context's work and tasks. It resolves the doubt about earlier attempts. */
-    static void addSuccess(SagaContext saga, String id, String subject, Runnable allowRetry) {
+    static void addSuccess(SagaContext saga, String id, String subject, boolean step, Runnable allowRetry) {
         TrackedCall call = new TrackedCall(saga, id, subject, allowRetry);
-        call.onApplied();
-        call.work.onStepSucceeded();
+        call.onApplied(step);
         SagaTask.add(saga, call);
         call.resolveDoubtUnlessLost();
     }
@@ -67,31 +66,35 @@ final class TrackedCall {
         }
     }
 
-    /** Notes that the call has put a step into effect, or may have. */
-    synchronized void onApplied() {
-        state = State.APPLIED;
-        work.onApplied();
-        if (unattended) {
-            work.addDoubt(
-                    "",
-                    subject + " ran on another thread, and its code can continue without the result of a"
-                            + " future, after a timeout or another future's result. Wait for every call, and let the exception"
-                            + " of a timeout leave the method or a nested @Saga method");
-        }
+    /**
+     * Notes that the call has succeeded.
+     *
+     * @param step whether it has returned the receipt of a step. If not, it may have reached a participant without any.
+     */
+    synchronized void onApplied(boolean step) {
+        this.state = State.APPLIED;
+        this.step = step;
+        work.onApplied(step);
+    }
+
+    synchronized Optional<Doubt> doubtIfApplied(Doubt.Kind kind, String detail) {
+        return state == State.APPLIED ? Optional.of(kind.of(subject, detail, step)) : Optional.empty();
     }
 
     /** Notes that the application does not receive the result. A call in progress keeps the doubt of its start. */
-    synchronized void onResultLost(String problem) {
-        if (state == State.APPLIED) {
-            addDoubt(problem);
-        }
+    synchronized void onResultLost(Doubt.Kind kind, String detail) {
+        doubtIfApplied(kind, detail).ifPresent(doubt -> work.addDoubt(id, doubt));
         if (state == State.APPLIED || state == State.IN_PROGRESS) {
             state = State.LOST;
             allowRetry.run();
         }
     }
 
-    void addDoubt(String problem) {
-        work.addDoubt(id, subject + " " + problem);
+    Doubt describe(Doubt.Kind kind) {
+        return kind.of(subject, false);
+    }
+
+    void addDoubt(Doubt.Kind kind, Object detail, boolean certain) {
+        work.addDoubt(id, kind.of(subject, detail, certain));
     }
 }

@@ -17,7 +17,7 @@ class SagaCallTest {
     private final SagaWork work = SagaWork.of(saga);
 
     private SagaCall post(int room) {
-        return SagaCall.to(saga, "POST", "http://hotel/rooms/" + room).start(null);
+        return new SagaCall(saga, "POST", "http://hotel/rooms/" + room, new byte[0]);
     }
 
     private static String succeed(SagaCall call) {
@@ -27,25 +27,55 @@ class SagaCallTest {
 
     @ParameterizedTest
     @CsvSource({
-        "POST, 200, , false",
-        "POST, 409, , false",
-        "POST, 500, , true",
-        "POST, 503, , true",
-        "GET, 503, , false",
-        "POST, 502, none, false",
-        "POST, 500, failed, false",
-        "POST, 500, 'Applied ,failed', true",
-        "GET, 500, applied, true",
-        "POST, 200, failed, true",
-        "POST, 200, unheard-of, true"
+        "POST, 200, , none",
+        "POST, 409, , none",
+        "POST, 500, , unconfirmed",
+        "POST, 503, , unconfirmed",
+        "GET, 503, , none",
+        "POST, 502, none, none",
+        "POST, 500, failed, none",
+        "POST, 402, 'failed, unconfirmed, 0123abcd', unconfirmed",
+        "POST, 200, 'applied, unconfirmed, 0123abcd', unconfirmed",
+        "POST, 500, 'Applied ,failed', uncertain",
+        "GET, 500, applied, uncertain",
+        "POST, 200, failed, uncertain",
+        "POST, 200, unheard-of, uncertain"
     })
-    void responseLeavesADoubtUnlessItsStatusMatchesItsEffects(
-            String method, int status, String effects, boolean doubt) {
-        SagaCall.to(saga, method, "http://hotel")
-                .start(null)
+    void responseLeavesADoubtUnlessItsStatusMatchesItsEffects(String method, int status, String effects, String doubt) {
+        new SagaCall(saga, method, "http://hotel", null)
                 .onResponse(status, effects == null ? List.of() : List.of(effects));
 
-        assertThat(work.firstDoubt().isPresent()).isEqualTo(doubt);
+        assertThat(work.doubts().stream()
+                        .map(found -> found.certain() ? "uncertain" : "unconfirmed")
+                        .findFirst()
+                        .orElse("none"))
+                .isEqualTo(doubt);
+    }
+
+    @ParameterizedTest
+    @CsvSource({", false", "applied, false", "'applied, 0123abcd', true"})
+    void lostResultIsACertainDoubtOnlyIfItHadTheReceiptOfAStep(String effects, boolean certain) {
+        SagaCall call = post(1);
+        call.onResponse(200, effects == null ? List.of() : List.of(effects));
+        call.onReadFailure();
+
+        assertThat(work.doubts()).extracting(Doubt::certain).containsExactly(certain);
+    }
+
+    @Test
+    void failedRetryDoesNotWeakenACertainDoubt() {
+        post(1).onResponse(500, List.of("applied, 0123abcd"));
+        post(1).close();
+
+        assertThat(work.doubts()).extracting(Doubt::certain).containsExactly(true);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, false, applied", "true, false, unconfirmed", "false, true, unconfirmed"})
+    void successfulCallOfAThirdPartyIsReportedAsAStepOnlyWithASuccess(boolean error, boolean thrown, String report) {
+        post(1).onResponse(200, List.of());
+
+        assertThat(work.report(error, thrown)).isEqualTo(report);
     }
 
     @Test
@@ -56,10 +86,10 @@ class SagaCallTest {
         succeed(concurrent);
         post(1).onFailure(new ConnectException());
         post(1).onResponse(409, List.of("failed"));
-        assertThat(work.firstDoubt()).isPresent();
+        assertThat(work.doubts()).hasSize(1);
 
         assertThat(succeed(post(1))).isEqualTo(lost.id());
-        assertThat(work.firstDoubt()).isEmpty();
+        assertThat(work.doubts()).isEmpty();
     }
 
     @Test
@@ -78,6 +108,6 @@ class SagaCallTest {
         post(0).close();
         pending.forEach(SagaCallTest::succeed);
 
-        assertThat(work.firstDoubt().orElseThrow()).contains("more than 10000");
+        assertThat(work.doubts().getFirst().cause()).contains("more than 10000");
     }
 }

@@ -29,6 +29,9 @@ final class CoordinatorDirectory {
     /** The key of the leader that last began a transaction with an idempotency key. */
     static final int KEYED = -2;
 
+    /** The key of the leader that last served a request about a saga. */
+    static final int SAGAS = -3;
+
     private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(30);
     private static final Pattern HTTP = Pattern.compile("(?i)https?");
 

@@ -126,6 +126,11 @@ public final class RestCoordinatorClient implements CoordinatorClient {
         return coordinators.known();
     }
 
+    /** Returns a client for sagas that shares the connections and the known nodes, and retries for the given time. */
+    public TextRequests textRequests(Duration timeout) {
+        return new TextRequests(coordinators, http, timeout);
+    }
+
     /** Sets whether transaction IDs are leased under load. They are by default. */
     public void setLeasesIds(boolean enabled) {
         leasesIds = enabled;

@@ -2,23 +2,19 @@ package io.assent.participant.internal.http.coordinator;
 
 import io.assent.participant.CoordinatorUnavailableException;
 import io.assent.participant.Deadline;
-import io.assent.participant.internal.http.ClientSecurity;
 import java.net.URI;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
-import java.util.function.Supplier;
 import org.springframework.http.HttpMethod;
-import org.springframework.util.function.SingletonSupplier;
 
-/** Sends requests without a body to whichever configured coordinator responds, and returns the responses as text. */
+/** Sends requests without a body to whichever coordinator responds, and returns the responses as text. */
 public final class TextRequests {
 
     /** How long all coordinators may be unreachable before a request that is not essential fails. */
     private static final Duration UNREACHABLE_TIMEOUT = Duration.ofSeconds(3);
 
     private final CoordinatorDirectory coordinators;
-    private final Supplier<CoordinatorHttp> http;
+    private final CoordinatorHttp http;
     private final Duration timeout;
 
     /**
@@ -32,19 +28,9 @@ public final class TextRequests {
     /** A response that a retry would not change. The body of a problem response is reduced to its detail. */
     public record Reply(int status, String body) {}
 
-    /**
-     * Creates a client that opens nothing before its first request.
-     *
-     * @param timeout how long to retry a request
-     */
-    public TextRequests(
-            ClientSecurity security,
-            List<URI> coordinators,
-            Duration connectTimeout,
-            Duration requestTimeout,
-            Duration timeout) {
-        this.coordinators = new CoordinatorDirectory(coordinators);
-        this.http = SingletonSupplier.of(() -> new CoordinatorHttp(security, connectTimeout, requestTimeout));
+    TextRequests(CoordinatorDirectory coordinators, CoordinatorHttp http, Duration timeout) {
+        this.coordinators = coordinators;
+        this.http = http;
         this.timeout = timeout;
     }
 
@@ -59,11 +45,10 @@ public final class TextRequests {
                 ? CoordinatorRetry.Limits.until(until)
                 : new CoordinatorRetry.Limits(until, UNREACHABLE_TIMEOUT);
         try {
-            return CoordinatorRetry.call(coordinators, CoordinatorDirectory.ANY_GROUP, limits, node -> {
-                CoordinatorHttp.Response<Reply> response = http.get()
-                        .sendForText(request.method(), URI.create(node + request.target()), request.headers());
-                response.leader()
-                        .ifPresent(leader -> coordinators.recordLeader(CoordinatorDirectory.ANY_GROUP, leader));
+            return CoordinatorRetry.call(coordinators, CoordinatorDirectory.SAGAS, limits, node -> {
+                CoordinatorHttp.Response<Reply> response =
+                        http.sendForText(request.method(), URI.create(node + request.target()), request.headers());
+                response.leader().ifPresent(leader -> coordinators.recordLeader(CoordinatorDirectory.SAGAS, leader));
                 return response.body();
             });
         } catch (NoResponseException e) {

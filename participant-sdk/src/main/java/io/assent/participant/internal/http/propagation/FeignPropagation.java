@@ -2,17 +2,23 @@ package io.assent.participant.internal.http.propagation;
 
 import feign.Capability;
 import feign.Client;
+import feign.Feign;
+import feign.InvocationHandlerFactory;
+import feign.InvocationHandlerFactory.MethodHandler;
 import feign.Request;
 import feign.RequestTemplate;
 import feign.Response;
-import io.assent.participant.TransactionContext;
-import io.assent.protocol.api.Headers;
+import io.assent.participant.internal.saga.SagaTask;
+import java.io.FilterInputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.lang.reflect.Method;
 import java.net.URI;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.springframework.cloud.openfeign.loadbalancer.FeignBlockingLoadBalancerClient;
@@ -20,8 +26,9 @@ import org.springframework.cloud.openfeign.loadbalancer.RetryableFeignBlockingLo
 import org.springframework.core.Ordered;
 import org.springframework.http.HttpHeaders;
 import org.springframework.util.ClassUtils;
+import org.springframework.web.util.UriComponentsBuilder;
 
-/** Propagates the current transaction in calls of an OpenFeign client, and keeps them from following redirects. */
+/** Propagates the current transaction and saga in calls of an OpenFeign client. */
 public final class FeignPropagation implements Capability, Ordered {
 
     private static final boolean LOAD_BALANCER = ClassUtils.isPresent(
@@ -47,21 +54,40 @@ public final class FeignPropagation implements Capability, Ordered {
     public Client enrich(Client client) {
         Client direct = LOAD_BALANCER ? LoadBalancers.delegateOf(client) : client;
         return (request, options) -> {
-            TransactionContext context = TransactionContext.current();
-            if (context == null) {
-                return client.execute(propagator.isUnpropagated() ? markUnpropagated(request) : request, options);
-            }
-            Request.Options withoutRedirects = new Request.Options(
-                    options.connectTimeout(),
-                    options.connectTimeoutUnit(),
-                    options.readTimeout(),
-                    options.readTimeoutUnit(),
-                    false);
             try (OutgoingCall call = propagator.start(
-                    context, request.httpMethod().name(), URI.create(request.url()), templateOf(request))) {
-                return send(call, client, direct, request, withoutRedirects);
+                    Caller.current(),
+                    request.httpMethod().name(),
+                    uriOf(request),
+                    headersOf(request.headers()),
+                    templateOf(request))) {
+                return send(call, client, direct, request, options);
             }
         };
+    }
+
+    /** Runs each method as a task of the saga, because its decoder can throw after a successful response. */
+    @Override
+    public InvocationHandlerFactory enrich(InvocationHandlerFactory factory) {
+        return (target, handlers) -> {
+            Map<Method, MethodHandler> tasks = new LinkedHashMap<>(handlers);
+            tasks.replaceAll((method, handler) -> asTask(Feign.configKey(target.type(), method), handler));
+            return factory.create(target, tasks);
+        };
+    }
+
+    private static MethodHandler asTask(String name, MethodHandler handler) {
+        return arguments -> SagaTask.runBlocking(name, () -> handler.invoke(arguments));
+    }
+
+    /** Some of Feign's clients accept characters that a URI must not have. */
+    private static URI uriOf(Request request) {
+        try {
+            return URI.create(request.url());
+        } catch (IllegalArgumentException e) {
+            return UriComponentsBuilder.fromUriString(request.url(), UriComponentsBuilder.ParserType.WHAT_WG)
+                    .build()
+                    .toUri();
+        }
     }
 
     private static @Nullable String templateOf(Request request) {
@@ -71,45 +97,58 @@ public final class FeignPropagation implements Capability, Ordered {
                 : template.methodMetadata().template().path();
     }
 
-    /** Sends the call. A redirected one names its instance, and therefore bypasses the load balancer. */
+    /** Sends the call. One that goes to a named instance bypasses the load balancer. */
     private static Response send(
             OutgoingCall call, Client client, Client direct, Request original, Request.Options options)
             throws IOException {
         HttpHeaders headers = headersOf(original.headers());
-        call.beforeSend(headers);
-        Request request = copy(original, call.uri().toString(), headers);
-        Response response;
+        call.beforeSend(headers, original.body());
+        boolean redirected = !call.uri().equals(call.original);
+        Request request = copy(original, redirected ? call.uri().toString() : original.url(), headers);
         try {
-            response = (call.isRedirected() ? direct : client).execute(request, options);
-        } catch (IOException | RuntimeException e) {
-            if (call.failsOver(e)) {
-                return send(call, client, direct, original, options);
+            Response response = receive(call, (redirected ? direct : client).execute(request, options));
+            if (response != null) {
+                return response;
             }
-            call.onFailure(e);
-            throw e;
-        }
-        if (!call.onResponse(response.status(), headersOf(response.headers())) || response.body() == null) {
-            return response;
-        }
-        byte[] problem;
-        try (response) {
-            problem = response.body().asInputStream().readNBytes(ConflictResponse.MAX_BODY_BYTES);
-        }
-        if (!call.onConflict(problem)) {
-            return response.toBuilder().body(problem).build();
+        } catch (IOException | RuntimeException e) {
+            if (!call.onFailure(e)) {
+                throw e;
+            }
         }
         LockSupport.parkNanos(call.pause().toNanos());
         return send(call, client, direct, original, options);
     }
 
-    private static Request markUnpropagated(Request request) {
-        HttpHeaders headers = headersOf(request.headers());
-        headers.set(Headers.UNPROPAGATED, "?1");
-        return copy(request, request.url(), headers);
+    /** Returns the response for the application, or null to send the request again. */
+    private static @Nullable Response receive(OutgoingCall call, Response response) throws IOException {
+        boolean isProblem = call.onResponse(response.status(), headersOf(response.headers()));
+        Response.Body body = response.body();
+        if (body != null && isProblem) {
+            InputStream content = body.asInputStream();
+            byte[] problem = content.readNBytes(ReceivedProblem.MAX_BODY_BYTES);
+            if (call.onProblem(problem)) {
+                response.close();
+                return null;
+            }
+            return withBody(response, ReceivedProblem.wholeBody(problem, content));
+        }
+        return body != null && !body.isRepeatable() && call instanceof SagaRequest saga
+                ? withBody(response, new ObservedBody(body.asInputStream(), saga.call()))
+                : response;
+    }
+
+    private static Response withBody(Response response, InputStream content) {
+        InputStream closing = new FilterInputStream(content) {
+            @Override
+            public void close() {
+                response.close();
+            }
+        };
+        return response.toBuilder().body(closing, response.body().length()).build();
     }
 
     private static Request copy(Request original, String url, HttpHeaders headers) {
-        Map<String, Collection<String>> sent = new LinkedHashMap<>();
+        Map<String, Collection<String>> sent = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
         headers.forEach(sent::put);
         return Request.create(
                 original.httpMethod(), url, sent, original.body(), original.charset(), original.requestTemplate());
@@ -117,7 +156,7 @@ public final class FeignPropagation implements Capability, Ordered {
 
     private static HttpHeaders headersOf(Map<String, Collection<String>> values) {
         HttpHeaders headers = new HttpHeaders();
-        values.forEach((name, lines) -> headers.addAll(name, List.copyOf(lines)));
+        values.forEach((name, lines) -> headers.addAll(name, new ArrayList<>(lines)));
         return headers;
     }
 

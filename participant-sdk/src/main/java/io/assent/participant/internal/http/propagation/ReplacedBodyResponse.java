@@ -8,13 +8,12 @@ import org.springframework.http.HttpStatusCode;
 import org.springframework.http.client.ClientHttpResponse;
 
 /** A response whose body comes from another source. */
-public final class ReplacedBodyResponse implements ClientHttpResponse {
+final class ReplacedBodyResponse implements ClientHttpResponse {
 
     private final ClientHttpResponse original;
     private final InputStreamSource body;
 
-    /** Creates a view of the original response. */
-    public ReplacedBodyResponse(ClientHttpResponse original, InputStreamSource body) {
+    ReplacedBodyResponse(ClientHttpResponse original, InputStreamSource body) {
         this.original = original;
         this.body = body;
     }

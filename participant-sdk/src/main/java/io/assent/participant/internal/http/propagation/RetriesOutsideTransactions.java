@@ -1,5 +1,6 @@
 package io.assent.participant.internal.http.propagation;
 
+import io.assent.participant.internal.http.SafeMethods;
 import io.assent.protocol.api.Headers;
 import java.io.IOException;
 import org.apache.hc.client5.http.HttpRequestRetryStrategy;
@@ -10,7 +11,7 @@ import org.apache.hc.core5.http.protocol.HttpContext;
 import org.apache.hc.core5.util.TimeValue;
 import org.jspecify.annotations.Nullable;
 
-/** An Apache HttpClient retry strategy that never retries a transactional call, and delegates for all others. */
+/** An Apache HttpClient retry strategy that never retries a call that may write in a transaction, and delegates for all others. */
 public final class RetriesOutsideTransactions implements HttpRequestRetryStrategy {
 
     private final HttpRequestRetryStrategy delegate;
@@ -22,12 +23,12 @@ public final class RetriesOutsideTransactions implements HttpRequestRetryStrateg
 
     @Override
     public boolean retryRequest(HttpRequest request, IOException failure, int attempts, HttpContext context) {
-        return !isInTransaction(request) && delegate.retryRequest(request, failure, attempts, context);
+        return !mayWriteInTransaction(request) && delegate.retryRequest(request, failure, attempts, context);
     }
 
     @Override
     public boolean retryRequest(HttpResponse response, int attempts, HttpContext context) {
-        return !isInTransaction(HttpClientContext.cast(context).getRequest())
+        return !mayWriteInTransaction(HttpClientContext.cast(context).getRequest())
                 && delegate.retryRequest(response, attempts, context);
     }
 
@@ -36,7 +37,9 @@ public final class RetriesOutsideTransactions implements HttpRequestRetryStrateg
         return delegate.getRetryInterval(response, attempts, context);
     }
 
-    private static boolean isInTransaction(@Nullable HttpRequest request) {
-        return request != null && request.containsHeader(Headers.TRANSACTION);
+    private static boolean mayWriteInTransaction(@Nullable HttpRequest request) {
+        return request != null
+                && request.containsHeader(Headers.TRANSACTION)
+                && !SafeMethods.contains(request.getMethod());
     }
 }

@@ -1,9 +1,12 @@
 package io.assent.participant.internal.http.propagation;
 
 import io.assent.participant.TransactionContext;
-import io.assent.protocol.api.Headers;
+import io.assent.participant.internal.saga.SubscriptionTask;
+import io.assent.participant.saga.SagaContext;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CancellationException;
+import java.util.function.Function;
 import org.reactivestreams.Publisher;
 import org.springframework.core.io.buffer.DefaultDataBufferFactory;
 import org.springframework.web.reactive.function.client.ClientRequest;
@@ -18,11 +21,10 @@ import reactor.core.scheduler.Schedulers;
 import reactor.util.context.Context;
 
 /**
- * Propagates the current transaction in calls of a {@code WebClient}.
+ * Propagates the current transaction and saga in calls of a {@code WebClient}.
  *
- * <p>Later calls of a reactive chain start on an event loop, where no transaction is bound. A Reactor hook therefore
- * copies the transaction into the context of every subscription that starts inside it, as Spring Security does for the
- * authentication.
+ * <p>Later calls of a reactive chain start on an event loop, where neither is bound. A Reactor hook therefore copies them
+ * into the context of every subscription that starts inside one, as Spring Security does for the authentication.
  */
 public final class WebClientPropagation implements ExchangeFilterFunction, AutoCloseable {
 
@@ -34,15 +36,16 @@ public final class WebClientPropagation implements ExchangeFilterFunction, AutoC
     /** Creates the filter and installs the hook. */
     public WebClientPropagation(Propagator propagator) {
         this.propagator = propagator;
-        Hooks.onLastOperator(hook, WebClientPropagation::withCurrentTransaction);
+        Hooks.onLastOperator(hook, WebClientPropagation::withCurrentCaller);
     }
 
-    private static Publisher<Object> withCurrentTransaction(Publisher<Object> publisher) {
-        TransactionContext transaction = TransactionContext.current();
-        if (transaction == null) {
+    private static Publisher<Object> withCurrentCaller(Publisher<Object> publisher) {
+        Caller caller = Caller.current();
+        if (!caller.hasContext()) {
             return publisher;
         }
-        Context context = Context.of(TransactionContext.class, transaction);
+        Function<Context, Context> context = outer -> SubscriptionTask.withSaga(
+                caller.transaction() == null ? outer : outer.put(Caller.class, caller), caller.saga());
         return switch (publisher) {
             case Mono<Object> mono -> mono.contextWrite(context);
             case Flux<Object> flux -> flux.contextWrite(context);
@@ -53,47 +56,56 @@ public final class WebClientPropagation implements ExchangeFilterFunction, AutoC
     @Override
     public Mono<ClientResponse> filter(ClientRequest request, ExchangeFunction next) {
         return Mono.deferContextual(reactor -> {
-            TransactionContext context = reactor.getOrDefault(TransactionContext.class, TransactionContext.current());
-            if (context == null) {
-                return next.exchange(
-                        propagator.isUnpropagated()
-                                ? ClientRequest.from(request)
-                                        .header(Headers.UNPROPAGATED, "?1")
-                                        .build()
-                                : request);
-            }
-            String template = request.attribute(TEMPLATE).map(String::valueOf).orElse(null);
-            OutgoingCall call = propagator.start(context, request.method().name(), request.url(), template);
+            Caller subscriber = reactor.<Caller>getOrEmpty(Caller.class).orElseGet(Caller::current);
+            TransactionContext transaction = subscriber.transaction();
+            SagaContext saga = reactor.getOrDefault(SagaContext.class, SagaContext.current());
+            OutgoingCall call = propagator.start(
+                    new Caller(transaction, subscriber.carried(), saga),
+                    request.method().name(),
+                    request.url(),
+                    request.headers(),
+                    request.attribute(TEMPLATE).map(String::valueOf).orElse(null));
             Mono<ClientResponse> response = send(call, request, next);
             // Beginning the transaction blocks.
-            boolean mayBlock = context.idIfBegun().isPresent() || !Schedulers.isInNonBlockingThread();
+            boolean mayBlock =
+                    transaction == null || transaction.idIfBegun().isPresent() || !Schedulers.isInNonBlockingThread();
+            // These run before the subscriber continues, which may retry the call or be the method that commits.
             return (mayBlock ? response : response.subscribeOn(Schedulers.boundedElastic()))
-                    .doOnError(call::onFailure)
                     .doOnCancel(() -> {
                         call.onFailure(new CancellationException("the call was cancelled or timed out"));
                         call.close();
                     })
-                    // Closed before the subscriber continues, which may be the method that commits.
-                    .doOnSuccess(received -> call.close())
-                    .doOnError(failure -> call.close());
+                    .doOnTerminate(call::close);
         });
     }
 
     private static Mono<ClientResponse> send(OutgoingCall call, ClientRequest request, ExchangeFunction next) {
-        return Mono.defer(() -> next.exchange(ClientRequest.from(request)
-                        .url(call.uri())
-                        .headers(call::beforeSend)
-                        .build()))
-                .flatMap(response -> call.onResponse(
-                                response.statusCode().value(),
-                                response.headers().asHttpHeaders())
-                        ? response.bodyToMono(byte[].class)
-                                .defaultIfEmpty(new byte[0])
-                                .flatMap(problem -> call.onConflict(problem)
-                                        ? send(call, request, next).delaySubscription(call.pause())
-                                        : Mono.just(withBody(response, problem)))
-                        : Mono.just(response))
-                .onErrorResume(call::failsOver, failure -> send(call, request, next));
+        Mono<ClientResponse> again = Mono.defer(() -> send(call, request, next).delaySubscription(call.pause()));
+        return Mono.defer(() -> next.exchange(prepare(call, request)))
+                .flatMap(response -> receive(call, response))
+                .onErrorResume(call::onFailure, failure -> Mono.just(Optional.empty()))
+                .flatMap(response -> response.map(Mono::just).orElse(again));
+    }
+
+    private static ClientRequest prepare(OutgoingCall call, ClientRequest request) {
+        ClientRequest.Builder prepared =
+                ClientRequest.from(request).url(call.uri()).headers(call::beforeSend);
+        if (call instanceof SagaRequest saga) {
+            prepared.body(
+                    (message, context) -> request.body().insert(new ObservedClientRequest(message, saga), context));
+        }
+        return prepared.build();
+    }
+
+    /** Emits the response for the application, or an empty value to send the request again. */
+    private static Mono<Optional<ClientResponse>> receive(OutgoingCall call, ClientResponse response) {
+        if (!call.onResponse(response.statusCode().value(), response.headers().asHttpHeaders())) {
+            return Mono.just(Optional.of(
+                    call instanceof SagaRequest saga ? ObservedClientResponse.of(response, saga.call()) : response));
+        }
+        return response.bodyToMono(byte[].class)
+                .defaultIfEmpty(new byte[0])
+                .map(problem -> call.onProblem(problem) ? Optional.empty() : Optional.of(withBody(response, problem)));
     }
 
     private static ClientResponse withBody(ClientResponse response, byte[] body) {

@@ -1,7 +1,5 @@
 package io.assent.participant.internal.saga.async;
 
-import io.assent.participant.internal.saga.SagaTask;
-import io.assent.participant.saga.SagaBinding;
 import io.assent.participant.saga.SagaContext;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -12,13 +10,13 @@ import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One call, in a saga, of a method that returns a future. The call is a {@link SagaTask}, to which its fallbacks belong.
+ * One call, in a saga or a transaction, of a method that returns a future. The call is a {@link Handoff}, to which its fallbacks belong.
  * Each attempt to run the method is a task within it, and is abandoned when a retry or a fallback replaces it. This
  * class is thread-safe.
  */
 final class FutureCall {
 
-    private final SagaTask task;
+    private final Handoff task;
     private @Nullable Attempt latest;
 
     /** Whether the caller would not receive the result of an attempt that starts now, having waited in a queue. */
@@ -27,10 +25,10 @@ final class FutureCall {
     /** One run of the method, and the future that it has returned. */
     private static final class Attempt {
 
-        private final SagaTask task;
+        private final Handoff task;
         private volatile @Nullable Object returned;
 
-        Attempt(SagaTask task) {
+        Attempt(Handoff task) {
             this.task = task;
         }
 
@@ -40,8 +38,8 @@ final class FutureCall {
         }
     }
 
-    FutureCall(SagaContext saga, String method) {
-        task = SagaTask.begin(saga, "the future of " + method);
+    FutureCall(Handoff task) {
+        this.task = task;
     }
 
     /** Binds the call to the current thread. */
@@ -140,11 +138,8 @@ final class FutureCall {
         } else {
             task.abandon();
         }
-        // The stages that this runs may belong to other sagas.
-        SagaContext.Scope unbound = SagaBinding.bind(null);
-        try (unbound) {
-            future.deliver(result, failure);
-        }
+        // The stages that this runs may belong to other sagas and transactions.
+        Handoff.NONE.run(() -> future.deliver(result, failure));
     }
 
     private synchronized void onResult(@Nullable Object result) {

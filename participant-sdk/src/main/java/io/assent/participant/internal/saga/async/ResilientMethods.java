@@ -1,7 +1,9 @@
 package io.assent.participant.internal.saga.async;
 
+import io.assent.participant.CarriedTransaction;
+import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.advice.AnnotationPointcuts;
-import io.assent.participant.internal.saga.SagaTask;
+import io.assent.participant.internal.advice.SpringTransactions;
 import io.assent.participant.saga.SagaContext;
 import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Method;
@@ -26,7 +28,7 @@ import org.springframework.scheduling.annotation.Async;
 import org.springframework.util.ClassUtils;
 
 /**
- * Runs a method as a {@link SagaTask} if its advice can change the thread or replace its result: a method with an
+ * Runs a method as a {@link Handoff} if its advice can change the thread or replace its result: a method with an
  * annotation of Resilience4j, or one with {@link Async} that returns a future. Any advisor of such a method may continue
  * on another thread. This class therefore puts an advisor of its own before and after each one of the finished proxy,
  * and passes the {@link FutureCall} in an attribute of the invocation. A blocking method has a {@link BlockingAttempt}.
@@ -120,19 +122,27 @@ public final class ResilientMethods implements SmartInstantiationAwareBeanPostPr
                 && advice.getAspectJAdviceMethod().getDeclaringClass().getName().startsWith(RESILIENCE4J);
     }
 
-    /** Returns the call whose advice this thread runs, if it has a saga. */
+    /** Returns the call whose advice this thread runs, if it has a saga or a transaction. */
     static @Nullable FutureCall advised() {
         return ADVISED.get();
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // The proxy returns it with the type of the method.
     private static @Nullable Object begin(MethodInvocation invocation) throws Throwable {
-        SagaContext saga = SagaContext.current();
-        if (saga == null) {
-            ((ProxyMethodInvocation) invocation).setUserAttribute(CALL, Handoff.capture());
+        if (SagaContext.current() == null
+                && TransactionContext.current() == null
+                && CarriedTransaction.current() == null) {
             return invocation.proceed();
         }
-        FutureCall call = new FutureCall(saga, ClassUtils.getQualifiedMethodName(invocation.getMethod()));
+        Method method = invocation.getMethod();
+        // As with a local transaction, a method with only @Async is independent of its caller's.
+        Handoff task = Handoff.begin(
+                "the future of " + ClassUtils.getQualifiedMethodName(method),
+                has(method, SpringTransactions.targetClass(invocation), RESILIENCE4J));
+        if (task.isEmpty()) {
+            return invocation.proceed();
+        }
+        FutureCall call = new FutureCall(task);
         ((ProxyMethodInvocation) invocation).setUserAttribute(CALL, call);
         SagaContext.Scope bound = call.bind();
         SagaContext.Scope advising = advise(call);
@@ -152,10 +162,7 @@ public final class ResilientMethods implements SmartInstantiationAwareBeanPostPr
                 return invocation.proceed();
             }
         }
-        SagaContext.Scope bound = state instanceof Handoff handoff ? handoff.bind() : () -> {};
-        try (bound) {
-            return invocation.proceed();
-        }
+        return invocation.proceed();
     }
 
     private static @Nullable Object attempt(MethodInvocation invocation) throws Throwable {

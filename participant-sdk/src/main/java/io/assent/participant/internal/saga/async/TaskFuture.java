@@ -1,7 +1,5 @@
 package io.assent.participant.internal.saga.async;
 
-import io.assent.participant.internal.saga.SagaTask;
-import io.assent.participant.saga.SagaContext;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -12,12 +10,11 @@ import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The future of a {@link SagaTask}, or one that depends on it. It abandons the tasks behind it when the application stops
+ * The future of a {@link Handoff}, or one that depends on it. It abandons the tasks behind it when the application stops
  * waiting: by a timeout, a cancellation, or a result of its own, as {@code orTimeout} and {@code completeOnTimeout} set.
  *
  * <p>A stage without an executor runs on whichever thread completes the future. It is a task of the saga that has added
@@ -25,9 +22,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class TaskFuture<T extends @Nullable Object> extends CompletableFuture<T> {
 
-    private volatile List<SagaTask> tasks;
+    private volatile List<Handoff> tasks;
 
-    TaskFuture(List<SagaTask> tasks) {
+    TaskFuture(List<Handoff> tasks) {
         this.tasks = tasks;
     }
 
@@ -45,7 +42,7 @@ final class TaskFuture<T extends @Nullable Object> extends CompletableFuture<T> 
         try {
             return super.get(timeout, unit);
         } catch (TimeoutException e) {
-            tasks.forEach(SagaTask::abandon);
+            tasks.forEach(Handoff::abandon);
             throw e;
         }
     }
@@ -70,7 +67,7 @@ final class TaskFuture<T extends @Nullable Object> extends CompletableFuture<T> 
 
     private void abandonUnlessDone() {
         if (!isDone()) {
-            tasks.forEach(SagaTask::abandon);
+            tasks.forEach(Handoff::abandon);
         }
     }
 
@@ -79,42 +76,17 @@ final class TaskFuture<T extends @Nullable Object> extends CompletableFuture<T> 
         return new TaskFuture<>(tasks);
     }
 
-    /**
-     * The context of one stage. It surrounds only the application's function, because the thread that has run a stage
-     * goes on to run others.
-     */
-    private record Stage(Supplier<SagaContext.Scope> bind, List<SagaTask> tasks) {
-
-        static Stage inCurrentSaga() {
-            SagaContext saga = SagaContext.current();
-            if (saga == null) {
-                return new Stage(Handoff.capture()::bind, List.of());
-            }
-            SagaTask task = SagaTask.beginOptional(saga, "a stage of a future");
-            return new Stage(task::bind, List.of(task));
-        }
-
-        <R extends @Nullable Object> R call(Supplier<R> action) {
-            SagaContext.Scope bound = bind.get();
-            try (bound) {
-                return action.get();
-            }
-        }
-
-        void run(Runnable action) {
-            SagaContext.Scope bound = bind.get();
-            try (bound) {
-                action.run();
-            }
-        }
+    /** Its task surrounds only the application's function, because the thread that has run a stage goes on to others. */
+    private static Handoff beginStage() {
+        return Handoff.beginOptional("a stage of a future");
     }
 
     /** Adds the tasks of a stage and of a future on which it depends to the stage's future. */
     private static <U> CompletableFuture<U> behind(
-            CompletableFuture<U> result, Stage stage, CompletionStage<?> source) {
+            CompletableFuture<U> result, Handoff stage, CompletionStage<?> source) {
         if (result instanceof TaskFuture<U> future) {
-            List<SagaTask> earlier = source instanceof TaskFuture<?> known ? known.tasks : List.of();
-            future.tasks = Stream.of(future.tasks, stage.tasks(), earlier)
+            List<Handoff> earlier = source instanceof TaskFuture<?> known ? known.tasks : List.of();
+            future.tasks = Stream.of(future.tasks, List.of(stage), earlier)
                     .flatMap(List::stream)
                     .distinct()
                     .toList();
@@ -124,57 +96,57 @@ final class TaskFuture<T extends @Nullable Object> extends CompletableFuture<T> 
 
     @Override
     public <U> CompletableFuture<U> thenApply(Function<? super T, ? extends U> action) {
-        Stage stage = Stage.inCurrentSaga();
+        Handoff stage = beginStage();
         return behind(super.thenApply(value -> stage.call(() -> action.apply(value))), stage, this);
     }
 
     @Override
     public CompletableFuture<Void> thenAccept(Consumer<? super T> action) {
-        Stage stage = Stage.inCurrentSaga();
+        Handoff stage = beginStage();
         return behind(super.thenAccept(value -> stage.run(() -> action.accept(value))), stage, this);
     }
 
     @Override
     public CompletableFuture<Void> thenRun(Runnable action) {
-        Stage stage = Stage.inCurrentSaga();
+        Handoff stage = beginStage();
         return behind(super.thenRun(() -> stage.run(action)), stage, this);
     }
 
     @Override
     public <U> CompletableFuture<U> thenCompose(Function<? super T, ? extends CompletionStage<U>> action) {
-        Stage stage = Stage.inCurrentSaga();
+        Handoff stage = beginStage();
         return behind(super.thenCompose(value -> stage.call(() -> action.apply(value))), stage, this);
     }
 
     @Override
     public <U> CompletableFuture<U> handle(BiFunction<? super T, Throwable, ? extends U> action) {
-        Stage stage = Stage.inCurrentSaga();
+        Handoff stage = beginStage();
         return behind(super.handle((value, failure) -> stage.call(() -> action.apply(value, failure))), stage, this);
     }
 
     @Override
     public CompletableFuture<T> whenComplete(BiConsumer<? super T, ? super Throwable> action) {
-        Stage stage = Stage.inCurrentSaga();
+        Handoff stage = beginStage();
         return behind(
                 super.whenComplete((value, failure) -> stage.run(() -> action.accept(value, failure))), stage, this);
     }
 
     @Override
     public CompletableFuture<T> exceptionally(Function<Throwable, ? extends T> action) {
-        Stage stage = Stage.inCurrentSaga();
+        Handoff stage = beginStage();
         return behind(super.exceptionally(failure -> stage.call(() -> action.apply(failure))), stage, this);
     }
 
     @Override
     public CompletableFuture<T> exceptionallyCompose(Function<Throwable, ? extends CompletionStage<T>> action) {
-        Stage stage = Stage.inCurrentSaga();
+        Handoff stage = beginStage();
         return behind(super.exceptionallyCompose(failure -> stage.call(() -> action.apply(failure))), stage, this);
     }
 
     @Override
     public <U, V> CompletableFuture<V> thenCombine(
             CompletionStage<? extends U> other, BiFunction<? super T, ? super U, ? extends V> action) {
-        Stage stage = Stage.inCurrentSaga();
+        Handoff stage = beginStage();
         return behind(
                 super.thenCombine(other, (first, second) -> stage.call(() -> action.apply(first, second))),
                 stage,
@@ -184,7 +156,7 @@ final class TaskFuture<T extends @Nullable Object> extends CompletableFuture<T> 
     @Override
     public <U> CompletableFuture<Void> thenAcceptBoth(
             CompletionStage<? extends U> other, BiConsumer<? super T, ? super U> action) {
-        Stage stage = Stage.inCurrentSaga();
+        Handoff stage = beginStage();
         return behind(
                 super.thenAcceptBoth(other, (first, second) -> stage.run(() -> action.accept(first, second))),
                 stage,
@@ -193,7 +165,7 @@ final class TaskFuture<T extends @Nullable Object> extends CompletableFuture<T> 
 
     @Override
     public CompletableFuture<Void> runAfterBoth(CompletionStage<?> other, Runnable action) {
-        Stage stage = Stage.inCurrentSaga();
+        Handoff stage = beginStage();
         return behind(super.runAfterBoth(other, () -> stage.run(action)), stage, other);
     }
 }

@@ -1,6 +1,6 @@
 package io.assent.participant.internal.saga.http;
 
-import io.assent.participant.internal.saga.SagaCall;
+import io.assent.participant.internal.http.SafeMethods;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import org.jspecify.annotations.Nullable;
@@ -20,7 +20,7 @@ public final class HandlerFailureObserver implements HandlerExceptionResolver, O
     public @Nullable ModelAndView resolveException(
             HttpServletRequest request, HttpServletResponse response, @Nullable Object handler, Exception failure) {
         if (request.getAttribute(EffectReportingResponse.ATTRIBUTE) instanceof EffectReportingResponse reporting
-                && !SagaCall.isSafe(request.getMethod())) {
+                && !SafeMethods.contains(request.getMethod())) {
             reporting.onHandlerFailure();
         }
         return null;

@@ -3,8 +3,8 @@ package io.assent.participant.internal.saga.http;
 import io.assent.participant.internal.http.ProblemResponse;
 import io.assent.participant.internal.http.propagation.CallablePropagation;
 import io.assent.participant.internal.saga.SagaCall;
+import io.assent.participant.internal.saga.SagaHeaderOwnership;
 import io.assent.participant.internal.saga.SagaWork;
-import io.assent.participant.internal.saga.UnpropagatedWork;
 import io.assent.participant.saga.SagaContext;
 import io.assent.protocol.api.ProblemType;
 import jakarta.servlet.Filter;
@@ -34,12 +34,7 @@ public final class SagaFilter implements Filter {
             throws IOException, ServletException {
         HttpServletRequest http = (HttpServletRequest) request;
         if (http.getHeader(SagaContext.HEADER) == null) {
-            SagaContext.Scope marked = UnpropagatedWork.MARK.equals(http.getHeader(SagaCall.HEADER))
-                    ? UnpropagatedWork.enterMarkedRequest()
-                    : () -> {};
-            try (marked) {
-                chain.doFilter(request, response);
-            }
+            chain.doFilter(request, response);
             return;
         }
         if (request.getAttribute(EffectReportingResponse.ATTRIBUTE) instanceof EffectReportingResponse resumed) {

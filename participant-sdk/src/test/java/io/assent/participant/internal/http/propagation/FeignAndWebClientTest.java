@@ -34,7 +34,7 @@ import org.springframework.boot.webclient.autoconfigure.WebClientAutoConfigurati
 import org.springframework.cloud.openfeign.EnableFeignClients;
 import org.springframework.cloud.openfeign.FeignAutoConfiguration;
 import org.springframework.cloud.openfeign.FeignClient;
-import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.client.RestClient;
 import org.springframework.web.reactive.function.client.WebClient;
 import reactor.core.publisher.Mono;
@@ -44,7 +44,7 @@ class FeignAndWebClientTest extends InitiatorFixture {
 
     @FeignClient(name = "bank", url = "${bank.url}")
     interface Bank {
-        @GetMapping("/take")
+        @PostMapping("/take")
         feign.Response take();
     }
 
@@ -89,7 +89,7 @@ class FeignAndWebClientTest extends InitiatorFixture {
     }
 
     private static Mono<Integer> take(WebClient web, StubService service) {
-        return web.get()
+        return web.post()
                 .uri(service.url() + "/take")
                 .exchangeToMono(response -> Mono.just(response.statusCode().value()));
     }
@@ -105,7 +105,7 @@ class FeignAndWebClientTest extends InitiatorFixture {
 
     @ParameterizedTest
     @ValueSource(strings = {"feign", "reactor"})
-    void callInATransactionCarriesItsIdAndIsNeitherRetriedNorRedirected(String client) {
+    void callInATransactionCarriesItsIdAndIsRedirectedButNotRetried(String client) {
         with(client, (template, call) -> {
             bankA.respondWithBranches(A);
             template.execute(context -> call.getAsInt());
@@ -114,7 +114,7 @@ class FeignAndWebClientTest extends InitiatorFixture {
             assertThat(committedBranches()).containsExactly("bank-a");
 
             bankA.respond(aResponse().withStatus(303).withHeader("Location", "/done"), aResponse());
-            assertThat(template.<Integer>execute(context -> call.getAsInt())).isEqualTo(303);
+            assertThat(template.<Integer>execute(context -> call.getAsInt())).isEqualTo(200);
             bankA.respond(aResponse().withStatus(303).withHeader("Location", "/done"), aResponse());
             assertThat(call.getAsInt()).as("outside a transaction").isEqualTo(200);
 
@@ -188,7 +188,7 @@ class FeignAndWebClientTest extends InitiatorFixture {
                     Thread.ofVirtual().start(() -> {
                         TransactionContext.Scope bound = context.bind();
                         Throwable unused = catchThrowable(
-                                () -> slow.get().uri(bankA.url()).retrieve().toBodilessEntity());
+                                () -> slow.post().uri(bankA.url()).retrieve().toBodilessEntity());
                         bound.close();
                     });
                     await().atMost(Duration.ofMinutes(1)).until(() -> sent.getCount() == 0);

@@ -11,6 +11,7 @@ import io.assent.participant.autoconfigure.InitiatorHttpClientsAutoConfiguration
 import io.assent.participant.initiator.DistributedTransactionTemplate;
 import io.assent.participant.internal.http.StubCoordinator;
 import io.assent.participant.internal.http.StubService;
+import io.assent.protocol.api.Headers;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -22,10 +23,11 @@ import org.springframework.boot.http.client.autoconfigure.imperative.ImperativeH
 import org.springframework.boot.http.converter.autoconfigure.HttpMessageConvertersAutoConfiguration;
 import org.springframework.boot.restclient.autoconfigure.RestClientAutoConfiguration;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.http.HttpMethod;
 import org.springframework.web.client.ResourceAccessException;
 import org.springframework.web.client.RestClient;
 
-/** Tests that the HTTP clients that Spring Boot supports neither retry nor follow redirects inside a transaction. */
+/** Tests that the HTTP clients that Spring Boot supports follow redirects inside a transaction, and retry only safe requests there. */
 class HttpClientsTest {
 
     private final StubCoordinator coordinator = StubCoordinator.succeeding();
@@ -37,7 +39,7 @@ class HttpClientsTest {
         service.close();
     }
 
-    private void with(String client, Consumer<Caller> use) {
+    private void with(String client, Consumer<Sender> use) {
         new ApplicationContextRunner()
                 .withConfiguration(AutoConfigurations.of(
                         HttpClientAutoConfiguration.class,
@@ -52,22 +54,23 @@ class HttpClientsTest {
                         "spring.http.clients.read-timeout=60s",
                         "assent.coordinators=" + coordinator.url(),
                         "spring.http.clients.imperative.factory=" + client)
-                .run(context -> use.accept(new Caller(
+                .run(context -> use.accept(new Sender(
                         context.getBean(RestClient.Builder.class).build(),
                         context.getBean(DistributedTransactionTemplate.class))));
     }
 
-    private final class Caller {
+    private final class Sender {
         private final RestClient http;
         private final DistributedTransactionTemplate template;
+        private HttpMethod method = HttpMethod.PUT;
 
-        Caller(RestClient http, DistributedTransactionTemplate template) {
+        Sender(RestClient http, DistributedTransactionTemplate template) {
             this.http = http;
             this.template = template;
         }
 
         int outside() {
-            return http.get()
+            return http.method(method)
                     .uri(service.url() + "/take")
                     .exchangeForRequiredValue((request, response) -> response.getStatusCode())
                     .value();
@@ -84,15 +87,16 @@ class HttpClientsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"http-components", "jetty", "reactor"})
-    void redirectIsFollowedOutsideOfTransactionsOnly(String client) {
+    void redirectIsFollowedInsideAndOutsideATransaction(String client) {
         with(client, caller -> {
+            caller.method = HttpMethod.GET;
             service.respond(redirect(), aResponse().withStatus(200));
             assertThat(caller.outside()).isEqualTo(200);
             assertThat(service.calls()).hasSize(2);
 
             service.respond(redirect(), aResponse().withStatus(200));
-            assertThat(caller.inTransaction()).isEqualTo(303);
-            assertThat(service.calls()).hasSize(1);
+            assertThat(caller.inTransaction()).isEqualTo(200);
+            assertThat(service.calls()).hasSize(2).allMatch(call -> call.containsHeader(Headers.TRANSACTION));
         });
     }
 
@@ -110,7 +114,7 @@ class HttpClientsTest {
     }
 
     @Test
-    void callWithALostResponseIsRetriedOnlyOutsideATransaction() {
+    void callWithALostResponseIsRetriedInATransactionOnlyIfItIsSafe() {
         with("http-components", caller -> {
             service.respond(aResponse().withFault(Fault.EMPTY_RESPONSE), aResponse());
             assertThat(caller.outside()).isEqualTo(200);
@@ -118,6 +122,10 @@ class HttpClientsTest {
             service.respond(aResponse().withFault(Fault.EMPTY_RESPONSE), aResponse());
             assertThatThrownBy(caller::inTransaction).isInstanceOf(ResourceAccessException.class);
             assertThat(service.calls()).hasSize(1);
+
+            caller.method = HttpMethod.GET;
+            service.respond(aResponse().withFault(Fault.EMPTY_RESPONSE), aResponse());
+            assertThat(caller.inTransaction()).isEqualTo(200);
         });
     }
 }

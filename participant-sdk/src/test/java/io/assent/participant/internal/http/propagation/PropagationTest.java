@@ -17,6 +17,7 @@ import io.assent.participant.internal.http.StubService;
 import io.assent.participant.internal.http.coordinator.InitiatorFixture;
 import io.assent.protocol.AbortReason;
 import io.assent.protocol.Protocol;
+import io.assent.protocol.api.Headers;
 import io.micrometer.context.ContextSnapshotFactory;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -142,7 +143,7 @@ class PropagationTest extends InitiatorFixture {
     }
 
     @Test
-    void callAfterTheTransactionHasEndedIsNotSent() {
+    void callAfterTheTransactionHasEndedIsSentWithAMarkInItsPlace() {
         TransactionContext[] ended = new TransactionContext[1];
         bankA.respondWithBranches(A + ";calls=1");
         template().execute(transaction -> {
@@ -152,11 +153,14 @@ class PropagationTest extends InitiatorFixture {
 
         TransactionContext.Scope bound = ended[0].bind();
         try {
-            assertThatThrownBy(() -> call(bankA)).hasMessageContaining("has already ended");
+            call(bankA);
         } finally {
             bound.close();
         }
-        assertThat(bankA.calls()).hasSize(1);
+        assertThat(bankA.calls()).hasSize(2);
+        assertThat(bankA.calls().getLast().getAllHeaderKeys())
+                .filteredOn(name -> name.startsWith("Assent-"))
+                .containsExactly(Headers.UNPROPAGATED);
     }
 
     @Test
@@ -361,6 +365,18 @@ class PropagationTest extends InitiatorFixture {
                 assertThatThrownBy(() -> call(bankA)).isInstanceOf(ResourceAccessException.class);
                 return call(bankA);
             });
+
+            assertThat(coordinator.requests()).containsExactly("begin", "commit");
+        }
+
+        @Test
+        void lostResponseOfAGetRequestDoesNotAbort() {
+            bankA.respond(aResponse().withFault(Fault.RANDOM_DATA_THEN_CLOSE));
+
+            template()
+                    .execute(transaction -> assertThatThrownBy(
+                                    () -> http.get().uri(bankA.url()).retrieve().toBodilessEntity())
+                            .isInstanceOf(ResourceAccessException.class));
 
             assertThat(coordinator.requests()).containsExactly("begin", "commit");
         }

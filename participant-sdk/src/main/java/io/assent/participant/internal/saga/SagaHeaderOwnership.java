@@ -1,4 +1,4 @@
-package io.assent.participant.internal.saga.http;
+package io.assent.participant.internal.saga;
 
 /**
  * Decides whether the SDK or the application controls the saga header. An application without sagas may use the header

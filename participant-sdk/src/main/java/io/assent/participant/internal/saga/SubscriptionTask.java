@@ -1,6 +1,5 @@
-package io.assent.participant.internal.saga.http;
+package io.assent.participant.internal.saga;
 
-import io.assent.participant.internal.saga.SagaTask;
 import io.assent.participant.saga.SagaContext;
 import java.util.concurrent.Callable;
 import java.util.function.Function;
@@ -9,7 +8,9 @@ import org.reactivestreams.Publisher;
 import org.reactivestreams.Subscription;
 import reactor.core.CoreSubscriber;
 import reactor.core.Fuseable;
+import reactor.core.publisher.Hooks;
 import reactor.core.publisher.Operators;
+import reactor.core.scheduler.Schedulers;
 import reactor.util.context.Context;
 
 /**
@@ -17,7 +18,7 @@ import reactor.util.context.Context;
  * failure loses all of them, and a cancellation those since the last signal. A fallback further down, as in {@code
  * onErrorResume}, {@code timeout} or a circuit breaker, therefore cannot hide a step that has succeeded.
  */
-final class SubscriptionTask implements CoreSubscriber<Object>, Fuseable.QueueSubscription<Object> {
+public final class SubscriptionTask implements CoreSubscriber<Object>, Fuseable.QueueSubscription<Object> {
 
     /** Set while this thread runs a chain of a saga. Operators such as {@code flatMap} and {@code defer} assemble others. */
     private static final ThreadLocal<@Nullable Boolean> FOR_SAGA = new ThreadLocal<>();
@@ -27,6 +28,9 @@ final class SubscriptionTask implements CoreSubscriber<Object>, Fuseable.QueueSu
                 SagaContext saga = downstream.currentContext().getOrDefault(SagaContext.class, null);
                 return saga == null ? downstream : new SubscriptionTask(downstream, saga);
             });
+
+    private static final String HOOK = "assent-saga";
+    private static volatile boolean installed;
 
     private final CoreSubscriber<Object> downstream;
     private final SagaTask task;
@@ -39,13 +43,30 @@ final class SubscriptionTask implements CoreSubscriber<Object>, Fuseable.QueueSu
         this.context = downstream.currentContext().put(SagaContext.class, task.context());
     }
 
+    /** Installs the hooks, at the first saga in this JVM. They have no effect on threads and chains without a saga. */
+    static void install() {
+        if (!installed) {
+            Hooks.onEachOperator(HOOK, SubscriptionTask::observe);
+            Schedulers.onScheduleHook(HOOK, SubscriptionTask::onSchedule);
+            installed = true;
+        }
+    }
+
+    /** Adds a saga to the context of a subscription. An inner one keeps the task of the operator that has started it. */
+    public static Context withSaga(Context outer, @Nullable SagaContext saga) {
+        SagaContext known = outer.getOrDefault(SagaContext.class, null);
+        return saga == null || (known != null && known.url().equals(saga.url()))
+                ? outer
+                : outer.put(SagaContext.class, saga);
+    }
+
     /** Observes an operator that is assembled in a saga. A {@link Callable} has no operators upstream. */
-    static Publisher<Object> observe(Publisher<Object> operator) {
+    private static Publisher<Object> observe(Publisher<Object> operator) {
         return isInSaga() && !(operator instanceof Callable) ? LIFT.apply(operator) : operator;
     }
 
     /** Decorates the work that a chain passes to a scheduler, so that the operators which it assembles are observed. */
-    static Runnable onSchedule(Runnable work) {
+    private static Runnable onSchedule(Runnable work) {
         return isInSaga() ? () -> runForSaga(work) : work;
     }
 

@@ -1,43 +1,46 @@
 package io.assent.participant.internal.http.propagation;
 
-import io.assent.protocol.api.Headers;
 import io.assent.protocol.api.ProblemType;
+import java.io.ByteArrayInputStream;
+import java.io.InputStream;
+import java.io.SequenceInputStream;
 import java.net.URI;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpHeaders;
-import org.springframework.http.HttpStatus;
 import org.springframework.http.MediaType;
+import org.springframework.util.StringUtils;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * A problem response that may report that another instance must take the call, or that the branch is lost.
+ * A problem response to a call, such as one that names another instance or reports that the branch is lost.
  *
  * @param type the problem's type, or null if it is not one of Assent's
  * @param instanceUrl the URI of the same call at another instance, or null if the problem names no usable one
  */
-record ConflictResponse(
-        @Nullable ProblemType type, @Nullable URI instanceUrl) {
+record ReceivedProblem(@Nullable ProblemType type, @Nullable URI instanceUrl) {
 
     /** The maximum number of bytes to read from the body. */
     static final int MAX_BODY_BYTES = 64 * 1024;
 
     private static final JsonMapper JSON = JsonMapper.builder().build();
 
-    /** Returns whether a response can be such a problem. */
-    static boolean isPossible(int status, HttpHeaders headers) {
-        return (status == HttpStatus.CONFLICT.value()
-                        || (status == HttpStatus.SERVICE_UNAVAILABLE.value()
-                                && headers.get(Headers.RESEND) != null
-                                && headers.get(Headers.BRANCH) == null))
-                && MediaType.APPLICATION_PROBLEM_JSON.isCompatibleWith(headers.getContentType());
+    static boolean isProblem(HttpHeaders headers) {
+        return StringUtils.startsWithIgnoreCase(
+                headers.getFirst(HttpHeaders.CONTENT_TYPE), MediaType.APPLICATION_PROBLEM_JSON_VALUE);
+    }
+
+    /** Returns the body for the application, given the bytes that have been read from it. */
+    static InputStream wholeBody(byte[] read, InputStream rest) {
+        InputStream start = new ByteArrayInputStream(read);
+        return read.length < MAX_BODY_BYTES ? start : new SequenceInputStream(start, rest);
     }
 
     /** Parses the body of the response to a request for this URI. */
-    static ConflictResponse read(byte[] body, URI requested) {
+    static ReceivedProblem read(byte[] body, URI requested) {
         JsonNode problem = problem(body);
-        return new ConflictResponse(
+        return new ReceivedProblem(
                 ProblemType.ofUrn(problem.path("type").asString("")).orElse(null),
                 resolveHolderUrl(problem, requested));
     }

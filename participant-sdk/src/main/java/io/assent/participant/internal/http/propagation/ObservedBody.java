@@ -1,4 +1,4 @@
-package io.assent.participant.internal.saga.http;
+package io.assent.participant.internal.http.propagation;
 
 import io.assent.participant.internal.saga.SagaCall;
 import java.io.FilterInputStream;

@@ -1,7 +1,5 @@
 package io.assent.participant.internal.saga.async;
 
-import io.assent.participant.internal.saga.SagaTask;
-import io.assent.participant.saga.SagaContext;
 import java.lang.reflect.Modifier;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -12,13 +10,13 @@ import org.springframework.aop.support.NameMatchMethodPointcutAdvisor;
 import org.springframework.cloud.client.circuitbreaker.CircuitBreaker;
 import org.springframework.cloud.client.circuitbreaker.CircuitBreakerFactory;
 
-/** Runs the work of a Spring Cloud circuit breaker, which usually has a thread pool, as a {@link SagaTask}. */
-public final class SagaCircuitBreaker implements CircuitBreaker {
+/** Runs the work of a Spring Cloud circuit breaker, which usually has a thread pool, in its caller's saga and transaction. */
+public final class PropagatingCircuitBreaker implements CircuitBreaker {
 
     private final CircuitBreaker delegate;
     private final String id;
 
-    private SagaCircuitBreaker(CircuitBreaker delegate, String id) {
+    private PropagatingCircuitBreaker(CircuitBreaker delegate, String id) {
         this.delegate = delegate;
         this.id = id;
     }
@@ -28,7 +26,7 @@ public final class SagaCircuitBreaker implements CircuitBreaker {
         NameMatchMethodPointcutAdvisor advisor = new NameMatchMethodPointcutAdvisor((MethodInterceptor) call -> {
             Object created = call.proceed();
             return created instanceof CircuitBreaker breaker && call.getMethod().getReturnType() == CircuitBreaker.class
-                    ? new SagaCircuitBreaker(breaker, String.valueOf(call.getArguments()[0]))
+                    ? new PropagatingCircuitBreaker(breaker, String.valueOf(call.getArguments()[0]))
                     : created;
         });
         advisor.setMappedName("create");
@@ -39,28 +37,21 @@ public final class SagaCircuitBreaker implements CircuitBreaker {
 
     @Override
     public <T> T run(Supplier<T> work, Function<@Nullable Throwable, T> fallback) {
-        SagaContext saga = SagaContext.current();
-        if (saga == null) {
-            Handoff handoff = Handoff.capture();
-            return delegate.run(() -> within(handoff.bind(), work), fallback);
+        Handoff task = Handoff.begin("the circuit breaker " + id, true);
+        if (task.isEmpty()) {
+            return delegate.run(work, fallback);
         }
-        SagaTask task = SagaTask.begin(saga, "the circuit breaker " + id);
+        Handoff replacement = Handoff.beginOptional("the fallback of " + id);
         try {
-            T result = delegate.run(() -> within(task.bind(), work), failure -> {
+            T result = delegate.run(() -> task.call(work), failure -> {
                 task.abandon();
-                return within(saga.bind(), () -> fallback.apply(failure));
+                return replacement.call(() -> fallback.apply(failure));
             });
             task.complete();
             return result;
         } catch (RuntimeException | Error failure) {
             task.abandon();
             throw failure;
-        }
-    }
-
-    private static <T> T within(SagaContext.Scope scope, Supplier<T> work) {
-        try (scope) {
-            return work.get();
         }
     }
 }

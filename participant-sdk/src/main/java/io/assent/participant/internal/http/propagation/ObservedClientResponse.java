@@ -1,4 +1,4 @@
-package io.assent.participant.internal.saga.http;
+package io.assent.participant.internal.http.propagation;
 
 import io.assent.participant.internal.saga.SagaCall;
 import java.util.List;
@@ -16,9 +16,29 @@ final class ObservedClientResponse extends ClientResponseWrapper {
     private final SagaCall call;
     private final AtomicBoolean decoded = new AtomicBoolean();
 
-    ObservedClientResponse(ClientResponse response, SagaCall call) {
+    private ObservedClientResponse(ClientResponse response, SagaCall call) {
         super(response);
         this.call = call;
+    }
+
+    /** Returns a view of the response that also reports an incomplete body. */
+    static ClientResponse of(ClientResponse response, SagaCall call) {
+        AtomicBoolean received = new AtomicBoolean();
+        AtomicBoolean subscribed = new AtomicBoolean();
+        // Spring subscribes again to release a body, and cancels at the first buffer of one that it skips.
+        ClientResponse observed = response.mutate()
+                .body(body -> Flux.defer(() -> subscribed.getAndSet(true)
+                        ? body
+                        : body.doOnNext(buffer -> received.set(true))
+                                .doOnError(failure -> call.onBodyFailure())
+                                .doOnComplete(() -> received.set(true))
+                                .doOnCancel(() -> {
+                                    if (!received.get()) {
+                                        call.onBodyFailure();
+                                    }
+                                })))
+                .build();
+        return new ObservedClientResponse(observed, call);
     }
 
     @Override

@@ -1,0 +1,30 @@
+package io.assent.participant.autoconfigure;
+
+import io.assent.participant.StartupRefusedException;
+import io.assent.transport.HostList;
+import java.net.URI;
+import java.util.List;
+import java.util.function.Predicate;
+import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.bind.DefaultValue;
+
+/**
+ * Configuration properties for outgoing calls.
+ *
+ * @param hosts Hosts that take part in this service's transactions and sagas: host names, patterns such as
+ *     *.bank.internal, IP addresses, or CIDR ranges, each with an optional :port. A call to another host carries neither,
+ *     and never affects an outcome. Defaults to all hosts.
+ */
+@ConfigurationProperties("assent.propagation")
+public record PropagationProperties(@DefaultValue List<String> hosts) {
+
+    /** Returns whether the host of a URL takes part. */
+    Predicate<URI> toPredicate() {
+        try {
+            return hosts.isEmpty() ? url -> true : new HostList(hosts)::contains;
+        } catch (IllegalArgumentException e) {
+            throw new StartupRefusedException(
+                    "assent.propagation.hosts is not valid: " + e.getMessage() + ".", HostList.SYNTAX);
+        }
+    }
+}

@@ -1,0 +1,100 @@
+package io.assent.participant.internal.saga;
+
+import io.assent.participant.TransactionContext;
+import io.assent.participant.saga.SagaContext;
+import io.assent.participant.saga.SagaPropagation;
+import io.assent.participant.saga.Sagas;
+import java.time.Duration;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.transaction.IllegalTransactionStateException;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/**
+ * Runs work in a new saga, which closes if the work succeeds and is cancelled otherwise.
+ *
+ * @param key the business key, or null
+ */
+record SagaScope(String name, @Nullable String key, Duration timeout, SagaPropagation propagation) {
+
+    private static final Logger LOG = LoggerFactory.getLogger(SagaScope.class);
+
+    @FunctionalInterface
+    interface Work<T extends @Nullable Object, E extends Throwable> {
+        T run() throws E;
+    }
+
+    /**
+     * Runs the work.
+     *
+     * @param isError whether a result reports a failure
+     */
+    <T extends @Nullable Object, E extends Throwable> T run(
+            Sagas sagas, Work<T, E> work, Predicate<@Nullable Object> isError) throws E {
+        SagaContext parent = SagaContext.current();
+        checkCallSite(parent);
+        long startedAt = System.nanoTime();
+        SagaContext saga = SagaContext.of(key == null ? sagas.start(name, timeout) : sagas.start(name, key, timeout));
+        SagaWork done = SagaWork.beginInitiator(saga, parent);
+        T result;
+        boolean failed;
+        SagaContext.Scope bound = saga.bind();
+        try (bound) {
+            result = work.run();
+            SagaMethods.requireFinished(result, "The saga " + saga + " (\"" + name + "\")");
+            failed = isError.test(result);
+        } catch (Throwable failure) {
+            if (Duration.ofNanos(System.nanoTime() - startedAt).compareTo(timeout) > 0) {
+                // A step that arrives too late responds with 409, which looks like a rejection by the application.
+                LOG.warn(
+                        "A saga has failed after its timeout expired: saga={} name={} timeout={}", saga, name, timeout);
+            }
+            LraClient.cancelQuietly(() -> cancel(sagas, saga, "exception", failure.toString()), saga, failure);
+            done.end();
+            throw failure;
+        }
+        try {
+            if (failed) {
+                // A controller that reports a failure must not keep the steps. MicroProfile LRA has the same rule.
+                cancel(sagas, saga, "error-response", "The method responded with an error status");
+            } else if (sagas instanceof LraClient coordinators) {
+                coordinators.closeChecked(saga);
+            } else {
+                sagas.close(saga.url());
+            }
+        } finally {
+            done.end();
+        }
+        return result;
+    }
+
+    /** A nested saga may run in a local transaction, as a call may, because its parent can still compensate it. */
+    private void checkCallSite(@Nullable SagaContext parent) {
+        if (parent == null && propagation == SagaPropagation.MANDATORY) {
+            throw new IllegalTransactionStateException("\"" + name + "\" requires an enclosing saga, but this thread"
+                    + " has none. Call it in a saga. On another thread, bind the SagaContext first.");
+        }
+        if (TransactionContext.current() != null) {
+            throw new IllegalTransactionStateException("The saga \"" + name + "\" cannot run inside a distributed"
+                    + " transaction, which could abort after the saga has closed. Make that transaction a step of the"
+                    + " saga, with @SagaStep on its method.");
+        }
+        if (parent == null
+                && TransactionSynchronizationManager.isActualTransactionActive()
+                && !TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
+            throw new IllegalTransactionStateException("The saga \"" + name + "\" cannot run inside a transaction,"
+                    + " which could roll back after the saga has closed. Remove @Transactional from its callers, and"
+                    + " make their changes a step.");
+        }
+    }
+
+    private static void cancel(Sagas sagas, SagaContext saga, String cause, String text) {
+        if (sagas instanceof LraClient coordinators) {
+            coordinators.cancel(saga, cause, text);
+        } else {
+            sagas.cancel(saga.url());
+        }
+    }
+}
