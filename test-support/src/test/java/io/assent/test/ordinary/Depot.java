@@ -1,0 +1,133 @@
+package io.assent.test.ordinary;
+
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.assent.participant.Branch;
+import io.assent.participant.BranchOutside;
+import io.assent.participant.saga.Compensate;
+import io.assent.participant.saga.SagaStep;
+import java.net.URI;
+import java.util.List;
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.context.annotation.Import;
+import org.springframework.http.HttpStatus;
+import org.springframework.http.ResponseEntity;
+import org.springframework.jdbc.core.simple.JdbcClient;
+import org.springframework.transaction.annotation.Transactional;
+import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.PathVariable;
+import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.bind.annotation.RequestMapping;
+import org.springframework.web.bind.annotation.RestController;
+import org.springframework.web.client.RestClient;
+import org.springframework.web.server.ResponseStatusException;
+
+/** The called service. Each of its steps and branches records an item, unless the item's name begins with "bad". */
+@EnableAutoConfiguration
+@Import({Depot.Sales.class, Depot.Front.class, Open.class})
+class Depot {
+
+    @RestController
+    static class Sales {
+
+        private final JdbcClient jdbc;
+        private final RestClient http;
+        private final Outside outside;
+
+        Sales(JdbcClient jdbc, RestClient.Builder http, Outside outside) {
+            this.jdbc = jdbc;
+            this.http = http.build();
+            this.outside = outside;
+        }
+
+        @SagaStep(value = "book", key = "#item")
+        @PostMapping("/book/{item}")
+        String book(@PathVariable String item) {
+            return add(item);
+        }
+
+        @SagaStep("pay")
+        @PostMapping("/pay/{card}")
+        String pay(@PathVariable String card) {
+            http.post().uri(outside.url("/ok/risk")).retrieve().toBodilessEntity();
+            return add(card);
+        }
+
+        @SagaStep("ship")
+        @PostMapping("/ship/{item}")
+        String ship(@PathVariable String item) {
+            assertThatThrownBy(() -> http.post()
+                            .uri(outside.url("/broken/sms"))
+                            .retrieve()
+                            .toBodilessEntity())
+                    .hasMessageContaining("500");
+            return add(item);
+        }
+
+        @Compensate({"book", "pay", "ship"})
+        void undo(String item) {
+            jdbc.sql("delete from sale where item = ?").param(item).update();
+        }
+
+        @Branch
+        @PostMapping("/sell/{item}")
+        String sell(@PathVariable String item) {
+            return add(item);
+        }
+
+        @Branch(outside = BranchOutside.LOCAL)
+        @PostMapping("/offer/{item}")
+        String offer(@PathVariable String item) {
+            return add(item);
+        }
+
+        @Transactional
+        @GetMapping("/items")
+        List<String> items() {
+            return jdbc.sql("select item from sale").query(String.class).list();
+        }
+
+        private String add(String item) {
+            if (item.startsWith("bad")) {
+                throw new ResponseStatusException(HttpStatus.CONFLICT);
+            }
+            jdbc.sql("insert into sale values (?)").param(item).update();
+            return item;
+        }
+    }
+
+    @RestController
+    static class Front {
+
+        private final Sales sales;
+
+        Front(Sales sales) {
+            this.sales = sales;
+        }
+
+        @RequestMapping("/moved/{*path}")
+        ResponseEntity<Void> moved(@PathVariable String path) {
+            return ResponseEntity.status(308)
+                    .location(URI.create("/store" + path))
+                    .build();
+        }
+
+        @PostMapping("/sell-and-redirect/{item}")
+        ResponseEntity<Void> sellAndRedirect(@PathVariable String item) {
+            sales.sell(item);
+            return ResponseEntity.status(303)
+                    .location(URI.create("/store/nothing"))
+                    .build();
+        }
+
+        @GetMapping("/nothing")
+        String nothing() {
+            return "nothing";
+        }
+
+        @PostMapping("/mail")
+        void mail() {
+            throw new ResponseStatusException(HttpStatus.INTERNAL_SERVER_ERROR);
+        }
+    }
+}
