@@ -59,6 +59,7 @@ x-participant: &participant
   ASSENT_SECURITY_SECRET: ${ASSENT_SECRET:-only-for-trying-things-out-0123456789}
   SPRING_DATASOURCE_PASSWORD: ${BANK_PASSWORD:-only-for-trying-things-out}
   ASSENT_COORDINATORS: http://coordinator-1:8080,http://coordinator-2:8080,http://coordinator-3:8080
+  ASSENT_PROPAGATION_HOSTS: bank-a,bank-b
   BANK_TRANSFER_ALLOWED_HOSTS: bank-a,bank-b
   SERVER_ADDRESS: 0.0.0.0
 

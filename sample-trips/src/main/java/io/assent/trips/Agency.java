@@ -36,7 +36,7 @@ class Agency {
 
     /** The timeout is short, because the bookings of a crashed agency are compensated only when it expires. */
     @PostMapping("/trips")
-    @Saga(name = "trip", timeout = "10s")
+    @Saga(name = "trip", key = "#trip.id", timeout = "10s")
     void book(@Valid @RequestBody Trip trip) {
         bookings.book(trip);
         for (URI supplier : suppliers) {

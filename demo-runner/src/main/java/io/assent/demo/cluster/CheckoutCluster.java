@@ -4,6 +4,7 @@ import io.assent.launcher.BankDatabase;
 import io.assent.launcher.ChildProcess;
 import io.assent.launcher.Coordinators;
 import io.assent.launcher.Host;
+import io.assent.launcher.Jvm;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Server;
 import java.io.IOException;
@@ -58,6 +59,7 @@ public final class CheckoutCluster implements AutoCloseable {
                 "--assent.actions.max-retry-delay=2s",
                 "--checkout.data-dir=" + shopDirectory,
                 "--checkout.merchant-account=" + bank.url() + "/accounts/" + MERCHANT,
+                "--assent.propagation.hosts=" + bank.url().getAuthority(),
                 "--checkout.payment-provider=" + provider.url(),
                 "--spring.datasource.url=" + shopDatabase.ownerUrl(),
                 "--stock.datasource.jdbc-url=" + stockDatabase.ownerUrl()));

@@ -42,7 +42,13 @@ public final class TripCluster implements AutoCloseable {
         Server airline = service(databases.get(1), trips, directory);
         Server hotel = service(databases.get(2), trips, directory, "--trips.max-travelers=" + HOTEL_CAPACITY);
         Server agency = service(
-                databases.get(0), trips, directory, "--trips.airline=" + airline.url(), "--trips.hotel=" + hotel.url());
+                databases.get(0),
+                trips,
+                directory,
+                "--trips.airline=" + airline.url(),
+                "--trips.hotel=" + hotel.url(),
+                "--assent.propagation.hosts=" + airline.url().getAuthority() + ","
+                        + hotel.url().getAuthority());
         services = List.of(agency, airline, hotel);
     }
 
