@@ -1,7 +1,8 @@
 /*
  * Models a branch that the initiator may never learn about. A response loses the header that identifies the branch, or
  * the HTTP client follows a redirect and returns another participant's response. An initiator makes two calls to one
- * participant in transaction T. Leaders change, and deposed leaders keep running.
+ * participant in transaction T. It may continue and commit although a response is lost or a call is still in flight.
+ * Leaders change, and deposed leaders keep running.
  *
  * Rules: L9 (Participant, Leaders) with its proven paths (Initiator), the call count of L8 for a known branch, and the
  * undecided rows of table 1.3. T may or may not be in the log from its beginning (inLog).
@@ -17,6 +18,7 @@
  * - NOBODY: a participant does not enlist a branch that its response may fail to identify.
  * - ANYWAY: the participant responds although it could not enlist the branch.
  * - UNHEEDED: the initiator ignores a missing header on a path that it declared proven.
+ * - LOST_COUNTED: the initiator counts a call into a known branch although its response is lost.
  * - VOLATILE: such an enlistment is not logged although the transaction is in the log.
  * - EARLY: the enlistment is confirmed before its record is applied.
  */
@@ -82,7 +84,10 @@ inline hear(k) {
     :: !proven[k] || redirects[k] -> seen[k] = true
     :: proven[k] && !redirects[k] -> goto end                   /* it must not commit */
 #endif
-    :: true
+#ifdef LOST_COUNTED
+    :: known[k] -> counted++
+#endif
+    :: true                                                     /* lost, on any path and into any branch */
     fi
 }
 
@@ -185,7 +190,12 @@ inline decide(t) {
     :: last == t && decision == UNDECIDED ->
         decision = COMMIT;
         assert(seen[0] == (counted > 0 && holds[0]));
-        assert(seen[1] == (counted > 0 && holds[1]))
+        assert(seen[1] == (counted > 0 && holds[1]));
+        /* T commits after the work of a lost call only without its branch, which then rolls back (L2). */
+        if
+        :: call[0] == OVER && holds[0] && !seen[0] -> assert(counted == 0 && !known[0])
+        :: else
+        fi
     :: else
     fi
 }
