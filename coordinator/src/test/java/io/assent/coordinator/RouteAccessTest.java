@@ -84,6 +84,7 @@ class RouteAccessTest {
             Map.entry("PUT /lra-coordinator/{id}/remove", "INITIATOR PARTICIPANT"),
             Map.entry("PUT /lra-coordinator/{id}/renew", "INITIATOR PARTICIPANT"),
             Map.entry("PUT /lra-coordinator/{id}/close", "INITIATOR PARTICIPANT"),
+            Map.entry("PUT /lra-coordinator/{id}/strict-close", "INITIATOR PARTICIPANT"),
             Map.entry("PUT /lra-coordinator/{id}/cancel", "INITIATOR PARTICIPANT"),
             Map.entry("GET /lra-coordinator/{id}/status", "INITIATOR PARTICIPANT"),
             Map.entry("GET /lra-coordinator/recovery", "OPERATOR"),

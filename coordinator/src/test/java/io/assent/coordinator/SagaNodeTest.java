@@ -108,7 +108,8 @@ class SagaNodeTest {
         for (String accepted : List.of("*/*", "text/plain", "application/json")) {
             String saga = Lra.pathOf(lra.start(""));
             assertSameResponseFromSpringMvc(saga, "Accept", accepted, "Link", shop.links("room", "compensate"));
-            for (String path : List.of(saga, saga + "/close", saga + "/cancel", Lra.BASE + "/0/close")) {
+            for (String path :
+                    List.of(saga, saga + "/strict-close", saga + "/close", saga + "/cancel", Lra.BASE + "/0/close")) {
                 assertSameResponseFromSpringMvc(path, "Accept", accepted);
             }
         }
@@ -229,19 +230,6 @@ class SagaNodeTest {
         assertThat(lra.view(saga).text("/saga/endedBy")).isEqualTo("TIMEOUT");
         lra.put(renewed, "close").expect(200);
         lra.awaitFinished(renewed, "Closed");
-    }
-
-    @Test
-    void closeWithoutTheReceiptOfAStepIsRejectedAndLeavesTheSagaActive() {
-        String saga = Lra.pathOf(lra.start(""));
-        String links = shop.links("room", "compensate");
-        lra.api()
-                .put(saga, "", "Link", links, "Narayana-LRA-Participant-Data", "me a")
-                .expect(200);
-
-        lra.api().put(saga + "/close", "", "Assent-Receipts", "me b").expect(409);
-        assertThat(lra.status(saga).response().body()).isEqualTo("Active");
-        lra.api().put(saga + "/close", "", "Assent-Receipts", "me b a").expect(200);
     }
 
     @Test

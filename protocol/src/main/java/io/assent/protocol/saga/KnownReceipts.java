@@ -18,19 +18,33 @@ public record KnownReceipts(String initiator, Set<String> receipts) {
         return new KnownReceipts(words.getFirst(), Set.copyOf(words.subList(1, words.size())));
     }
 
-    /** Returns a participant of this initiator that closing the active scope would keep without a known receipt. */
-    Optional<Participant> firstUnknown(Saga saga, int scope) {
+    /**
+     * Returns a participant that closing the active scope would keep without a known receipt.
+     *
+     * @param strict whether every join that can be compensated needs a receipt (S15), and not only the last join of each
+     *     of this initiator's steps (S14)
+     */
+    Optional<Participant> firstUnknown(Saga saga, int scope, boolean strict) {
         if (!saga.scope(scope).isActive()) {
             return Optional.empty();
         }
         return saga.participants().stream()
                 .filter(step -> saga.isWithin(step.scope(), scope)
                         && !saga.scope(step.scope()).isCancelled())
-                .filter(step -> lacks(parse(step.data())))
+                .filter(step -> lacks(parse(step.data())) || strict && !coversAllJoins(step))
                 .findFirst();
     }
 
     private boolean lacks(KnownReceipts joined) {
-        return joined.initiator.equals(initiator) && Collections.disjoint(joined.receipts, receipts);
+        return joined.initiator.equals(initiator) && !covers(joined);
+    }
+
+    private boolean coversAllJoins(Participant step) {
+        return !step.links().has(Relation.COMPENSATE)
+                || JoinData.all(step.data()).map(KnownReceipts::parse).allMatch(this::covers);
+    }
+
+    private boolean covers(KnownReceipts joined) {
+        return joined.initiator.equals(initiator) && !Collections.disjoint(joined.receipts, receipts);
     }
 }

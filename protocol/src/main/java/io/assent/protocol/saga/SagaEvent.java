@@ -33,8 +33,13 @@ public sealed interface SagaEvent {
         }
     }
 
-    /** Applies a request unless its sender lacks the receipt of a step that closing the scope would keep. */
-    record WithReceipts(int scope, KnownReceipts known, SagaEvent request) implements OfClient {}
+    /**
+     * Applies a request unless its sender lacks the receipt of a step that closing the scope would keep.
+     *
+     * @param strict whether the sender cannot account for one of its calls, so that any participant without a receipt
+     *     may be the hidden work of that call
+     */
+    record WithReceipts(int scope, KnownReceipts known, boolean strict, SagaEvent request) implements OfClient {}
 
     /** Replaces the links of a participant that has moved. */
     record Relink(int participant, Links links) implements OfClient {}

@@ -21,6 +21,9 @@ public final class SagaLimits {
     /** The maximum length of the data of one participant. */
     public static final int DATA = 4_096;
 
+    /** The maximum number of joins of one step whose receipts a strict close can check. */
+    public static final int JOINS = 10;
+
     /** The maximum length of a saga's name. */
     public static final int NAME = 256;
 

@@ -100,7 +100,9 @@ public final class SagaTransition {
         Participant known = find(join.scope(), join.links().identity());
         boolean listensToEnd = !join.links().has(Relation.COMPENSATE)
                 && !saga.status(join.scope()).isFinal();
-        if (!scope.isActive() && !listensToEnd && !(known != null && saga.isCancellable(join.scope()))) {
+        // A step of the SDK joins again only to run again, and the close has not seen that attempt.
+        boolean repeats = known != null && !known.links().isOfSdk() && saga.isCancellable(join.scope());
+        if (!scope.isActive() && !listensToEnd && !repeats) {
             return SagaRejection.WRONG_STATE;
         }
         if (known != null) {
@@ -109,7 +111,7 @@ public final class SagaTransition {
                 return scope.isActive() ? SagaRejection.OTHER_LINK : SagaRejection.WRONG_STATE;
             }
             number = known.number();
-            saga = saga.with(known.with(links, join.data().isEmpty() ? known.data() : join.data()));
+            saga = saga.with(known.with(links, JoinData.afterJoin(known, join.data())));
         } else if (saga.participants().size() >= SagaLimits.PARTICIPANTS) {
             return SagaRejection.TOO_MANY_PARTICIPANTS;
         } else {
@@ -164,10 +166,11 @@ public final class SagaTransition {
         return null;
     }
 
-    /** Checks in the same change as the request, so that no join can come between the two (S14). */
+    /** Checks in the same change as the request, so that no join can come between the two (S14, S15). */
     private @Nullable SagaRejection checkReceipts(SagaEvent.WithReceipts checked) {
-        Participant unknown =
-                checked.known().firstUnknown(saga, checked.scope()).orElse(null);
+        Participant unknown = checked.known()
+                .firstUnknown(saga, checked.scope(), checked.strict())
+                .orElse(null);
         if (unknown == null) {
             return handle(checked.request());
         }

@@ -249,7 +249,75 @@ class SagaTransitionTest {
     }
 
     private SagaChange withReceipts(int scope, String receipts, SagaEvent request) {
-        return on(new SagaEvent.WithReceipts(scope, KnownReceipts.parse(receipts), request));
+        return on(new SagaEvent.WithReceipts(scope, KnownReceipts.parse(receipts), false, request));
+    }
+
+    private SagaChange closeStrictly(int scope, String receipts) {
+        return on(new SagaEvent.WithReceipts(
+                scope, KnownReceipts.parse(receipts), true, new SagaEvent.End(scope, false)));
+    }
+
+    private SagaChange joinSdkStep(int scope, String data) {
+        return on(
+                new SagaEvent.Join(scope, links("assent/v1/sagas/shop", Relation.COMPENSATE), data, Scope.NO_DEADLINE));
+    }
+
+    @ParameterizedTest
+    @Tag("S15")
+    @CsvSource({"''", "other a", "me b"})
+    void strictCloseIsRejectedWhileAParticipantHasNoReceiptOfItsInitiator(String data) {
+        on(joining(0, "listener", Relation.AFTER));
+        joinSdkStep(0, "me a");
+        int nested = nest(0).number();
+        int room = on(new SagaEvent.Join(nested, links("room", Relation.COMPENSATE), data, Scope.NO_DEADLINE))
+                .number();
+        on(new SagaEvent.End(nested, false));
+
+        SagaChange rejected = closeStrictly(0, "me a");
+
+        assertThat(rejected.rejection()).isEqualTo(SagaRejection.UNKNOWN_RECEIPT);
+        assertThat(rejected.number()).isEqualTo(room);
+        assertThat(rejected.isChanged()).isFalse();
+        on(new SagaEvent.End(nested, true));
+        assertThat(closeStrictly(0, "me a").isChanged()).isTrue();
+        assertThat(closeStrictly(0, "me").rejection()).isNull();
+    }
+
+    @ParameterizedTest
+    @Tag("S15")
+    @CsvSource({
+        "me ok f1;me ok f2;me ok f1, me f1, false",
+        "me ok f1;me ok f2;me ok f1, me f1 f2, true",
+        "me ok f1;me ok f2;me ok f1, me ok, true",
+        "me ok f1;me ok f1, me f1, true",
+        "me ok f1;, me f1, false",
+        ";me ok f1, me f1, false"
+    })
+    void strictCloseNeedsAReceiptForEveryJoinOfAStep(String joins, String receipts, boolean closes) {
+        Stream.of(joins.split(";", -1)).forEach(data -> joinSdkStep(0, data));
+
+        assertThat(withReceipts(0, receipts, new SagaEvent.Tick()).rejection()).isNull();
+        assertThat(closeStrictly(0, receipts).isChanged()).isEqualTo(closes);
+    }
+
+    @ParameterizedTest
+    @Tag("S15")
+    @CsvSource({"10, true", "11, false", "500, false"})
+    void stepWithTooManyJoinsCountsAsOneWithoutAReceipt(int joins, boolean closes) {
+        IntStream.range(0, joins).forEach(attempt -> joinSdkStep(0, "me ok f" + attempt));
+
+        assertThat(saga().participants().getFirst().data()).hasSizeLessThan(200);
+        assertThat(closeStrictly(0, "me ok").isChanged()).isEqualTo(closes);
+    }
+
+    @Test
+    @Tag("S4")
+    void sdkStepCannotRunAgainInANestedSagaThatHasClosed() {
+        int nested = nest(0).number();
+        joinSdkStep(nested, "me ok f1");
+        closeStrictly(nested, "me f1");
+
+        assertThat(joinSdkStep(nested, "me ok f2").rejection()).isEqualTo(SagaRejection.WRONG_STATE);
     }
 
     @Test

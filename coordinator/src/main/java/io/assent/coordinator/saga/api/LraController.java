@@ -47,7 +47,7 @@ final class LraController {
     private static final String PARENT = "ParentLRA";
 
     // The URL of a nested saga ends with the parameter ParentLRA, which receives whatever a client appends to it.
-    private static final Pattern APPENDED_ROUTE = Pattern.compile("[0-9a-f]{32}/([a-z]+)(?:\\?|$)");
+    private static final Pattern APPENDED_ROUTE = Pattern.compile("[0-9a-f]{32}/([a-z-]+)(?:\\?|$)");
     private static final Pattern APPENDED_TIME_LIMIT = Pattern.compile("\\?TimeLimit=([^&]*)");
 
     private final LraProperties properties;
@@ -56,6 +56,12 @@ final class LraController {
     private final LinkReader links;
     private final Admission admission;
     private final OwnUrl ownUrl;
+
+    private enum Ending {
+        CLOSE,
+        STRICT_CLOSE,
+        CANCEL
+    }
 
     LraController(
             LraProperties properties,
@@ -121,6 +127,7 @@ final class LraController {
             case "remove" -> leave(id, request);
             case "renew" -> renew(id, request);
             case "close" -> close(id, request);
+            case "strict-close" -> closeStrictly(id, request);
             case "cancel" -> cancel(id, request);
             default -> join(id, request);
         };
@@ -194,7 +201,11 @@ final class LraController {
     @GetMapping("/{id}/status")
     ResponseEntity<?> status(@PathVariable String id, HttpServletRequest request) {
         return requests.executeIfStepsAreKnown(
-                SagaHandle.parse(id), request, (saga, scope, now) -> new SagaEvent.Tick(), (leader, change, scope) -> {
+                SagaHandle.parse(id),
+                request,
+                false,
+                (saga, scope, now) -> new SagaEvent.Tick(),
+                (leader, change, scope) -> {
                     Saga saga = change.after();
                     // A held saga may have ended after the backup, so it must not be reported as active.
                     return saga.isHeld(leader.incarnation())
@@ -209,15 +220,22 @@ final class LraController {
 
     @PutMapping("/{id}/close")
     ResponseEntity<?> close(@PathVariable String id, HttpServletRequest request) {
-        return end(id, false, request);
+        return end(id, Ending.CLOSE, request);
+    }
+
+    /** Has a route of its own, so that a coordinator without rule S15 does not close the saga. */
+    @PutMapping("/{id}/strict-close")
+    ResponseEntity<?> closeStrictly(@PathVariable String id, HttpServletRequest request) {
+        return end(id, Ending.STRICT_CLOSE, request);
     }
 
     @PutMapping("/{id}/cancel")
     ResponseEntity<?> cancel(@PathVariable String id, HttpServletRequest request) {
-        return end(id, true, request);
+        return end(id, Ending.CANCEL, request);
     }
 
-    private ResponseEntity<?> end(String id, boolean cancel, HttpServletRequest request) {
+    private ResponseEntity<?> end(String id, Ending ending, HttpServletRequest request) {
+        boolean cancel = ending == Ending.CANCEL;
         long waitUntil = System.nanoTime() + SagaRouting.CALLBACK_WAIT.toNanos();
         String data = LinkReader.dataOf(request);
         String sender = Optional.ofNullable(request.getHeader(LraHeaders.PARTICIPANT_LINK))
@@ -229,6 +247,7 @@ final class LraController {
         return requests.executeIfStepsAreKnown(
                 SagaHandle.parse(id),
                 request,
+                ending == Ending.STRICT_CLOSE,
                 (saga, scope, now) -> new SagaEvent.End(scope, cancel, sender, data),
                 (leader, change, scope) -> !cancel && change.rejection() == SagaRejection.WRONG_STATE
                         // Clients expect the response of Narayana, which forgets a cancelled saga.

@@ -27,7 +27,8 @@ final class LraFastPath extends HttpFilter {
     private static final long serialVersionUID = 1;
     private static final String START = LraProperties.PATH + "/start";
     private static final String SAGA = LraProperties.PATH + "/{id}";
-    private static final Pattern OF_SAGA = Pattern.compile(LraProperties.PATH + "/([0-9a-f-]++)(|/close|/cancel)");
+    private static final Pattern OF_SAGA =
+            Pattern.compile(LraProperties.PATH + "/([0-9a-f-]++)(|/close|/strict-close|/cancel)");
 
     private final transient LraController controller;
 
@@ -69,6 +70,7 @@ final class LraFastPath extends HttpFilter {
     private ResponseEntity<?> dispatch(String id, String action, HttpServletRequest request) {
         return switch (action) {
             case "/close" -> controller.close(id, request);
+            case "/strict-close" -> controller.closeStrictly(id, request);
             case "/cancel" -> controller.cancel(id, request);
             default -> controller.put(id, request);
         };

@@ -1,6 +1,7 @@
 package io.assent.coordinator.saga.api;
 
 import io.assent.coordinator.routing.IncomingRequest;
+import io.assent.coordinator.routing.RefusedRequestException;
 import io.assent.coordinator.saga.SagaLeader;
 import io.assent.coordinator.security.LraProperties;
 import io.assent.protocol.api.LraHeaders;
@@ -98,10 +99,21 @@ final class LraRequests implements HandlerInterceptor, WebMvcConfigurer {
         });
     }
 
-    /** Like {@link #execute}, but rejects the request if it lists {@link KnownReceipts} and a step has another. */
+    /**
+     * Like {@link #execute}, but rejects the request if it lists {@link KnownReceipts} and a step has another.
+     *
+     * @param strict whether the receipts are required, and must cover every participant that can be compensated
+     */
     ResponseEntity<?> executeIfStepsAreKnown(
-            Optional<SagaHandle> named, HttpServletRequest request, EventFactory event, Responder responder) {
+            Optional<SagaHandle> named,
+            HttpServletRequest request,
+            boolean strict,
+            EventFactory event,
+            Responder responder) {
         String header = request.getHeader(LraHeaders.RECEIPTS);
+        if (strict && (header == null || header.isBlank())) {
+            throw RefusedRequestException.ofField(LraHeaders.RECEIPTS, "is required for a strict close");
+        }
         if (header == null) {
             return execute(named, request, event, responder);
         }
@@ -109,7 +121,7 @@ final class LraRequests implements HandlerInterceptor, WebMvcConfigurer {
         return execute(
                 named,
                 request,
-                (saga, scope, now) -> new SagaEvent.WithReceipts(scope, known, event.create(saga, scope, now)),
+                (saga, scope, now) -> new SagaEvent.WithReceipts(scope, known, strict, event.create(saga, scope, now)),
                 (leader, change, scope) -> change.rejection() == SagaRejection.UNKNOWN_RECEIPT
                         ? LraResponses.text(
                                 HttpStatus.CONFLICT,

@@ -10,7 +10,6 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.function.LongFunction;
@@ -22,12 +21,12 @@ import java.util.function.LongUnaryOperator;
  */
 final class SagaClient {
 
-    private static final int ATTEMPTS = 4;
-    private static final long DEFAULT_TIME_LIMIT = 15_000;
-    private static final String TOKEN = "initiator";
+    static final long DEFAULT_TIME_LIMIT = 15_000;
+    static final String TOKEN = "initiator";
 
     private final SagaSimulation simulation;
     private final Scheduler random;
+    private final ClientRequests requests;
     private final List<Integer> scopes = new ArrayList<>(List.of(Scope.ROOT));
     private final List<Step> steps = new ArrayList<>();
     private final Set<String> receipts = new HashSet<>();
@@ -35,21 +34,12 @@ final class SagaClient {
     SagaClient(SagaSimulation simulation) {
         this.simulation = simulation;
         this.random = simulation.scheduler;
+        this.requests = new ClientRequests(simulation);
     }
 
     void start() {
         long limit = random.chance(0.25) ? random.between(200, 4_000) : DEFAULT_TIME_LIMIT;
-        AtomicBoolean started = new AtomicBoolean();
-        repeat(
-                ATTEMPTS,
-                started,
-                leader -> leader.start(
-                        limit,
-                        id -> simulation.send(() -> {
-                            if (!started.getAndSet(true)) {
-                                plan(id);
-                            }
-                        })));
+        requests.start(limit, this::plan);
     }
 
     private void plan(SagaId id) {
@@ -91,7 +81,7 @@ final class SagaClient {
     }
 
     private Step newStep(SagaId id, int scope) {
-        Step step = simulation.newStep(simulation.history(id), scope);
+        Step step = simulation.newStep(simulation.history(id), scope, random.chance(0.3));
         steps.add(step);
         return step;
     }
@@ -153,7 +143,7 @@ final class SagaClient {
         // Only some initiators use the SDK.
         SagaEvent event = end.cancel() || steps.size() % 2 == 0
                 ? end
-                : new SagaEvent.WithReceipts(scope, new KnownReceipts(TOKEN, Set.copyOf(receipts)), end);
+                : new SagaEvent.WithReceipts(scope, new KnownReceipts(TOKEN, Set.copyOf(receipts)), false, end);
         request(id, scope, now -> event, change -> {});
     }
 
@@ -163,28 +153,11 @@ final class SagaClient {
     }
 
     private void request(SagaId id, int scope, LongFunction<SagaEvent> event, Consumer<SagaChange> onAccepted) {
-        long sentAt = simulation.now();
-        AtomicBoolean responded = new AtomicBoolean();
-        repeat(
-                ATTEMPTS,
-                responded,
-                leader -> leader.handle(
-                        id,
-                        scope,
-                        event,
-                        response -> simulation.send(() -> {
-                            simulation.history(id).onResponse(scope, sentAt, response);
-                            if (!responded.getAndSet(true)) {
-                                response.filter(change -> change.rejection() == null)
-                                        .ifPresent(onAccepted);
-                            }
-                        })));
-    }
-
-    private void repeat(int attempts, AtomicBoolean responded, Consumer<SimulatedLeader> request) {
-        if (attempts > 0 && !responded.get()) {
-            simulation.sendToLeader(request);
-            simulation.after(SagaSimulation.REQUEST_TIMEOUT, () -> repeat(attempts - 1, responded, request));
-        }
+        requests.send(
+                id,
+                scope,
+                event,
+                response ->
+                        response.filter(change -> change.rejection() == null).ifPresent(onAccepted));
     }
 }

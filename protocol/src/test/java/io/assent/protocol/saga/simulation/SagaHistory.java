@@ -92,6 +92,7 @@ final class SagaHistory {
             }
         }
         if (event instanceof SagaEvent.WithReceipts close
+                && close.known().initiator().equals(SagaClient.TOKEN)
                 && last.scope(close.scope()).isActive()
                 && !saga.scope(close.scope()).isActive()) {
             checkReceipts(close, saga);
@@ -316,6 +317,16 @@ final class SagaHistory {
                     () -> scope + " contradicts what was reported");
         }
         steps.stream().filter(Step::isEnlisted).forEach(this::checkEnd);
+        if (decision != null && decision.cause() == Scope.Cause.CLIENT) {
+            steps.forEach(this::checkNotHidden);
+        }
+    }
+
+    private void checkNotHidden(Step step) {
+        if (step.committed && !step.seenSucceeding && step.links.has(Relation.COMPENSATE)) {
+            check(isCancelled(step.scope), "I39", () -> step + " was kept although its caller has not seen it succeed");
+            simulation.reach("a hidden step was compensated");
+        }
     }
 
     private void checkEnd(Step step) {

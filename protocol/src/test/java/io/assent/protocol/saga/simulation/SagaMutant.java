@@ -3,6 +3,7 @@ package io.assent.protocol.saga.simulation;
 import io.assent.protocol.saga.Callback;
 import io.assent.protocol.saga.CallbackResult;
 import io.assent.protocol.saga.Callbacks;
+import io.assent.protocol.saga.KnownReceipts;
 import io.assent.protocol.saga.Links;
 import io.assent.protocol.saga.Participant;
 import io.assent.protocol.saga.Progress;
@@ -97,7 +98,22 @@ enum SagaMutant {
     FAILED_SAGA_EXPIRES("I30", 2),
 
     /** Drops S14: a saga closes whichever receipts its initiator presents. */
-    UNCHECKED_RECEIPTS("I38", 10);
+    UNCHECKED_RECEIPTS("I38", 10),
+
+    /** Drops S15: a strict close checks no more than any other. */
+    LENIENT_STRICT_CLOSE("I39", 1),
+
+    /** Weakens S15: the token of another initiator is accepted. */
+    ANY_TOKEN("I39", 1),
+
+    /** Weakens S15: the participants of nested sagas need no token. */
+    NESTED_WITHOUT_TOKEN("I39", 1),
+
+    /** Weakens S15: only the last join of a step needs a receipt. */
+    LAST_JOIN_ONLY("I39", 1),
+
+    /** Exceeds S15: a strict close is rejected if the saga has any step. */
+    RECEIPTS_IGNORED("I40", 1);
 
     final String invariant;
 
@@ -168,8 +184,26 @@ enum SagaMutant {
         return switch (event) {
             case SagaEvent.Responded responded -> response(saga, responded);
             case SagaEvent.WithReceipts checked when this == UNCHECKED_RECEIPTS -> checked.request();
+            case SagaEvent.WithReceipts checked when checked.strict() && this != NONE -> strictClose(saga, checked);
             default -> event;
         };
+    }
+
+    private SagaEvent strictClose(Saga saga, SagaEvent.WithReceipts close) {
+        String token = close.known().initiator();
+        boolean lenient = saga.participants().stream().allMatch(participant -> {
+            boolean own = participant.data().startsWith(token + " ");
+            boolean joinedOnce = !participant.data().contains("~");
+            return switch (this) {
+                case LENIENT_STRICT_CLOSE -> true;
+                case ANY_TOKEN -> !participant.data().isEmpty() && joinedOnce;
+                case NESTED_WITHOUT_TOKEN -> own && joinedOnce || participant.scope() != close.scope();
+                case LAST_JOIN_ONLY -> own;
+                default -> false;
+            };
+        });
+        KnownReceipts known = this == RECEIPTS_IGNORED ? KnownReceipts.parse(token) : close.known();
+        return new SagaEvent.WithReceipts(close.scope(), known, !lenient, close.request());
     }
 
     private SagaEvent response(Saga saga, SagaEvent.Responded responded) {

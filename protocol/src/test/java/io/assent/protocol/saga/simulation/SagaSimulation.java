@@ -24,6 +24,7 @@ final class SagaSimulation {
     static final long REQUEST_TIMEOUT = 600;
 
     private static final int CLIENTS = 3;
+    private static final int INITIATORS = 2;
     private static final long FAULTS_END = 10_000;
     private static final long MAX_DELAY = 4_000;
     private static final long GIVE_UP = 300_000;
@@ -53,6 +54,9 @@ final class SagaSimulation {
         group.elect();
         for (int client = 0; client < CLIENTS; client++) {
             after(scheduler.between(0, FAULTS_END / 2), new SagaClient(this)::start);
+        }
+        for (int initiator = 0; initiator < INITIATORS; initiator++) {
+            after(scheduler.between(0, FAULTS_END / 2), () -> SagaInitiator.start(this));
         }
         new SagaOperator(this).watch();
         injectFault();
@@ -142,8 +146,8 @@ final class SagaSimulation {
     }
 
     /** Creates a participant that is about to join a scope. */
-    Step newStep(SagaHistory history, int scope) {
-        Step step = new Step(this, history, scope, steps.size());
+    Step newStep(SagaHistory history, int scope, boolean sdk) {
+        Step step = new Step(this, history, scope, steps.size(), sdk);
         steps.add(step);
         stepsByUrl.put(step.links.identity(), step);
         history.steps.add(step);

@@ -36,6 +36,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("S12")
 @Tag("S13")
 @Tag("S14")
+@Tag("S15")
 class SagaSimulationTest {
 
     private static final int DEFAULT_SEEDS = 200;
@@ -58,7 +59,9 @@ class SagaSimulationTest {
             "a failed step succeeded after its repair",
             "a failed step was settled",
             "a finished step forgot its saga",
+            "a hidden step was compensated",
             "a join shortened a time limit",
+            "a late call could not join",
             "a leader replayed the log after a snapshot with sagas",
             "a participant left",
             "a participant lost accepted work",
@@ -75,11 +78,13 @@ class SagaSimulationTest {
             "a saga was reported as CLOSING",
             "a saga was reported as FAILED_TO_CANCEL",
             "a saga was reported as FAILED_TO_CLOSE",
+            "a saga with steps closed despite a failed call",
             "a status link reported FAILED",
             "a status link reported FINISHED",
             "a status link reported IN_PROGRESS",
             "a status link reported NOT_RECEIVED",
             "a status link reported UNKNOWN",
+            "a strict close was rejected",
             "a timer cancelled a saga",
             "an operator repeated a decision that a restore had lost",
             "an unresponsive step was settled");

@@ -68,6 +68,12 @@ final class Step {
     boolean mayHaveMoved;
     boolean hasFailed;
 
+    /** Whether a call of a {@link SagaInitiator} has committed the step's work. */
+    boolean committed;
+
+    /** Whether that initiator has received a successful response. */
+    boolean seenSucceeding;
+
     private final SagaSimulation simulation;
     private final SagaHistory history;
     private final String name;
@@ -82,14 +88,14 @@ final class Step {
     private long downUntil;
     private int crashes;
 
-    Step(SagaSimulation simulation, SagaHistory history, int scope, int index) {
+    Step(SagaSimulation simulation, SagaHistory history, int scope, int index, boolean sdk) {
         Scheduler random = simulation.scheduler;
         this.simulation = simulation;
         this.history = history;
         this.scope = scope;
         this.name = "step" + index;
         this.firstJoinAt = simulation.now();
-        this.links = randomLinks(random, name);
+        this.links = randomLinks(random, name, sdk);
         this.receipt = links.isOfSdk() ? "receipt" + index : "";
         this.gone = random.chance(0.04);
         this.broken = random.chance(0.15);
@@ -97,8 +103,7 @@ final class Step {
         this.statusNeedsCallback = !asynchronous && random.chance(0.3);
     }
 
-    private static Links randomLinks(Scheduler random, String name) {
-        boolean sdk = random.chance(0.3);
+    private static Links randomLinks(Scheduler random, String name, boolean sdk) {
         boolean listener = !sdk && random.chance(0.15);
         Map<Relation, String> urls = new EnumMap<>(Relation.class);
         String base = "http://host" + random.below(3) + (sdk ? Links.SDK_PATH : "/") + name + "/";

@@ -1,0 +1,112 @@
+package io.assent.coordinator;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.springframework.boot.test.context.SpringBootTest;
+import org.springframework.boot.test.web.server.LocalServerPort;
+import org.springframework.test.annotation.DirtiesContext;
+import org.springframework.test.context.DynamicPropertyRegistry;
+import org.springframework.test.context.DynamicPropertySource;
+import org.springframework.test.context.TestConstructor;
+
+/** Tests Assent's extensions of the LRA protocol on one real node. */
+@SpringBootTest(
+        classes = CoordinatorApplication.class,
+        webEnvironment = SpringBootTest.WebEnvironment.RANDOM_PORT,
+        properties = {
+            "assent.lra.url=http://127.0.0.1:0/lra-coordinator",
+            "assent.delivery.connect-timeout=30s",
+            "assent.delivery.request-timeout=5m",
+            "assent.raft.election.step-down-wait=1h"
+        })
+@TestConstructor(autowireMode = TestConstructor.AutowireMode.ALL)
+@DirtiesContext
+class SagaExtensionsTest {
+
+    @TempDir
+    private static Path directory;
+
+    private final Api api;
+    private final Lra lra;
+
+    @AutoClose
+    private final LraParticipant shop = new LraParticipant();
+
+    SagaExtensionsTest(@LocalServerPort int port) {
+        this.api = new Api(port);
+        this.lra = new Lra(api);
+    }
+
+    @DynamicPropertySource
+    static void dataDirectory(DynamicPropertyRegistry registry) {
+        registry.add("assent.node.data-dir", () -> directory.resolve("data").toString());
+    }
+
+    @BeforeEach
+    void awaitReady() {
+        await().atMost(Lra.TIMEOUT)
+                .pollDelay(Duration.ZERO)
+                .until(() -> api.get("/actuator/health/readiness").status() == 200);
+    }
+
+    private String startWithStep(String data) {
+        String saga = lra.start("");
+        api.put(Lra.pathOf(saga), "", "Link", shop.links("room", "compensate"), "Narayana-LRA-Participant-Data", data)
+                .expect(200);
+        return saga;
+    }
+
+    private Api.Reply putWithReceipts(String saga, String action, String receipts) {
+        return api.put(Lra.pathOf(saga) + "/" + action, "", "Assent-Receipts", receipts);
+    }
+
+    @Test
+    void closeWithoutTheReceiptOfAStepIsRejectedAndLeavesTheSagaActive() {
+        String saga = startWithStep("me a");
+
+        putWithReceipts(saga, "close", "me b").expect(409);
+        assertThat(lra.status(saga).response().body()).isEqualTo("Active");
+        putWithReceipts(saga, "close", "me b a").expect(200);
+    }
+
+    @Test
+    void strictCloseNamesAParticipantWithoutTheTokenAndLeavesTheSagaActive() {
+        String saga = startWithStep("me a");
+        lra.join(saga, shop.links("car", "compensate")).expect(200);
+
+        assertThat(putWithReceipts(saga, "strict-close", "me a")
+                        .expect(409)
+                        .response()
+                        .body())
+                .isEqualTo(shop.url("/car/compensate"));
+        assertThat(lra.status(saga).response().body()).isEqualTo("Active");
+        lra.put(saga, "cancel").expect(200);
+        assertThat(putWithReceipts(saga, "strict-close", "me a")
+                        .expect(404)
+                        .response()
+                        .body())
+                .startsWith("Cancel");
+    }
+
+    @Test
+    void strictCloseRequiresReceiptsAndCanBeRepeated() {
+        String saga = startWithStep("me a");
+
+        lra.put(saga, "strict-close").expect(400);
+        putWithReceipts(saga, "strict-close", "me").expect(409);
+        putWithReceipts(saga, "strict-close", "me a").expect(200);
+
+        assertThat(putWithReceipts(saga, "strict-close", "me a")
+                        .expect(200)
+                        .response()
+                        .body())
+                .isEqualTo("Closed");
+    }
+}
