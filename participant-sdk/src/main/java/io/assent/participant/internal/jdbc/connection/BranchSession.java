@@ -225,7 +225,7 @@ public final class BranchSession implements BranchAccess {
         running = statement;
         try {
             return whileUsable(() -> {
-                if (!sql.mayPrecedeBranchRow()) {
+                if (session().hasDeferredRow() && !sql.mayPrecedeBranchRow()) {
                     session().insertDeferredRow();
                 }
                 settings().saveBefore(sql.text());

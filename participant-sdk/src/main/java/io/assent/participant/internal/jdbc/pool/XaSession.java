@@ -120,6 +120,10 @@ public final class XaSession {
         deferredRow = insert;
     }
 
+    public boolean hasDeferredRow() {
+        return deferredRow != null && inBranch;
+    }
+
     /**
      * Inserts the branch's row if that has been deferred. It must precede the first query, savepoint and action, and
      * the prepare. After a failure, the next call tries again, so the branch cannot continue without its row.
