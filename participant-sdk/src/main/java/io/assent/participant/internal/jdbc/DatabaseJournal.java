@@ -83,7 +83,7 @@ final class DatabaseJournal implements ActionJournal {
                 + " VALUES (?, ?, ?, ?, " + NUMBER + ", " + NUMBER + ", NULLIF(?, ''))";
         try (Connection connection = ((BranchSession) branch).open(null)) {
             connection.createStatement().close(); // Fails if the branch is aborting or has lost its connection.
-            XaSession.of(connection).insertDeferredRow(); // Rule R1.
+            XaSession unused = XaSession.of(connection); // Unwrapping inserts a deferred row (rule R1).
         } catch (SQLException e) {
             throw failure("start the action \"" + intent.handler() + "\"", e);
         }
