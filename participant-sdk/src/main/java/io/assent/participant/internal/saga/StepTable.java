@@ -2,6 +2,7 @@ package io.assent.participant.internal.saga;
 
 import io.assent.participant.internal.jdbc.Schema;
 import io.assent.participant.internal.jdbc.SqlAccess;
+import io.assent.participant.internal.jdbc.dialect.BuiltInDialect;
 import io.assent.participant.internal.jdbc.sql.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -42,10 +43,7 @@ public final class StepTable {
     private final String insert;
     private final String delete;
 
-    /**
-     * Replaces the UPDATE on PostgreSQL, whose search would make concurrent steps conflict at SERIALIZABLE. It returns
-     * an empty name if the row was missing.
-     */
+    /** See {@link BuiltInDialect#updatesByUpsert}. It returns an empty name if the row was missing. */
     private final String upsertResult;
 
     /**
@@ -96,7 +94,7 @@ public final class StepTable {
     /** Stores the result in the thread's transaction. Returns false if the database has rolled that back, and the transaction must then end. */
     boolean setResult(String id, String result) {
         try {
-            if (database.dialect().name().equals("postgresql")) {
+            if (BuiltInDialect.of(database.dialect()).updatesByUpsert()) {
                 return Sql.text(connection(), upsertResult, values(new StepRecord(id, "", "", "", null, "", result)))
                         .filter(step -> !step.isEmpty())
                         .isPresent();

@@ -30,6 +30,11 @@ public interface BuiltInDialect {
         return Isolation.SERIALIZABLE;
     }
 
+    /** Returns whether to update a row with {@code ON CONFLICT}, because searches for rows conflict at SERIALIZABLE. */
+    default boolean updatesByUpsert() {
+        return false;
+    }
+
     /** Returns the engine's view of its locks. Without one, only waits for files and connections are reported. */
     default LockWaits lockWaits() {
         return LockWaits.NONE;

@@ -161,6 +161,11 @@ final class PostgresDialect implements Dialect, BuiltInDialect, PipelinedInsert 
     }
 
     @Override
+    public boolean updatesByUpsert() {
+        return true;
+    }
+
+    @Override
     public LockWaits lockWaits() {
         return new PostgresLockWaits();
     }
