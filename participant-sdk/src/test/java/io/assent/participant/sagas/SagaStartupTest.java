@@ -86,6 +86,22 @@ class SagaStartupTest {
         }
     }
 
+    static class InvokingFromALambda extends Valid {
+        Runnable run() {
+            return () -> step("x");
+        }
+    }
+
+    static class InvokingFromStaticMethods extends Valid {
+        static int run(InvokingFromStaticMethods proxy) {
+            return proxy.step("x");
+        }
+
+        static Runnable later(InvokingFromStaticMethods proxy) {
+            return () -> proxy.step("x");
+        }
+    }
+
     interface Calling {
         int step(String argument);
 
@@ -169,6 +185,7 @@ class SagaStartupTest {
                 arguments(SelfReferring.class, "is called by run of its own class"),
                 arguments(InvokingFromAnInnerClass.class, "is called by run of its own class"),
                 arguments(InvokingFromADefaultMethod.class, "is called by run of its own class"),
+                arguments(InvokingFromALambda.class, "of its own class"),
                 arguments(Private.class, "is private"),
                 arguments(Asynchronous.class, "has @Async"),
                 arguments(TwoParameters.class, "exactly one parameter"),
@@ -191,6 +208,14 @@ class SagaStartupTest {
         assertThatThrownBy(() -> new StepCatalog(beans))
                 .isInstanceOf(StartupRefusedException.class)
                 .hasMessageContaining(problem);
+    }
+
+    @Test
+    void staticMethodMayCallAStepOfItsOwnClass() {
+        DefaultListableBeanFactory beans = new DefaultListableBeanFactory();
+        beans.registerBeanDefinition("bean", new RootBeanDefinition(InvokingFromStaticMethods.class));
+
+        assertThat(new StepCatalog(beans).hasSteps()).isTrue();
     }
 
     @Test

@@ -143,6 +143,10 @@ public final class SagaMethods {
             if ((access & Opcodes.ACC_BRIDGE) != 0 || calling.equals(signature)) {
                 return null; // A bridge or an override is already behind the proxy.
             }
+            // A static method has no "this". Kotlin, however, passes it to the static method of a lambda.
+            if ((access & Opcodes.ACC_STATIC) != 0 && !calling.contains("$lambda")) {
+                return null;
+            }
             return new Bytecode.CallVisitor() {
                 @Override
                 public void visitMethodInsn(
