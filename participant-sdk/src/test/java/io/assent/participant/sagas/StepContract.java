@@ -9,11 +9,14 @@ import io.assent.participant.saga.SagaEndedException;
 import io.assent.participant.sagas.Hotel.Stay;
 import io.assent.participant.sagas.StubCoordinator.Lra;
 import java.io.IOException;
+import java.sql.Connection;
+import java.sql.Statement;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 import org.springframework.transaction.UnexpectedRollbackException;
 
@@ -113,6 +116,38 @@ abstract class StepContract extends HotelFixture {
 
         assertThat(steps.compensated()).containsExactly("booking-ada");
         assertThat(guests(hotel)).isEmpty();
+    }
+
+    @Test
+    void retryDuringACompensationIsTurnedAwayWithoutWaitingForIt() throws Exception {
+        Lra saga = startSaga();
+        in(saga, () -> steps.room(ADA));
+        steps.next(() -> assertThat(coordinator.call(saga, "compensate"))
+                .startsWith("503")
+                .contains("earlier callback"));
+
+        assertThat(coordinator.call(saga, "compensate")).isEqualTo("200");
+        assertThat(coordinator.call(saga, "compensate")).isEqualTo("200");
+        assertThat(steps.compensated()).containsExactly("booking-ada");
+    }
+
+    @Test
+    void retryDuringTheCompensationOfAnotherInstanceGivesUpAndRunsAfterItsRollback() throws Exception {
+        Lra saga = startSaga();
+        in(saga, () -> steps.room(ADA));
+
+        try (Connection other = service.getBean(DataSource.class).getConnection();
+                Statement claim = other.createStatement()) {
+            other.setAutoCommit(false);
+            claim.execute("DELETE FROM assent_saga_step");
+            assertThat(coordinator.call(saga, "compensate"))
+                    .startsWith("500")
+                    .contains("compensation is still running");
+            other.rollback();
+        }
+
+        assertThat(coordinator.call(saga, "compensate")).isEqualTo("200");
+        assertThat(steps.compensated()).containsExactly("booking-ada");
     }
 
     @Test

@@ -71,6 +71,7 @@ public final class StepCallbacks {
                 .compensation(step.step())
                 .orElseThrow(() -> new IllegalStateException("This release has no compensation for the step \""
                         + step.step() + "\". Add that name to a @Compensate method."));
+        target.table().awaitCompensation(step.id());
         observer.beforeCompensation(step.step());
         Pending pending = new Pending(target.table(), step, new AtomicReference<>());
         PENDING.set(pending);

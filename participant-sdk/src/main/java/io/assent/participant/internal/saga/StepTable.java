@@ -30,7 +30,7 @@ public final class StepTable {
     /** The scripts that create the table. */
     public static final Schema.Tables SCHEMA = new Schema.Tables("-sagas.sql", List.of("assent_saga_step"));
 
-    /** How long a callback waits for a running step before it asks the coordinator to retry. */
+    /** How long a callback waits for a running step or compensation before it asks the coordinator to retry. */
     private static final Duration LOCK_TIMEOUT = Duration.ofSeconds(2);
 
     /** PostgreSQL's SQL state for a statement that follows a failed one in its transaction. */
@@ -153,10 +153,23 @@ public final class StepTable {
     }
 
     private boolean isTaken(String id) {
+        return probe("The step is still running.", insert, values(new StepRecord(id, "", "", "", null, "", "")));
+    }
+
+    /**
+     * Waits briefly for another instance that is compensating the step. {@link #claim} would wait without a limit.
+     *
+     * @throws CannotAcquireLockException if that compensation is still running
+     */
+    void awaitCompensation(String id) {
+        boolean unused = probe("An earlier attempt of the compensation is still running.", delete, id);
+    }
+
+    /** Runs a statement with a lock timeout and rolls it back. Returns whether it has met a duplicate key. */
+    private boolean probe(String ifLocked, String statement, String... values) {
         try {
             return database.transactions().run(connection -> {
-                database.dialect()
-                        .insert(connection, LOCK_TIMEOUT, insert, values(new StepRecord(id, "", "", "", null, "", "")));
+                database.dialect().insert(connection, LOCK_TIMEOUT, statement, values);
                 connection.rollback();
                 return false;
             });
@@ -164,9 +177,7 @@ public final class StepTable {
             if (database.dialect().isDuplicateKey(e)) {
                 return true;
             }
-            throw database.dialect().isLockTimeout(e)
-                    ? new CannotAcquireLockException("The step is still running.", e)
-                    : translate(e);
+            throw database.dialect().isLockTimeout(e) ? new CannotAcquireLockException(ifLocked, e) : translate(e);
         }
     }
 

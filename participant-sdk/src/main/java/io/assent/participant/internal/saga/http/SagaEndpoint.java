@@ -14,6 +14,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -44,6 +46,9 @@ public final class SagaEndpoint extends HttpServlet {
     private final transient StepCallbacks callbacks;
     private final transient Map<String, Participant> participants;
     private final transient Semaphore permits = new Semaphore(MAX_REQUESTS);
+
+    /** The steps whose callback holds a permit. A retry would only wait for that callback, with a connection. */
+    private final transient Set<String> running = ConcurrentHashMap.newKeySet();
 
     /** One database of the service, and the authentication of its callbacks. */
     public record Participant(StepTable table, EndpointAccess access) {}
@@ -91,6 +96,11 @@ public final class SagaEndpoint extends HttpServlet {
         if (!permits.tryAcquire()) {
             return new Answer(HttpStatus.SERVICE_UNAVAILABLE, "Too many concurrent callbacks. Retry later.");
         }
+        String step = link.group(1) + "/" + link.group(3);
+        if (!running.add(step)) {
+            permits.release();
+            return new Answer(HttpStatus.SERVICE_UNAVAILABLE, "An earlier callback for this step is still running.");
+        }
         SagaContext.Scope suspended = SagaContext.suspend();
         try (suspended) {
             boolean nested = request.getHeader(PARENT_HEADER) != null || saga.contains("ParentLRA=");
@@ -106,6 +116,7 @@ public final class SagaEndpoint extends HttpServlet {
             LOG.warn("A saga callback failed and will be retried: step={} callback={}", link.group(2), relation, e);
             return new Answer(HttpStatus.INTERNAL_SERVER_ERROR, describe(e));
         } finally {
+            running.remove(step);
             permits.release();
         }
     }
