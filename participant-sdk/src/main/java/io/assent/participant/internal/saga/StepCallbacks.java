@@ -9,12 +9,14 @@ import io.assent.participant.internal.saga.StepCatalog.Compensation;
 import io.assent.participant.saga.SagaContext;
 import java.lang.reflect.Method;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.BeanFactory;
+import org.springframework.core.NestedExceptionUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
@@ -22,6 +24,11 @@ import org.springframework.util.ReflectionUtils;
  * does nothing if the step has no record.
  */
 public final class StepCallbacks {
+
+    private static final Set<String> ACCESS_DENIED = Set.of(
+            "org.springframework.security.access.AccessDeniedException",
+            "org.springframework.security.authentication.AuthenticationCredentialsNotFoundException",
+            "org.springframework.security.authorization.AuthorizationDeniedException");
 
     private final Supplier<StepCatalog> catalog;
     private final BeanFactory beans;
@@ -80,7 +87,7 @@ public final class StepCallbacks {
         } catch (RuntimeException e) {
             String dataSource = pending.otherWrite().get();
             if (dataSource == null || e instanceof PermanentActionException) {
-                throw e;
+                throw explainSecurity(e);
             }
             throw new PermanentActionException(
                     "The compensation failed after writing to \"" + dataSource + "\" outside its transaction. Retry"
@@ -94,6 +101,20 @@ public final class StepCallbacks {
                     + " committing. Remove any fallback or other advice that hides its failure or skips it.");
         }
         observer.afterCompensation(step.step());
+    }
+
+    /** Spring Security is optional, so its exceptions are recognized by name. */
+    private static RuntimeException explainSecurity(RuntimeException failure) {
+        if (!ACCESS_DENIED.contains(
+                NestedExceptionUtils.getMostSpecificCause(failure).getClass().getName())) {
+            return failure;
+        }
+        return new IllegalStateException(
+                "Spring Security denied the compensation, which does not run as the user of its step. Remove"
+                        + " @PreAuthorize, @Secured and @RolesAllowed from the method, its class and the methods that"
+                        + " it calls, or declare an ActionContext bean that restores the user for later steps. The"
+                        + " failure was " + failure,
+                failure);
     }
 
     private static Optional<StepRecord> find(Target target) {
