@@ -20,7 +20,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  *
  * <p>Inside an initiating method, each transaction becomes a unit of work in the service's branch. A unit's
  * after-commit callbacks are deferred until the outcome is known. Any other read-write transaction inside a distributed
- * transaction is rejected, because it would commit regardless of the outcome.
+ * transaction may only read, because it commits regardless of the outcome.
  */
 public final class BranchListener implements TransactionExecutionListener {
 
@@ -88,7 +88,7 @@ public final class BranchListener implements TransactionExecutionListener {
                 && outer.access().isUsedByCurrentTransaction();
     }
 
-    /** Begins a unit for a transaction inside a distributed transaction, or rejects it if it would commit by itself. */
+    /** Begins a unit for a transaction inside a distributed transaction, if that transaction belongs to the branch. */
     void beginUnit(TransactionExecution transaction) {
         TransactionContext context = TransactionContext.current();
         if (context == null) {
@@ -97,7 +97,7 @@ public final class BranchListener implements TransactionExecutionListener {
         boolean nested = units.current().isPresent();
         BranchWork participant = units.participants().of(manager).orElse(null);
         if (participant == null || !(nested || units.isImplicit(context))) {
-            rejectIfWriting(transaction.isReadOnly());
+            rejectIfUnobservable(transaction.isReadOnly());
             return;
         }
         boolean suspended = units.unitOf(participant).isPresent();
@@ -152,20 +152,13 @@ public final class BranchListener implements TransactionExecutionListener {
         }
     }
 
-    /** Rejects a transaction outside the branch, unless it only reads or initializes a bean. */
-    void rejectIfWriting(boolean readOnly) {
-        if (readOnly || BeanCreation.isInProgress()) {
-            return;
+    /** Rejects a transaction outside the branch that may write and cannot be an {@link UnjoinedTransaction}. */
+    void rejectIfUnobservable(boolean readOnly) {
+        boolean synchronizes = manager instanceof AbstractPlatformTransactionManager settings
+                && settings.getTransactionSynchronization() != AbstractPlatformTransactionManager.SYNCHRONIZATION_NEVER;
+        if (!readOnly && !synchronizes && !BeanCreation.isInProgress()) {
+            throw UnjoinedTransaction.unobservable(name);
         }
-        throw new WorkOutsideBranchException(
-                units.participants().main().isPresent()
-                        ? "A transaction of \"" + name
-                                + "\" would begin inside a distributed transaction but outside its branch."
-                                + " Annotate the method with @Branch, or make it read-only."
-                        : "A transaction of \"" + name
-                                + "\" would begin inside a distributed transaction, but this service has"
-                                + " no participant ID. Set assent.participant.id, or make the transaction"
-                                + " read-only.");
     }
 
     private void beforeBeginWith(UnitOfWork unit, TransactionExecution transaction) {
@@ -200,6 +193,10 @@ public final class BranchListener implements TransactionExecutionListener {
     public void afterBegin(TransactionExecution transaction, @Nullable Throwable failure) {
         if (failure == null && !transaction.isNested() && transaction instanceof TransactionStatus status) {
             units.track(manager, status);
+            if (!transaction.isReadOnly() && units.isOutsideUnits() && !BeanCreation.isInProgress()) {
+                TransactionSynchronizationManager.registerSynchronization(
+                        new UnjoinedTransaction(name, manager, transaction));
+            }
         }
         UnitOfWork unit = unitOf(transaction);
         if (unit == null) {
@@ -292,7 +289,7 @@ public final class BranchListener implements TransactionExecutionListener {
 
         @Override
         public void beforeCommit(boolean readOnly) {
-            ForeignResources.rejectIfPresent(unit);
+            ForeignResources.rejectIfPresent(unit.manager(), unit.enclosingResources());
             if (!unit.isAdvised()) {
                 unit.owner().requireBranchConnection(unit);
             }

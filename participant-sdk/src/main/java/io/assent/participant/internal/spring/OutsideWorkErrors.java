@@ -11,7 +11,7 @@ public final class OutsideWorkErrors {
     /** The maximum number of characters of a statement that an error message quotes. */
     private static final int MAX_SQL_LENGTH = 80;
 
-    private static final String INDEPENDENT_WORK_HINT =
+    static final String INDEPENDENT_WORK_HINT =
             ". To commit it regardless of the outcome, run it in a method with @Transactional(propagation ="
                     + " NOT_SUPPORTED).";
 
@@ -89,6 +89,10 @@ public final class OutsideWorkErrors {
         if (context == null || !units.mayWork(context)) {
             return "it runs on another thread. Run it on the thread that entered the transaction, because only that"
                     + " thread can use the branch";
+        }
+        if (UnjoinedTransaction.isCurrent()) {
+            return "its local transaction is outside the branch, because another service began the distributed one."
+                    + " Replace the outermost @Transactional with @Branch";
         }
         if (TransactionSynchronizationManager.isActualTransactionActive()) {
             return "the SDK did not see its local transaction begin, usually because the transaction manager is not a"

@@ -133,7 +133,7 @@ public final class ProgrammaticTransactions implements TransactionExecutionListe
                 : units.requestIsolation(SpringTransactions.isolationOf(definition));
         try {
             units.beginning()
-                    .ifPresentOrElse(listener::beginUnit, () -> listener.rejectIfWriting(definition.isReadOnly()));
+                    .ifPresentOrElse(listener::beginUnit, () -> listener.rejectIfUnobservable(definition.isReadOnly()));
         } finally {
             isolation.close();
         }

@@ -79,6 +79,17 @@ class FunctionOutsideBranchTest {
                         }
                     }));
             assertThat(rolledBack.member().vote()).isEqualTo(Vote.NO);
+            Bank.Response unjoined = bank.call(coordinator.transaction(), () -> {
+                assertThatThrownBy(() -> bank.work().required(() -> {
+                            assertThat(bank.accounts().exists("b")).isTrue();
+                            return insertThroughFunction(bank, "a");
+                        }))
+                        .isInstanceOf(WorkOutsideBranchException.class);
+                bank.work().required(() -> bank.accounts().jdbc().queryForObject("SELECT sqrt(4)", Double.class));
+                return bank.work().requiresNew(() -> insertThroughFunction(bank, "d"));
+            });
+            assertThat(unjoined.body()).isEqualTo("1");
+            assertThat(bank.accounts().exists("d")).isTrue();
             assertThat(bank.accounts().exists("a")).isFalse();
             insertThroughFunction(bank, "c");
             assertThat(bank.accounts().exists("b")).isTrue();

@@ -177,6 +177,10 @@ class InitiatorBranchTest {
                     .isInstanceOf(WorkOutsideBranchException.class);
             assertThat(plain.work()
                             .distributed(() ->
+                                    plain.work().required(() -> plain.accounts().exists(account))))
+                    .isFalse();
+            assertThat(plain.work()
+                            .distributed(() ->
                                     plain.work().readOnly(() -> plain.accounts().exists(account))))
                     .isFalse();
             plain.work().required(() -> plain.accounts().insert(account));

@@ -285,6 +285,11 @@ class SpringInBranchTest {
 
     /** Works with a resource that follows Spring's transaction, and is unbound before that completes. */
     private Object insertWithQueue() {
+        bindQueue();
+        return insert("");
+    }
+
+    private Object bindQueue() {
         ResourceHolderSupport queue = new ResourceHolderSupport() {};
         queue.setSynchronizedWithTransaction(true);
         TransactionSynchronizationManager.bindResource("queue-17", queue);
@@ -294,7 +299,7 @@ class SpringInBranchTest {
                 TransactionSynchronizationManager.unbindResource("queue-17");
             }
         });
-        return insert("");
+        return 0;
     }
 
     @Test
@@ -336,7 +341,7 @@ class SpringInBranchTest {
     }
 
     @Test
-    void localTransactionOutsideABranchIsRejectedUnlessReadOnly() {
+    void localTransactionOutsideABranchCanOnlyRead() {
         assertThat(failureOf(() -> work().required(() -> insert(""))))
                 .isInstanceOf(WorkOutsideBranchException.class)
                 .hasMessageContaining("@Branch");
@@ -345,6 +350,28 @@ class SpringInBranchTest {
                 transaction, () -> work().readOnly(() -> bank.accounts().exists(account)));
         assertThat(response.body()).isEqualTo("false");
         assertThat(response.members()).isEmpty();
+    }
+
+    @Test
+    void readWriteTransactionOutsideABranchSeesTheBranchButCannotWriteToIt() {
+        Member member =
+                bank.call(transaction, () -> work().branch(() -> insert(""))).member();
+
+        Bank.Response read = bank.call(
+                transaction, () -> work().required(() -> bank.accounts().exists(account)), Bank.known(member));
+
+        assertThat(read.body()).isEqualTo("true");
+        assertThat(failureOf(() -> work().required(() -> insert("-x")))).hasMessageContaining("with @Branch");
+        commitAll(member);
+        assertThat(committed("")).isTrue();
+        assertThat(committed("-x")).isFalse();
+    }
+
+    @Test
+    void otherTransactionalResourceInATransactionOutsideABranchIsRejected() {
+        assertThat(failureOf(() -> work().required(this::bindQueue)))
+                .isInstanceOf(WorkOutsideBranchException.class)
+                .hasMessageContaining("queue-17");
     }
 
     @Test

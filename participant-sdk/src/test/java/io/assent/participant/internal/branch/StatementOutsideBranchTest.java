@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.assent.participant.TransactionContext;
 import io.assent.participant.WorkOutsideBranchException;
+import io.assent.participant.internal.spring.ProgrammaticTransactions;
+import io.assent.participant.internal.spring.UnitOfWorkTracker;
 import io.assent.protocol.TransactionId;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -27,6 +29,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.jdbc.core.simple.SimpleJdbcInsert;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.support.TransactionTemplate;
@@ -192,6 +196,42 @@ class StatementOutsideBranchTest {
         Bank.Response response = bank.call(transaction, () -> bank.accounts().exists(account));
         assertThat(response.body()).isEqualTo("true");
         assertThat(response.members()).isEmpty();
+    }
+
+    @Test
+    void readWriteTransactionOutsideABranchReadsWithoutOpeningOne() {
+        Bank.Response response = bank.call(
+                transaction,
+                () -> bank.work()
+                        .required(() -> bank.accounts().exists(account)
+                                && bank.accounts().entities().find(BankApplication.Account.class, account) != null));
+
+        assertThat(response.body()).isEqualTo("true");
+        assertThat(response.members()).isEmpty();
+    }
+
+    @Test
+    void flushAtTheCommitOfATransactionOutsideABranchIsRejected() {
+        assertThat(failureInCall(
+                        () -> bank.work().required(() -> bank.accounts().persist(account + "-x"))))
+                .rootCause()
+                .isInstanceOf(WorkOutsideBranchException.class)
+                .hasMessageContaining("with @Branch");
+        assertNothingChanged();
+    }
+
+    @Test
+    void transactionOutsideABranchRollsBackIfTheSdkCannotSeeItsStatements() {
+        DataSource notABean = new DriverManagerDataSource(Bank.database(RUNNING.folder()), "sa", "");
+        TransactionTemplate template = new TransactionTemplate(ProgrammaticTransactions.observe(
+                "other", new JdbcTransactionManager(notABean), bank.bean(UnitOfWorkTracker.class)));
+        String sql = "INSERT INTO account (id, balance) VALUES (?, 0)";
+
+        assertThat(failureInCall(
+                        () -> template.execute(status -> new JdbcTemplate(notABean).update(sql, account + "-x"))))
+                .isInstanceOf(WorkOutsideBranchException.class)
+                .hasMessageContaining("cannot see whether it writes");
+        assertNothingChanged();
     }
 
     @Test

@@ -4,6 +4,7 @@ import io.assent.participant.WorkOutsideBranchException;
 import io.assent.participant.internal.jdbc.sql.JdbcProxies;
 import io.assent.participant.internal.jdbc.sql.SqlEffect;
 import io.assent.participant.internal.jdbc.sql.SqlText;
+import io.assent.participant.internal.spring.InterceptedDataSource;
 import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.Statement;
@@ -74,7 +75,8 @@ final class BranchConnection {
             case "commit" -> commit();
             case "setTransactionIsolation" -> session.checkIsolation((Integer) Objects.requireNonNull(argument));
             default -> {
-                return argument == BranchSession.class ? unwrap(method) : delegate(method, args);
+                boolean own = argument == BranchSession.class || argument == InterceptedDataSource.class;
+                return own ? unwrap(method) : delegate(method, args);
             }
         }
         return null;

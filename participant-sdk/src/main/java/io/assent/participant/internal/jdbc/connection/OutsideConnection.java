@@ -5,6 +5,7 @@ import io.assent.participant.internal.jdbc.sql.JdbcProxies;
 import io.assent.participant.internal.jdbc.sql.ReadOnlySession;
 import io.assent.participant.internal.jdbc.sql.SqlEffect;
 import io.assent.participant.internal.jdbc.sql.SqlText;
+import io.assent.participant.internal.spring.InterceptedDataSource;
 import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -29,6 +30,9 @@ final class OutsideConnection {
     /** Whether the application has the driver's connection, whose own API bypasses the check of statements. */
     private boolean unwrapped;
 
+    /** Whether {@link #restrictTransaction} has examined the connection's current transaction. */
+    private boolean examined;
+
     private OutsideConnection(Connection target, WatchedDataSource dataSource) {
         this.target = target;
         this.session = new ReadOnlySession(target);
@@ -43,7 +47,7 @@ final class OutsideConnection {
     }
 
     private @Nullable Object onConnection(Object proxy, Method method, Object @Nullable [] args) throws Throwable {
-        if (args != null && args[0] == WatchedDataSource.class) {
+        if (args != null && (args[0] == WatchedDataSource.class || args[0] == InterceptedDataSource.class)) {
             return "unwrap".equals(method.getName()) ? dataSource : (Object) true;
         }
         if ("unwrap".equals(method.getName()) && TransactionContext.current() != null && !dataSource.mayChange()) {
@@ -56,8 +60,11 @@ final class OutsideConnection {
                 && !TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
             dataSource.rejectChange("commit() of an unwrapped connection");
         }
-        if ("close".equals(method.getName())) {
-            session.reset();
+        switch (method.getName()) {
+            case "close" -> session.reset();
+            case "setSavepoint" -> restrictTransaction();
+            case "commit", "rollback" -> examined = examined && args != null; // An argument is a savepoint.
+            default -> {}
         }
         Object result = JdbcProxies.forward(target, method, args);
         if (!(result instanceof Statement statement)) {
@@ -80,6 +87,7 @@ final class OutsideConnection {
         String sql = args != null && args[0] instanceof String given ? given : prepared;
         if (TransactionContext.current() == null) {
             WriteConfinement.check(target, dataSource, sql);
+            restrictTransaction();
             session.set(false);
             return JdbcProxies.forward(statement, method, args);
         }
@@ -91,6 +99,9 @@ final class OutsideConnection {
         if (effect == SqlEffect.READS && openedBeforeBranch) {
             dataSource.rejectStaleRead(target, sql);
         }
+        if (effect != SqlEffect.TOUCHES_NO_ROW) {
+            restrictTransaction();
+        }
         session.set((unwrapped || (effect == SqlEffect.READS && text.callsFunctions())) && !dataSource.mayChange());
         try {
             return JdbcProxies.forward(statement, method, args);
@@ -99,6 +110,24 @@ final class OutsideConnection {
                 dataSource.rejectChange(sql);
             }
             throw e;
+        }
+    }
+
+    /**
+     * Makes a read-write Spring transaction read-only in the database, so that no function can write in it. The choice
+     * is made once, at its first access to data.
+     */
+    private void restrictTransaction() throws SQLException {
+        if (examined || target.getAutoCommit()) {
+            return;
+        }
+        if (TransactionContext.current() == null || dataSource.mayChange()) {
+            examined = true;
+        } else if (TransactionSynchronizationManager.isActualTransactionActive()) {
+            if (!TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
+                session.restrictTransaction();
+            }
+            examined = true;
         }
     }
 

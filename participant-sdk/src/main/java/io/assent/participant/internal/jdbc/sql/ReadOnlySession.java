@@ -40,6 +40,7 @@ public final class ReadOnlySession {
 
     private final Connection connection;
     private boolean readOnly;
+    private boolean restricted;
 
     public ReadOnlySession(Connection connection) {
         this.connection = connection;
@@ -71,9 +72,20 @@ public final class ReadOnlySession {
         }
     }
 
+    /** Makes the open transaction read-only. It must not have written yet, because InnoDB begins it again. */
+    public void restrictTransaction() throws SQLException {
+        String engine = connection.getMetaData().getDatabaseProductName();
+        if (ENGINES.containsKey(engine)) {
+            try (Statement statement = connection.createStatement()) {
+                statement.execute((engine.equals("PostgreSQL") ? "SET" : "START") + " TRANSACTION READ ONLY");
+                restricted = true;
+            }
+        }
+    }
+
     /** Returns whether the database rejected a write because this class made the session read-only. */
     public boolean isReadOnlyViolation(SQLException failure) {
-        return readOnly && READ_ONLY_SQL_STATE.equals(failure.getSQLState());
+        return (readOnly || restricted) && READ_ONLY_SQL_STATE.equals(failure.getSQLState());
     }
 
     /** Restores read-write mode before the connection returns to its pool, or aborts the connection if that fails. */
