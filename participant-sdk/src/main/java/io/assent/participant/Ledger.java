@@ -13,6 +13,11 @@ import io.assent.protocol.TransactionId;
 @SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag that hides an element.
 public interface Ledger {
 
+    /** Returns eight characters that distinguish the participant's database from others, or else the empty string. */
+    default String databaseId() {
+        return "";
+    }
+
     /** Returns whether the participant's own coordinators have confirmed the incarnation that began the transaction. */
     boolean knows(TransactionId transaction);
 

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
@@ -92,6 +93,12 @@ public final class BranchRegistry implements AutoCloseable {
     /** Returns the participant id. */
     public String participant() {
         return resource.participant();
+    }
+
+    /** Returns whether a branch's token names another database. Earlier releases and other clients name none. */
+    public boolean isOfOtherDatabase(String token) {
+        String own = ledger.databaseId();
+        return !own.isEmpty() && token.indexOf('.') == own.length() && !token.startsWith(own);
     }
 
     /** Returns how many messages to process concurrently. Any more would only wait for connections. */
@@ -220,6 +227,8 @@ public final class BranchRegistry implements AutoCloseable {
                         peers,
                         new DeferredCallbacks(callbacks -> runCallbacks(transaction, callbacks)),
                         new LookupBackoff(initialLookupDelay, maxLookupDelay),
+                        () -> ledger.databaseId() + "."
+                                + UUID.randomUUID().toString().substring(9),
                         () -> adoptedCommits.record(transaction),
                         dropped -> live.remove(transaction, dropped)));
     }

@@ -98,6 +98,7 @@ public final class LiveBranch {
             PeerInquirer peers,
             DeferredCallbacks callbacks,
             LookupBackoff lookupBackoff,
+            Supplier<String> tokens,
             Runnable adoptedCommit,
             Consumer<LiveBranch> dropped) {}
 
@@ -420,7 +421,8 @@ public final class LiveBranch {
             for (BranchAction action : step.actions()) {
                 switch (action) {
                     case BranchAction.Reporting reporting ->
-                        event = new ResourceOperations(resource, isolation, deadline).execute(reporting);
+                        event = new ResourceOperations(resource, isolation, deadline, collaborators.tokens())
+                                .execute(reporting);
                     case BranchAction.RefuseWork rejection -> response = rejection;
                     case BranchAction.ReportVote vote -> response = vote;
                     case BranchAction.Reply reply -> response = reply;

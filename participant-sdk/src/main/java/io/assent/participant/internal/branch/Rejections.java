@@ -55,6 +55,16 @@ public final class Rejections {
                 URI.create(holder.getScheme() + "://" + holder.getRawAuthority()));
     }
 
+    /** Returns the error for a branch of the same name in another database, to which the call must not be resent. */
+    public static BranchRefusedException duplicateId(TransactionId transaction, String participant, String endpoint) {
+        return new BranchRefusedException(
+                ProblemType.BRANCH_CONFLICT,
+                transaction,
+                "This service and the one at " + endpoint + " have different databases but the same participant ID \""
+                        + participant + "\". Give one of them another assent.participant.id. Before that, let its"
+                        + " transactions and sagas finish, stop it, and delete the row 'participant' from assent_meta.");
+    }
+
     /** Returns the error for a reentrant call. Calls to a branch run serially, so it would block until the timeout. */
     public static BranchRefusedException waitsForItself(TransactionId transaction, String participant) {
         return new BranchRefusedException(

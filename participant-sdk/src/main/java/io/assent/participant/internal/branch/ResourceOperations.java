@@ -6,12 +6,12 @@ import io.assent.protocol.participant.BranchAction;
 import io.assent.protocol.participant.BranchEvent;
 import io.assent.protocol.participant.BranchEvent.PrepareResult;
 import java.time.Duration;
-import java.util.UUID;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
 import org.springframework.transaction.annotation.Isolation;
 
 /** Executes the actions of the participant's protocol role on a resource, and reports each result as an event. */
-record ResourceOperations(ResourceBranch resource, Isolation isolation, Deadline deadline) {
+record ResourceOperations(ResourceBranch resource, Isolation isolation, Deadline deadline, Supplier<String> tokens) {
 
     /** The pause between two reads of a branch's stored state whose results must agree. */
     private static final Duration READ_RETRY_DELAY = Duration.ofMillis(100);
@@ -21,8 +21,7 @@ record ResourceOperations(ResourceBranch resource, Isolation isolation, Deadline
             case BranchAction.BeginWork work ->
                 resource.begin(new ResourceBranch.Opening(work.open(), work.insertRow(), isolation, deadline))
                         .<BranchEvent>map(BranchEvent.WorkNotBegun::new)
-                        .orElseGet(() ->
-                                new BranchEvent.WorkBegan(UUID.randomUUID().toString(), 0));
+                        .orElseGet(() -> new BranchEvent.WorkBegan(tokens.get(), 0));
             case BranchAction.EndAndPrepare p -> prepare();
             case BranchAction.CommitPrepared c -> new BranchEvent.CommitEnded(resource.commitPrepared());
             case BranchAction.CommitOnePhase c -> commitOnePhase();

@@ -254,13 +254,15 @@ public final class BranchWork {
 
     /** Rejects the call if the caller knows that another instance holds the participant's branch. */
     void rejectIfHeldElsewhere(TransactionContext context, TransactionId transaction) {
-        String holder = ContextState.of(context)
+        LiveMember live = ContextState.of(context)
                 .receivedCall()
                 .flatMap(call -> call.live(identity.participant()))
-                .map(LiveMember::endpoint)
                 .orElse(null);
-        if (holder != null && !holder.equals(identity.endpoint().get())) {
-            throw Rejections.heldAt(transaction, holder);
+        String holder = live == null ? null : live.endpoint();
+        if (live != null && holder != null && !holder.equals(identity.endpoint().get())) {
+            throw branches.isOfOtherDatabase(live.token())
+                    ? Rejections.duplicateId(transaction, participant(), holder)
+                    : Rejections.heldAt(transaction, holder);
         }
     }
 

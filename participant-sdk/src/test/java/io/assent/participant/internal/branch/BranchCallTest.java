@@ -7,6 +7,8 @@ import static io.assent.participant.internal.branch.FakeCoordinator.prepare;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.assent.participant.BranchField;
+import io.assent.participant.LiveMember;
 import io.assent.protocol.Member;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.TransactionId;
@@ -14,9 +16,12 @@ import io.assent.protocol.Vote;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.message.Message;
 import io.assent.protocol.message.ReplyForm;
+import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.Statement;
+import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -24,8 +29,11 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /** Tests over HTTP how business calls open and continue a branch, as the caller and the coordinator see it. */
 class BranchCallTest {
@@ -230,6 +238,35 @@ class BranchCallTest {
                 bank.call(transaction, insertInBranch(), "Assent-Branches", "\"" + Bank.ID + "\";token=\"gone\"");
         assertProblem(response, ProblemType.BRANCH_LOST);
         assertThat(response.members()).isEmpty();
+    }
+
+    @Test
+    void callIsResentToAnotherInstanceButNotToAnotherDatabaseWithTheSameParticipantId(@TempDir Path folder) {
+        Member member = bank.call(transaction, insertInBranch()).member();
+        String token = Objects.requireNonNull(member.token());
+        String atHolder = BranchField.writeLive(List.of(new LiveMember(Bank.ID, token, bank.endpoint())));
+        send(abort(transaction, Bank.ID));
+
+        try (Bank namesake = Bank.start(coordinator, folder)) {
+            Bank.Response response = namesake.call(transaction, () -> 0, "Assent-Branches", atHolder);
+            assertProblem(response, ProblemType.BRANCH_CONFLICT);
+            assertThat(response.body()).contains("same participant ID").doesNotContain("instanceUrl");
+
+            for (String shared : List.of(token, UUID.randomUUID().toString())) {
+                String elsewhere = BranchField.writeLive(List.of(new LiveMember(Bank.ID, shared, namesake.endpoint())));
+                assertProblem(
+                        bank.call(coordinator.transaction(), () -> 0, "Assent-Branches", elsewhere),
+                        ProblemType.BRANCH_ELSEWHERE);
+            }
+        }
+
+        new JdbcTemplate(new DriverManagerDataSource(Bank.database(folder), "sa", ""))
+                .update("DELETE FROM assent_meta WHERE meta_key = 'participant'");
+        try (Bank renamed = Bank.start(coordinator, folder, "assent.participant.id=bank-b")) {
+            assertThat(renamed.call(transaction, () -> 0, "Assent-Branches", atHolder)
+                            .status())
+                    .isEqualTo(200);
+        }
     }
 
     @Test

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
@@ -48,6 +49,7 @@ public final class DatabaseLedger implements Ledger {
     private final String select;
     private final Set<String> incarnations = ConcurrentHashMap.newKeySet();
     private final Map<String, String> horizons = new ConcurrentHashMap<>();
+    private volatile String databaseId = "";
 
     /** Creates a ledger that is empty until {@link #open} is called. */
     public DatabaseLedger(String participant, DataSource dataSource, Dialect dialect, DatabaseTraits traits) {
@@ -97,6 +99,13 @@ public final class DatabaseLedger implements Ledger {
                             + "\". A participant ID cannot be changed after the first start.",
                     "Set assent.participant.id=" + bound + ", or use another database.");
         }
+        databaseId = computeIfAbsent(
+                "database-id", () -> UUID.randomUUID().toString().substring(0, 8));
+    }
+
+    @Override
+    public String databaseId() {
+        return databaseId;
     }
 
     /** Returns the value of an entry, after inserting the initial one unless another instance is faster. */
