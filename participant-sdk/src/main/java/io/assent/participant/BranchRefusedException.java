@@ -38,7 +38,7 @@ public class BranchRefusedException extends TransactionException {
      */
     public BranchRefusedException(
             ProblemType type, @Nullable TransactionId transaction, String detail, @Nullable URI holder) {
-        super(detail);
+        super(transaction == null ? detail : detail + " (transaction " + transaction + ")");
         this.type = type;
         this.transaction = transaction;
         this.holder = holder;

@@ -1,5 +1,6 @@
 package io.assent.participant;
 
+import java.util.Optional;
 import org.springframework.core.NestedRuntimeException;
 
 /**
@@ -13,11 +14,15 @@ import org.springframework.core.NestedRuntimeException;
 public class WorkOutsideBranchException extends NestedRuntimeException {
 
     /**
-     * Creates the exception.
+     * Creates the exception. Its message ends with the ID of the thread's transaction, if that has begun.
      *
      * @param message a description of the rejected work and the remedy
      */
     public WorkOutsideBranchException(String message) {
-        super(message);
+        super(message
+                + Optional.ofNullable(TransactionContext.current())
+                        .flatMap(TransactionContext::idIfBegun)
+                        .map(id -> " (transaction " + id + ")")
+                        .orElse(""));
     }
 }

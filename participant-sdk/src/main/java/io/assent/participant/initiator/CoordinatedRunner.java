@@ -55,7 +55,10 @@ final class CoordinatedRunner implements TransactionRunner {
         if (key != null) {
             throw new IllegalTransactionStateException(settings.name() + " has an idempotency key but would join an"
                     + " existing transaction, where the key has no effect. Give the key to the method that begins the"
-                    + " transaction.");
+                    + " transaction."
+                    + existing.idIfBegun()
+                            .map(id -> " (transaction " + id + ")")
+                            .orElse(""));
         }
         return join(existing, settings, work);
     }

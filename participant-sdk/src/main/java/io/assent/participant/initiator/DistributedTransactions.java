@@ -101,8 +101,9 @@ public final class DistributedTransactions {
     public <T extends @Nullable Object> T run(TransactionSettings settings, @Nullable IdempotencyKey key, Work<T> work)
             throws Throwable {
         if (settings.propagation() == Propagation.MANDATORY && TransactionContext.current() == null) {
-            throw new IllegalTransactionStateException("No existing distributed transaction found for "
-                    + settings.name() + ", which has propagation MANDATORY");
+            throw new IllegalTransactionStateException(
+                    "No existing distributed transaction found for " + settings.name()
+                            + ", which has propagation MANDATORY. Call it from a @DistributedTransactional method.");
         }
         return runner.run(settings, key, work);
     }

@@ -213,7 +213,7 @@ public final class LiveBranch {
             BranchAction response =
                     perform(new BranchEvent.WorkRequested(request.token(), request.newCall(), request.writing()));
             if (response instanceof BranchAction.RefuseWork rejection) {
-                throw Rejections.of(rejection.reason(), transaction);
+                throw Rejections.of(rejection.reason(), transaction, deadline.isOver());
             }
             U begun = start.apply(this, resource);
             unit = begun;

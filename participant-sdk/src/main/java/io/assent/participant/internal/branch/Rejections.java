@@ -11,7 +11,7 @@ public final class Rejections {
 
     private Rejections() {}
 
-    static BranchRefusedException of(Refusal reason, TransactionId transaction) {
+    static BranchRefusedException of(Refusal reason, TransactionId transaction, boolean timedOut) {
         return switch (reason) {
             case BRANCH_PREPARED ->
                 new BranchRefusedException(
@@ -21,7 +21,8 @@ public final class Rejections {
                                 + " (LastCall.mark) only with the last call to this participant, and make all calls"
                                 + " before the commit.");
             case TRANSACTION_OVER ->
-                transactionOver(transaction, "The branch has already ended, or the transaction has timed out");
+                transactionOver(
+                        transaction, timedOut ? "The transaction has timed out" : "The branch has already ended");
             case BRANCH_ELSEWHERE ->
                 new BranchRefusedException(
                         ProblemType.BRANCH_ELSEWHERE,
@@ -88,6 +89,7 @@ public final class Rejections {
                 ProblemType.BRANCH_PREPARED,
                 transaction,
                 "The branch is already prepared, so a query cannot see its changes. Read before the branch is prepared,"
-                        + " or send Assent-Prepare only with a last call that does all of its reading in @Branch.");
+                        + " or send Assent-Prepare only with a last call that does all of its reading in @Branch. Run"
+                        + " independent work, such as an access log, with @Transactional(propagation = REQUIRES_NEW).");
     }
 }

@@ -14,7 +14,6 @@ import org.springframework.aop.support.StaticMethodMatcherPointcut;
 import org.springframework.core.task.SimpleAsyncTaskExecutor;
 import org.springframework.modulith.events.core.EventPublicationRegistry;
 import org.springframework.modulith.events.core.TargetEventPublication;
-import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
@@ -72,10 +71,9 @@ public final class AbortedPublications extends StaticMethodMatcherPointcut imple
     private static void rejectIfReadOnly() {
         if (TransactionSynchronizationManager.isActualTransactionActive()
                 && TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
-            throw new IllegalTransactionStateException(
-                    "An event cannot be published in a read-only transaction, because"
-                            + " it could be delivered even if the distributed transaction aborts. Remove readOnly = true, or"
-                            + " publish the event after that method has returned.");
+            throw OutsideWorkErrors.illegalState("An event cannot be published in a read-only transaction, because"
+                    + " it could be delivered even if the distributed transaction aborts. Remove readOnly = true, or"
+                    + " publish the event after that method has returned.");
         }
     }
 

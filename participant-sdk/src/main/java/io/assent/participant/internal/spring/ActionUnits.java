@@ -211,7 +211,7 @@ public final class ActionUnits {
     }
 
     private static IllegalTransactionStateException rejection(String action, String circumstance, String remedy) {
-        return new IllegalTransactionStateException(
+        return OutsideWorkErrors.illegalState(
                 "The action \"" + action + "\" cannot run " + circumstance + ". " + remedy);
     }
 }

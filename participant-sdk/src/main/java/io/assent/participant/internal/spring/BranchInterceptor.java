@@ -14,7 +14,6 @@ import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
-import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.annotation.Isolation;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.web.context.request.RequestContextHolder;
@@ -76,11 +75,7 @@ public final class BranchInterceptor implements MethodInterceptor {
             throw new BranchRefusedException(
                     ProblemType.TRANSACTION_REQUIRED,
                     null,
-                    method.name()
-                            + " requires a distributed transaction, but this thread has none. If the request has no"
-                            + " Assent-Transaction header, send it from a @DistributedTransactional method, with an"
-                            + " HTTP client that the SDK has configured. Otherwise call the method on the thread that"
-                            + " handles the request, not in an executor or on a coroutine dispatcher.");
+                    method.name() + " requires a distributed transaction, but " + explainMissingTransaction());
         }
         if (!method.readOnly()
                 && RequestContextHolder.getRequestAttributes() instanceof ServletRequestAttributes current
@@ -96,6 +91,15 @@ public final class BranchInterceptor implements MethodInterceptor {
         }
     }
 
+    private static String explainMissingTransaction() {
+        return RequestContextHolder.getRequestAttributes() instanceof ServletRequestAttributes current
+                        && current.getRequest().getHeader(Headers.TRANSACTION) == null
+                ? "the request has no Assent-Transaction header. Send it from a @DistributedTransactional method, with"
+                        + " an HTTP client that the SDK has configured."
+                : "this thread has none. Call it on the thread of the request or the @DistributedTransactional method,"
+                        + " not in an executor or on a coroutine dispatcher.";
+    }
+
     private static void checkCallSite(
             UnitOfWorkTracker units, TransactionContext context, BranchMethod method, BranchWork branchWork) {
         if (!units.mayWork(context)) {
@@ -107,7 +111,7 @@ public final class BranchInterceptor implements MethodInterceptor {
         boolean inOtherBranch = units.isInUnit() && units.unitOf(branchWork).isEmpty();
         if (!inOtherBranch
                 && (units.current().isPresent() || TransactionSynchronizationManager.isActualTransactionActive())) {
-            throw new IllegalTransactionStateException(method.name()
+            throw OutsideWorkErrors.illegalState(method.name()
                     + " is annotated with @Branch and was called inside a local transaction, whose changes"
                     + " would commit outside the branch. Remove @Transactional from its callers.");
         }

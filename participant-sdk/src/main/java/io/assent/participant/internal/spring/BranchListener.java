@@ -176,8 +176,8 @@ public final class BranchListener implements TransactionExecutionListener {
     private WorkOutsideBranchException foreignTransaction() {
         return new WorkOutsideBranchException("A transaction of \"" + name
                 + "\" inside a branch would commit independently, because the branch uses another transaction"
-                + " manager. Run it before or after the branch, or declare its database in"
-                + " assent.participant.databases.");
+                + " manager. Declare its database in assent.participant.databases, or call it from a method with"
+                + " @Transactional(propagation = NOT_SUPPORTED).");
     }
 
     private void requireSynchronization() {

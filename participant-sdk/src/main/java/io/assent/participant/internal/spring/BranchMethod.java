@@ -13,7 +13,6 @@ import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.core.annotation.MergedAnnotations;
-import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.annotation.Isolation;
@@ -93,7 +92,7 @@ record BranchMethod(
         int propagation = declared.getPropagationBehavior();
         if (propagation == TransactionDefinition.PROPAGATION_REQUIRES_NEW
                 || propagation == TransactionDefinition.PROPAGATION_NOT_SUPPORTED) {
-            throw new IllegalTransactionStateException(name + " is annotated with @Branch, but its transaction"
+            throw OutsideWorkErrors.illegalState(name + " is annotated with @Branch, but its transaction"
                     + " propagation (REQUIRES_NEW or NOT_SUPPORTED) would commit all of its work outside the branch."
                     + " Remove the propagation or @Branch.");
         }

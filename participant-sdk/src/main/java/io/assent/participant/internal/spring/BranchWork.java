@@ -27,7 +27,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.AopProxyUtils;
-import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.annotation.Isolation;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -228,7 +227,7 @@ public final class BranchWork {
     private void checkCanBegin(TransactionContext context, TransactionId transaction, Optional<BranchMember> previous) {
         if (units.isResponseCommitted()) {
             reportRejection(context, previous);
-            throw new IllegalTransactionStateException(
+            throw OutsideWorkErrors.illegalState(
                     "The HTTP response is already committed and can no longer report the branch. Finish all database"
                             + " work before writing the response.");
         }

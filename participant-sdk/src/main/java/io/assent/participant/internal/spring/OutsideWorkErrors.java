@@ -3,6 +3,7 @@ package io.assent.participant.internal.spring;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.WorkOutsideBranchException;
 import org.jspecify.annotations.Nullable;
+import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /** Creates the errors, with remedies, for work that would commit independently inside a distributed transaction. */
@@ -12,8 +13,8 @@ public final class OutsideWorkErrors {
     private static final int MAX_SQL_LENGTH = 80;
 
     static final String INDEPENDENT_WORK_HINT =
-            ". To commit it regardless of the outcome, run it in a method with @Transactional(propagation ="
-                    + " NOT_SUPPORTED).";
+            ". If it must commit regardless of the outcome, as an access log must, run it in another bean's method with"
+                    + " @Transactional(propagation = REQUIRES_NEW).";
 
     private static final String ROUTING_HINT =
             "make the router choose the primary database while TransactionContext.current() is not null.";
@@ -29,7 +30,7 @@ public final class OutsideWorkErrors {
     public WorkOutsideBranchException ofOtherDatabase(String dataSource) {
         return new WorkOutsideBranchException("The data source \"" + dataSource
                 + "\" does not belong to this service's participant, so its changes would not be part of the"
-                + " transaction. Declare it in assent.participant.databases, or use it before or after the branch, or in"
+                + " transaction. Declare it in assent.participant.databases, or use it in"
                 + " a method with @Transactional(propagation = NOT_SUPPORTED). If it is a read replica, "
                 + ROUTING_HINT);
     }
@@ -68,6 +69,22 @@ public final class OutsideWorkErrors {
                 + INDEPENDENT_WORK_HINT);
     }
 
+    /** Returns the error for another misuse of the thread's transaction. */
+    static IllegalTransactionStateException illegalState(String message) {
+        return new IllegalTransactionStateException(withId(message));
+    }
+
+    /** Appends the ID of the thread's transaction, if that has begun. */
+    public static String withId(String message) {
+        TransactionContext context = TransactionContext.current();
+        return context == null
+                ? message
+                : message
+                        + context.idIfBegun()
+                                .map(id -> " (transaction " + id + ")")
+                                .orElse("");
+    }
+
     /** Returns the beginning of a statement on one line. */
     public static String abbreviate(String sql) {
         String line = sql.strip().replaceAll("\\s+", " ");
@@ -80,7 +97,8 @@ public final class OutsideWorkErrors {
                     + " @Transactional, or with @Branch if another service began the transaction";
         }
         if (!participantDataSource) {
-            return "the data source \"" + dataSource + "\" does not belong to this service's participant";
+            return "the data source \"" + dataSource + "\" does not belong to this service's participant. Declare"
+                    + " it in assent.participant.databases";
         }
         if (TransactionSynchronizationManager.isActualTransactionActive()
                 && TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {

@@ -12,7 +12,6 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.cglib.proxy.MethodInterceptor;
 import org.springframework.cglib.proxy.MethodProxy;
-import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
@@ -152,7 +151,7 @@ public final class ProgrammaticTransactions implements TransactionExecutionListe
             if (definition.isReadOnly() || !hasNoUnitToSuspend()) {
                 return; // Its queries see the branch, and the connection rejects its writes.
             }
-            throw new IllegalTransactionStateException("A template or rule with NOT_SUPPORTED cannot suspend the"
+            throw OutsideWorkErrors.illegalState("A template or rule with NOT_SUPPORTED cannot suspend the"
                     + " distributed transaction here, because Spring would not report when it ends. Move the work to a"
                     + " method with @Transactional(propagation = NOT_SUPPORTED).");
         }

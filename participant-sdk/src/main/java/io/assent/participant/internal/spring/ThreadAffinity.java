@@ -12,7 +12,6 @@ import java.util.regex.Pattern;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.asm.Opcodes;
 import org.springframework.asm.Type;
-import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.util.ClassUtils;
 
@@ -57,7 +56,7 @@ final class ThreadAffinity {
     static void reject(TransactionSynchronization callback) {
         Class<?> type = AopUtils.getTargetClass(callback);
         FINDINGS.get(type).ifPresent(finding -> {
-            throw new IllegalTransactionStateException("The callback " + type.getName() + " " + finding
+            throw OutsideWorkErrors.illegalState("The callback " + type.getName() + " " + finding
                     + " after the transaction, but would run on another thread, because another service decides the"
                     + " outcome. Keep state with TransactionSynchronizationManager.bindResource, and lock a row with"
                     + " SELECT ... FOR UPDATE or use a Semaphore.");

@@ -6,7 +6,6 @@ import java.lang.reflect.Method;
 import java.util.List;
 import org.springframework.context.ApplicationEvent;
 import org.springframework.context.ApplicationListener;
-import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.annotation.RestrictedTransactionalEventListenerFactory;
 import org.springframework.transaction.event.TransactionalApplicationListenerMethodAdapter;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -53,7 +52,7 @@ public final class TransactionalEvents extends RestrictedTransactionalEventListe
                 synchronizationsFor(event).forEach(context::registerSynchronization);
             } else if ((units.isBetweenUnits() || ContextState.of(context).isJoinedOnThisThread())
                     && !isDefaultExecution()) {
-                throw new IllegalTransactionStateException(
+                throw OutsideWorkErrors.illegalState(
                         "The event for " + getListenerId() + " would be dropped, because " + explainDrop(context));
             } else {
                 super.onApplicationEvent(event);

@@ -150,8 +150,10 @@ public final class UnitOfWorkTracker {
         if (before != null && !before.units.isEmpty()) {
             if (before.context != scope.context) {
                 throw new IllegalTransactionStateException(
-                        "A distributed transaction cannot begin inside a local transaction of another distributed"
-                                + " transaction, because its changes would become part of that one");
+                        "A distributed transaction cannot begin inside a local transaction of another, "
+                                + before.context.idIfBegun().orElse(null)
+                                + ", because its changes would become part of that one. Begin it before or after that"
+                                + " local transaction.");
             }
             return () -> {}; // The running unit already covers all of the work.
         }

@@ -151,16 +151,19 @@ class StatementOutsideBranchTest {
         return bank.bean(DataSource.class);
     }
 
-    private Throwable failureInCall(Callable<?> script) {
+    private Throwable failureInCall(Callable<?> script, String... headers) {
         CompletableFuture<Throwable> failure = new CompletableFuture<>();
-        bank.call(transaction, () -> {
-            try {
-                failure.completeExceptionally(new AssertionError("not refused: " + script.call()));
-            } catch (Throwable e) {
-                failure.complete(e);
-            }
-            return 0;
-        });
+        bank.call(
+                transaction,
+                () -> {
+                    try {
+                        failure.completeExceptionally(new AssertionError("not refused: " + script.call()));
+                    } catch (Throwable e) {
+                        failure.complete(e);
+                    }
+                    return 0;
+                },
+                headers);
         return failure.join();
     }
 
@@ -186,6 +189,43 @@ class StatementOutsideBranchTest {
                 .isInstanceOf(WorkOutsideBranchException.class)
                 .hasMessageContaining("annotate the method with @Branch");
         assertNothingChanged();
+    }
+
+    @Test
+    void accessLogAfterTheResponseIsRejectedWithARemedyThatWorks() {
+        Throwable failure = failureInCall(() -> {
+            bank.flushResponse();
+            bank.work().requiresNew(() -> bank.accounts().persist(account + "-log"));
+            return bank.work().required(() -> bank.accounts().insert(account + "-x"));
+        });
+
+        assertThat(failure).hasMessageContaining("REQUIRES_NEW").hasMessageContaining(transaction.toString());
+        assertThat(bank.committed(account + "-log")).isTrue();
+        assertNothingChanged();
+    }
+
+    @Test
+    void accessLogAfterThePrepareIsRejectedWithARemedyThatWorks() {
+        Throwable failure = failureInCall(
+                () -> {
+                    bank.work().branch(() -> bank.accounts().insert(account + "-x"));
+                    bank.flushResponse();
+                    bank.work().requiresNew(() -> bank.accounts().persist(account + "-log"));
+                    return bank.accounts().insert(account + "-x");
+                },
+                "Assent-Prepare",
+                "now");
+        coordinator.send(bank.endpoint(), abort(transaction, Bank.ID));
+
+        assertThat(failure).hasMessageContainingAll("already prepared", "REQUIRES_NEW", transaction.toString());
+        assertThat(bank.committed(account + "-log")).isTrue();
+        assertNothingChanged();
+    }
+
+    @Test
+    void branchMethodInsideALocalTransactionIsRejectedWithTheTransactionId() {
+        assertThat(failureInCall(() -> bank.work().required(() -> bank.work().branch(() -> 0))))
+                .hasMessageContainingAll("Remove @Transactional", transaction.toString());
     }
 
     @Test

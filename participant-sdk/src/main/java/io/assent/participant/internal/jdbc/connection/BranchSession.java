@@ -1,5 +1,8 @@
 package io.assent.participant.internal.jdbc.connection;
 
+import static io.assent.participant.internal.spring.OutsideWorkErrors.abbreviate;
+import static io.assent.participant.internal.spring.OutsideWorkErrors.withId;
+
 import io.assent.participant.ResourceBranch;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.WorkOutsideBranchException;
@@ -14,7 +17,6 @@ import io.assent.participant.internal.jdbc.sql.ReadModifyWriteDetector;
 import io.assent.participant.internal.jdbc.sql.SqlEffect;
 import io.assent.participant.internal.jdbc.sql.SqlText;
 import io.assent.participant.internal.spring.BranchAccess;
-import io.assent.participant.internal.spring.OutsideWorkErrors;
 import io.assent.protocol.AbortReason;
 import io.assent.protocol.TransactionId;
 import java.lang.reflect.Method;
@@ -211,10 +213,9 @@ public final class BranchSession implements BranchAccess {
             readModifyWrite.observe(sql);
         }
         if (traits.commits(sql)) {
-            throw new WorkOutsideBranchException(
-                    "\"" + OutsideWorkErrors.abbreviate(sql.text()) + "\" would commit the branch before"
-                            + " the outcome of the distributed transaction is known. Remove the statement, or run it"
-                            + " in a method with @Transactional(propagation = NOT_SUPPORTED).");
+            throw new WorkOutsideBranchException("\"" + abbreviate(sql.text()) + "\" would commit the branch before"
+                    + " the outcome of the distributed transaction is known. Remove the statement, or run it"
+                    + " in a method with @Transactional(propagation = NOT_SUPPORTED).");
         }
     }
 
@@ -295,13 +296,12 @@ public final class BranchSession implements BranchAccess {
                             + " or @DistributedTransactional returns.");
         }
         if (cancelled) {
-            throw explain(new SQLException(
-                    "The distributed transaction is aborting. This unit of work will be rolled back."));
+            throw explain(new SQLException(withId("The distributed transaction is aborting. Begin a new one.")));
         }
         if (connectionFailure != null) {
             throw new SQLNonTransientConnectionException(
-                    "The branch has lost its database connection and its earlier work. Retry the whole distributed"
-                            + " transaction instead of the statement.",
+                    withId("The branch has lost its database connection and its earlier work. Retry the whole"
+                            + " distributed transaction instead of the statement."),
                     "08003",
                     connectionFailure);
         }
@@ -377,9 +377,10 @@ public final class BranchSession implements BranchAccess {
     /** Fails unless the branch has at least this isolation level. */
     void checkIsolation(int level) throws SQLException {
         if (level > target.get().getTransactionIsolation()) {
-            throw new SQLException("The isolation level of a branch is chosen when it is opened, and this method needs"
-                    + " a stricter one. Declare it in @Branch(isolation = ...) or @Transactional(isolation = ...) on"
-                    + " the first method that works in the branch.");
+            throw new SQLException(
+                    withId("The isolation level of a branch is chosen when it is opened, and this method needs"
+                            + " a stricter one. Declare it in @Branch(isolation = ...) or @Transactional(isolation = ...) on"
+                            + " the first method that works in the branch."));
         }
     }
 

@@ -167,7 +167,8 @@ final class XaBranch implements ResourceBranch {
     @Override
     public boolean restart(Deadline until) {
         XaLease open = Objects.requireNonNull(lease);
-        String problem = "Failed to restart the branch for a retry. Retry the whole distributed transaction.";
+        String problem =
+                "Failed to restart the branch of " + xid.transaction() + " for a retry. Retry the whole transaction.";
         try {
             endWork(open, XAResource.TMSUCCESS);
             open.session().resource().rollback(xid);
