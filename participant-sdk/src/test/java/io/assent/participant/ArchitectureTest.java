@@ -25,13 +25,15 @@ class ArchitectureTest {
     private static final String WAITS = "io.assent.protocol.deadlock";
     private static final String ROOT = "io.assent.participant";
     private static final String INITIATOR = "io.assent.participant.initiator";
-    private static final String DIALECT = "io.assent.participant.facts";
     private static final String ADVICE = "io.assent.participant.internal.advice";
-    private static final String BRANCH = "io.assent.participant.internal.branch";
-    private static final String SPRING = "io.assent.participant.internal.spring";
+    private static final String BRANCH = "io.assent.participant.internal.xa.branch";
+    private static final String SPRING = "io.assent.participant.internal.xa.spring";
     private static final String ACTION_API = "io.assent.participant.action";
     private static final String ACTION = "io.assent.participant.internal.action";
     private static final String JDBC = "io.assent.participant.internal.jdbc..";
+    private static final String XA = "io.assent.participant.internal.xa..";
+    private static final String VALUE = "io.assent.participant.internal.value";
+    private static final String PROPAGATION = "io.assent.participant.internal.propagation..";
     private static final String HTTP = "io.assent.participant.internal.http";
 
     @ArchTest
@@ -80,9 +82,9 @@ class ArchitectureTest {
     @ArchTest
     static final ArchRule PROPAGATION_DOES_NOT_DEPEND_ON_OTHER_HTTP_JOBS = noClasses()
             .that(are(HouseRules.MAIN_CODE))
-            .and(resideInAPackage(HTTP + ".propagation"))
+            .and(resideInAnyPackage(PROPAGATION, ROOT + ".internal.transaction"))
             .should()
-            .dependOnClassesThat(resideInAnyPackage(HTTP + ".coordinator", HTTP + ".endpoint", HTTP + ".peer"))
+            .dependOnClassesThat(resideInAnyPackage(HTTP + ".coordinator", HTTP + ".endpoint", XA))
             .because("propagation reaches the coordinators only through CoordinatorClient");
 
     @ArchTest
@@ -92,23 +94,19 @@ class ArchitectureTest {
             ROOT,
             ADVICE,
             BRANCH,
+            ROOT + ".internal.jdbc",
             IDS,
             API,
             ROLE);
 
     @ArchTest
-    static final ArchRule JDBC_DOES_NOT_DEPEND_ON_HTTP = HouseRules.arrow(
-            JDBC,
-            "a resource does not depend on the transport",
-            ROOT,
-            DIALECT,
-            ADVICE,
-            BRANCH,
-            SPRING,
-            ACTION,
-            IDS,
-            ROLE,
-            WAITS);
+    static final ArchRule JDBC_DOES_NOT_DEPEND_ON_HTTP = noClasses()
+            .that(are(HouseRules.MAIN_CODE))
+            .and(resideInAnyPackage(JDBC, XA))
+            .and(not(resideInAPackage(ROOT + ".internal.xa.http")))
+            .should()
+            .dependOnClassesThat(resideInAnyPackage(HTTP + "..", ROOT + ".internal.xa.http"))
+            .because("a resource does not depend on the transport");
 
     @ArchTest
     static final ArchRule ACTIONS_DO_NOT_DEPEND_ON_JDBC = HouseRules.arrow(
@@ -116,6 +114,7 @@ class ArchitectureTest {
             "actions reach the database only through their journal",
             ROOT,
             ACTION_API,
+            VALUE,
             BRANCH,
             SPRING,
             IDS,
@@ -128,15 +127,23 @@ class ArchitectureTest {
 
     @ArchTest
     static final ArchRule CACHES_DO_NOT_DEPEND_ON_BRANCHES = HouseRules.arrow(
-            ROOT + ".internal.cache", "caches need no access to a branch", ROOT, ADVICE, ACTION_API, ACTION);
+            ROOT + ".internal.cache", "caches need no access to a branch", ROOT, ADVICE, VALUE, ACTION_API, ACTION);
 
     @ArchTest
     static final ArchRule TRANSACTIONS_DO_NOT_DEPEND_ON_SAGAS = noClasses()
             .that(are(HouseRules.MAIN_CODE))
-            .and(not(resideInAnyPackage("..saga..", "..autoconfigure")))
+            .and(not(resideInAnyPackage("..saga..", PROPAGATION, "..autoconfigure")))
             .should()
             .dependOnClassesThat(resideInAPackage(ROOT + "..saga.."))
             .because("a service that uses only transactions needs no saga code");
+
+    @ArchTest
+    static final ArchRule SAGAS_DO_NOT_DEPEND_ON_THE_XA_PARTICIPANT = noClasses()
+            .that(are(HouseRules.MAIN_CODE))
+            .and(resideInAnyPackage("..saga..", JDBC, HTTP + "..", VALUE, ADVICE))
+            .should()
+            .dependOnClassesThat(resideInAnyPackage(XA, ACTION))
+            .because("a step commits in a local transaction, and needs only the shared packages");
 
     @ArchTest
     static final ArchRule ONLY_AUTOCONFIGURE_SEES_AUTOCONFIGURATION = noClasses()

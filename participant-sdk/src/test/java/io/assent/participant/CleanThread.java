@@ -2,9 +2,9 @@ package io.assent.participant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.assent.participant.internal.jpa.HibernateSupport;
-import io.assent.participant.internal.jpa.InheritedFilters;
-import io.assent.participant.internal.spring.UnitOfWorkTracker;
+import io.assent.participant.internal.xa.jpa.HibernateSupport;
+import io.assent.participant.internal.xa.jpa.InheritedFilters;
+import io.assent.participant.internal.xa.spring.UnitOfWorkTracker;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.assent.resolver;
 
-import io.assent.participant.internal.branch.CommitGate;
+import io.assent.participant.internal.xa.branch.CommitGate;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;

@@ -1,8 +1,8 @@
 package io.assent.participant.autoconfigure;
 
 import io.assent.participant.CoordinatorClient;
-import io.assent.participant.internal.branch.BranchRegistry;
 import io.assent.participant.internal.http.coordinator.RestCoordinatorClient;
+import io.assent.participant.internal.xa.branch.BranchRegistry;
 import java.time.Duration;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;

@@ -1,6 +1,6 @@
 package io.assent.participant.autoconfigure;
 
-import io.assent.participant.internal.advice.CoroutinePropagation;
+import io.assent.participant.internal.transaction.CoroutinePropagation;
 import kotlinx.coroutines.ThreadContextElement;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.support.DefaultPointcutAdvisor;

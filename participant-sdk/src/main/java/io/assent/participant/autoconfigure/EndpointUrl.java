@@ -1,7 +1,7 @@
 package io.assent.participant.autoconfigure;
 
 import io.assent.participant.StartupRefusedException;
-import io.assent.participant.internal.http.endpoint.BranchEndpoint;
+import io.assent.participant.internal.xa.http.BranchEndpoint;
 import java.net.InetAddress;
 import java.net.URI;
 import java.util.Optional;

@@ -1,6 +1,6 @@
 package io.assent.participant.autoconfigure;
 
-import io.assent.participant.internal.jpa.BranchAwareCache;
+import io.assent.participant.internal.xa.jpa.BranchAwareCache;
 import org.hibernate.cache.internal.NoCachingRegionFactory;
 import org.hibernate.cache.spi.CacheImplementor;
 import org.hibernate.cache.spi.RegionFactory;

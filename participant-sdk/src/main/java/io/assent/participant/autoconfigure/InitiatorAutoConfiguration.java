@@ -4,7 +4,7 @@ import io.assent.participant.CoordinatorClient;
 import io.assent.participant.LocalBranches;
 import io.assent.participant.initiator.DistributedTransactions;
 import io.assent.participant.internal.http.coordinator.RestCoordinatorClient;
-import io.assent.participant.internal.http.propagation.TransactionFilter;
+import io.assent.participant.internal.transaction.TransactionFilter;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;

@@ -1,9 +1,9 @@
 package io.assent.participant.autoconfigure;
 
-import io.assent.participant.internal.jdbc.ParticipantDatabase;
-import io.assent.participant.internal.mybatis.MapperCacheGuard;
-import io.assent.participant.internal.spring.BranchWork;
-import io.assent.participant.internal.spring.OwnParticipants;
+import io.assent.participant.internal.xa.ParticipantDatabase;
+import io.assent.participant.internal.xa.mybatis.MapperCacheGuard;
+import io.assent.participant.internal.xa.spring.BranchWork;
+import io.assent.participant.internal.xa.spring.OwnParticipants;
 import org.apache.ibatis.session.SqlSessionFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;

@@ -1,8 +1,8 @@
 package io.assent.participant.autoconfigure;
 
-import io.assent.participant.internal.branch.BranchMetrics;
-import io.assent.participant.internal.branch.BranchRegistry;
-import io.assent.participant.internal.branch.NoticeCounters;
+import io.assent.participant.internal.xa.branch.BranchMetrics;
+import io.assent.participant.internal.xa.branch.BranchRegistry;
+import io.assent.participant.internal.xa.branch.NoticeCounters;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;

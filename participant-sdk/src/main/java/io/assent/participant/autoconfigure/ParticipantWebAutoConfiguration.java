@@ -1,12 +1,12 @@
 package io.assent.participant.autoconfigure;
 
 import io.assent.participant.CoordinatorClient;
-import io.assent.participant.internal.branch.ParticipantMessages;
-import io.assent.participant.internal.http.endpoint.BranchEndpoint;
 import io.assent.participant.internal.http.endpoint.CoordinatorKeys;
 import io.assent.participant.internal.http.endpoint.EndpointAccess;
-import io.assent.participant.internal.http.propagation.BranchRejectionAdvice;
-import io.assent.participant.internal.spring.BranchWork;
+import io.assent.participant.internal.transaction.BranchRejectionAdvice;
+import io.assent.participant.internal.xa.branch.ParticipantMessages;
+import io.assent.participant.internal.xa.http.BranchEndpoint;
+import io.assent.participant.internal.xa.spring.BranchWork;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Set;

@@ -1,9 +1,7 @@
 package io.assent.participant.autoconfigure;
 
 import io.assent.participant.StartupRefusedException;
-import io.assent.participant.internal.action.CallerContext;
 import io.assent.participant.internal.advice.SpringTransactions;
-import io.assent.participant.internal.jdbc.ParticipantDatabase;
 import io.assent.participant.internal.jdbc.Schema;
 import io.assent.participant.internal.saga.LraClient;
 import io.assent.participant.internal.saga.SagaObserver;
@@ -12,7 +10,9 @@ import io.assent.participant.internal.saga.StepCatalog;
 import io.assent.participant.internal.saga.StepRunner;
 import io.assent.participant.internal.saga.StepTable;
 import io.assent.participant.internal.saga.http.SagaEndpoint;
-import io.assent.participant.internal.spring.BranchWork;
+import io.assent.participant.internal.value.CallerContext;
+import io.assent.participant.internal.xa.ParticipantDatabase;
+import io.assent.participant.internal.xa.spring.BranchWork;
 import java.net.URI;
 import java.sql.SQLException;
 import java.util.ArrayList;

@@ -10,7 +10,7 @@ import io.assent.participant.TransactionInProgressException;
 import io.assent.participant.initiator.DistributedTransactionTemplate;
 import io.assent.participant.initiator.DistributedTransactional;
 import io.assent.participant.initiator.Propagation;
-import io.assent.participant.internal.branch.ParticipantMessages;
+import io.assent.participant.internal.xa.branch.ParticipantMessages;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.BeginRequest;
 import java.time.Duration;

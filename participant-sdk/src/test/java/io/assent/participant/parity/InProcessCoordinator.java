@@ -3,7 +3,7 @@ package io.assent.participant.parity;
 import io.assent.participant.CoordinatorClient;
 import io.assent.participant.Deadline;
 import io.assent.participant.TransactionAbortedException;
-import io.assent.participant.internal.branch.ParticipantMessages;
+import io.assent.participant.internal.xa.branch.ParticipantMessages;
 import io.assent.protocol.AbortReason;
 import io.assent.protocol.IncarnationKey;
 import io.assent.protocol.Member;

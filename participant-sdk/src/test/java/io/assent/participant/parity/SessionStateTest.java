@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.assent.participant.TransactionContext;
-import io.assent.participant.internal.branch.BranchRegistry;
+import io.assent.participant.internal.xa.branch.BranchRegistry;
 import io.assent.participant.server.DatabaseServer;
 import io.assent.protocol.SystemTest;
 import java.util.concurrent.Callable;

@@ -2,6 +2,8 @@ package io.assent.participant.internal.action;
 
 import io.assent.participant.StartupRefusedException;
 import io.assent.participant.action.ActionHandler;
+import io.assent.participant.internal.value.CallerContext;
+import io.assent.participant.internal.value.JsonCodec;
 import java.lang.annotation.Annotation;
 import java.lang.reflect.AnnotatedElement;
 import java.util.Arrays;

@@ -1,6 +1,6 @@
 package io.assent.participant.internal.action;
 
-import io.assent.participant.internal.spring.BranchAccess;
+import io.assent.participant.internal.xa.spring.BranchAccess;
 import io.assent.protocol.TransactionId;
 import java.time.Instant;
 import java.util.List;

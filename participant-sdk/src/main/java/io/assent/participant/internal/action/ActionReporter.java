@@ -2,6 +2,7 @@ package io.assent.participant.internal.action;
 
 import io.assent.participant.CoordinatorClient;
 import io.assent.participant.Deadline;
+import io.assent.participant.internal.value.JsonCodec;
 import io.assent.protocol.api.ActionReport;
 import java.time.Duration;
 import java.time.Instant;

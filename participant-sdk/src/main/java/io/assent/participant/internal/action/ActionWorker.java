@@ -1,8 +1,8 @@
 package io.assent.participant.internal.action;
 
 import io.assent.participant.internal.action.ActionJournal.Backlog;
-import io.assent.participant.internal.branch.BranchDrain;
-import io.assent.participant.internal.branch.BranchRegistry;
+import io.assent.participant.internal.xa.branch.BranchDrain;
+import io.assent.participant.internal.xa.branch.BranchRegistry;
 import io.assent.protocol.TransactionId;
 import java.time.Duration;
 import java.time.Instant;

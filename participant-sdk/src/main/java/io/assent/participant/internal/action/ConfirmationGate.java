@@ -1,7 +1,7 @@
 package io.assent.participant.internal.action;
 
 import io.assent.participant.Deadline;
-import io.assent.participant.internal.branch.CommitGate;
+import io.assent.participant.internal.xa.branch.CommitGate;
 import io.assent.protocol.HeuristicKind;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.message.Reply;

@@ -2,6 +2,8 @@ package io.assent.participant.internal.action;
 
 import io.assent.participant.action.ActionHandler;
 import io.assent.participant.internal.action.ActionInterceptor.Step;
+import io.assent.participant.internal.value.CallerContext;
+import io.assent.participant.internal.value.JsonCodec;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;

@@ -30,8 +30,7 @@ public final class IdempotencyKeyExpression {
     }
 
     /** Returns the key for this invocation, or null if the expression yields none. */
-    @Nullable
-    IdempotencyKey evaluate(MethodInvocation invocation) {
+    public @Nullable IdempotencyKey evaluate(MethodInvocation invocation) {
         String text = text(invocation);
         return text == null ? null : IdempotencyKey.of(text);
     }

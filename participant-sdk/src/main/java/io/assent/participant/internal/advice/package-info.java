@@ -1,4 +1,4 @@
-/** Internal: the AOP advice for {@code @DistributedTransactional} and what it shares with {@code @Branch}. */
+/** Internal: the support for Spring AOP that the SDK's annotations share. */
 @NullMarked
 package io.assent.participant.internal.advice;
 

@@ -1,7 +1,7 @@
 package io.assent.participant.internal.cache;
 
 import io.assent.participant.action.ActionHandler;
-import io.assent.participant.internal.action.CallerContext;
+import io.assent.participant.internal.value.CallerContext;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletionException;

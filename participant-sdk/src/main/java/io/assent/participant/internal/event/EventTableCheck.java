@@ -1,7 +1,7 @@
 package io.assent.participant.internal.event;
 
-import io.assent.participant.internal.spring.BranchAccess;
-import io.assent.participant.internal.spring.UnitOfWorkTracker;
+import io.assent.participant.internal.xa.spring.BranchAccess;
+import io.assent.participant.internal.xa.spring.UnitOfWorkTracker;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.sql.Connection;

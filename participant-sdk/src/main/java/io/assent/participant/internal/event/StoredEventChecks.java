@@ -1,8 +1,8 @@
 package io.assent.participant.internal.event;
 
 import io.assent.participant.TransactionContext;
-import io.assent.participant.internal.action.DeepComparison;
-import io.assent.participant.internal.action.LostProperties;
+import io.assent.participant.internal.value.DeepComparison;
+import io.assent.participant.internal.value.LostProperties;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.math.BigDecimal;

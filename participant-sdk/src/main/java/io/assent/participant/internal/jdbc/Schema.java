@@ -44,11 +44,11 @@ public enum Schema {
     }
 
     /** Does the same for the tables that only a participant with action handlers needs. */
-    void applyToActions(DataSource dataSource, Dialect dialect) throws SQLException {
+    public void applyToActions(DataSource dataSource, Dialect dialect) throws SQLException {
         apply(dataSource, dialect, ACTION_TABLES);
     }
 
-    void apply(DataSource dataSource, Dialect dialect, Tables tables) throws SQLException {
+    public void apply(DataSource dataSource, Dialect dialect, Tables tables) throws SQLException {
         try (Connection connection = dataSource.getConnection()) {
             switch (this) {
                 case CREATE -> create(connection, dialect, tables);
@@ -82,7 +82,7 @@ public enum Schema {
     }
 
     /** Returns whether the action journal exists. */
-    static boolean actionsExistIn(DataSource dataSource) throws SQLException {
+    public static boolean actionsExistIn(DataSource dataSource) throws SQLException {
         try (Connection connection = dataSource.getConnection()) {
             try {
                 probe(connection, "assent_action");
@@ -99,7 +99,7 @@ public enum Schema {
     }
 
     /** Returns whether all tables exist, because a participant or a migration tool has created them. */
-    static boolean existsIn(DataSource dataSource) throws SQLException {
+    public static boolean existsIn(DataSource dataSource) throws SQLException {
         try (Connection connection = dataSource.getConnection()) {
             boolean found = tablesExist(connection, BRANCH_TABLES);
             rollBack(connection);

@@ -1,7 +1,6 @@
 package io.assent.participant.internal.jdbc;
 
 import io.assent.participant.facts.Dialect;
-import io.assent.participant.internal.jdbc.store.LocalTransactions;
 import java.sql.Connection;
 import java.util.Optional;
 import java.util.function.Supplier;

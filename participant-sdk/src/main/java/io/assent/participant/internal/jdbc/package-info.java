@@ -1,4 +1,4 @@
-/** Internal: the assembly of a participant's database, with its schema and its action journal. */
+/** Internal: the access to a database that branches, actions and saga steps share. */
 @NullMarked
 package io.assent.participant.internal.jdbc;
 

@@ -1,7 +1,7 @@
 package io.assent.participant.internal.saga;
 
 import io.assent.participant.TransactionContext;
-import io.assent.participant.internal.spring.OrmSupport;
+import io.assent.participant.internal.jdbc.OrmSupport;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;

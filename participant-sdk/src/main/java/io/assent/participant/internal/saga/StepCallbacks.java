@@ -1,11 +1,12 @@
 package io.assent.participant.internal.saga;
 
 import io.assent.participant.action.PermanentActionException;
-import io.assent.participant.internal.action.CallerContext;
-import io.assent.participant.internal.action.JsonCodec;
 import io.assent.participant.internal.advice.SpringTransactions;
-import io.assent.participant.internal.jdbc.connection.WriteConfinement;
+import io.assent.participant.internal.jdbc.WriteConfinement;
 import io.assent.participant.internal.saga.StepCatalog.Compensation;
+import io.assent.participant.internal.value.CallerContext;
+import io.assent.participant.internal.value.JsonCodec;
+import io.assent.participant.saga.Compensate;
 import io.assent.participant.saga.SagaContext;
 import java.lang.reflect.Method;
 import java.util.Optional;

@@ -1,9 +1,9 @@
 package io.assent.participant.internal.saga;
 
 import io.assent.participant.StartupRefusedException;
-import io.assent.participant.internal.action.JsonCodec;
 import io.assent.participant.internal.advice.AnnotationPointcuts;
 import io.assent.participant.internal.advice.IdempotencyKeyExpression;
+import io.assent.participant.internal.value.JsonCodec;
 import io.assent.participant.saga.Compensate;
 import io.assent.participant.saga.Saga;
 import io.assent.participant.saga.SagaStep;

@@ -1,14 +1,14 @@
 package io.assent.participant.internal.saga;
 
 import io.assent.participant.TransactionContext;
-import io.assent.participant.internal.action.CallerContext;
-import io.assent.participant.internal.action.JsonCodec;
 import io.assent.participant.internal.advice.AnnotationPointcuts;
 import io.assent.participant.internal.advice.IdempotencyKeyExpression;
 import io.assent.participant.internal.advice.MethodCache;
 import io.assent.participant.internal.advice.SpringTransactions;
-import io.assent.participant.internal.jdbc.connection.WriteConfinement;
+import io.assent.participant.internal.jdbc.WriteConfinement;
 import io.assent.participant.internal.saga.StepCatalog.Step;
+import io.assent.participant.internal.value.CallerContext;
+import io.assent.participant.internal.value.JsonCodec;
 import io.assent.participant.saga.SagaContext;
 import io.assent.participant.saga.SagaEndedException;
 import io.assent.participant.saga.SagaStep;

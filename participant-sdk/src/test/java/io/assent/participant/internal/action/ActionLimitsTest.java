@@ -7,7 +7,7 @@ import static org.mockito.Mockito.mock;
 import static org.mockito.Mockito.when;
 
 import io.assent.participant.internal.action.ActionJournal.Backlog;
-import io.assent.participant.internal.branch.BranchRegistry;
+import io.assent.participant.internal.xa.branch.BranchRegistry;
 import io.assent.protocol.TransactionId;
 import java.time.Duration;
 import java.time.Instant;

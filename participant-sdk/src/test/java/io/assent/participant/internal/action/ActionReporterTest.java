@@ -10,6 +10,7 @@ import static org.mockito.Mockito.mock;
 import static org.mockito.Mockito.when;
 
 import io.assent.participant.CoordinatorClient;
+import io.assent.participant.internal.value.JsonCodec;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.ActionReport;
 import java.time.Instant;

@@ -1,6 +1,5 @@
 package io.assent.participant.internal.http.endpoint;
 
-import io.assent.participant.internal.http.peer.PeerSecret;
 import io.assent.protocol.api.Headers;
 import io.assent.transport.BearerToken;
 import io.assent.transport.RotatingSecret;
@@ -23,13 +22,13 @@ public record EndpointAccess(
         @Nullable PeerSecret peerSecret,
         boolean peers) {
 
-    enum Sender {
+    public enum Sender {
         COORDINATOR,
         PEER,
         UNKNOWN
     }
 
-    Sender identify(HttpServletRequest request) {
+    public Sender identify(HttpServletRequest request) {
         if (isCoordinator(request)) {
             return Sender.COORDINATOR;
         }

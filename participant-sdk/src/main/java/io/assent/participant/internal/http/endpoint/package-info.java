@@ -1,4 +1,4 @@
-/** Internal: the participant endpoint and the authentication of its callers. */
+/** Internal: the authentication of requests to the SDK's endpoints. */
 @NullMarked
 package io.assent.participant.internal.http.endpoint;
 

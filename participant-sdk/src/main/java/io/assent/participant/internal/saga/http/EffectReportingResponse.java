@@ -1,6 +1,6 @@
 package io.assent.participant.internal.saga.http;
 
-import io.assent.participant.internal.http.propagation.InterceptedResponse;
+import io.assent.participant.internal.http.InterceptedResponse;
 import io.assent.participant.internal.saga.SagaCall;
 import io.assent.participant.internal.saga.SagaWork;
 import io.assent.participant.saga.SagaContext;

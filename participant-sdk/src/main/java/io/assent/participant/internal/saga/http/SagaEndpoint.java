@@ -1,10 +1,10 @@
 package io.assent.participant.internal.saga.http;
 
 import io.assent.participant.action.PermanentActionException;
-import io.assent.participant.internal.action.JsonCodec;
 import io.assent.participant.internal.http.endpoint.EndpointAccess;
 import io.assent.participant.internal.saga.StepCallbacks;
 import io.assent.participant.internal.saga.StepTable;
+import io.assent.participant.internal.value.JsonCodec;
 import io.assent.participant.saga.SagaContext;
 import jakarta.servlet.http.HttpServlet;
 import jakarta.servlet.http.HttpServletRequest;

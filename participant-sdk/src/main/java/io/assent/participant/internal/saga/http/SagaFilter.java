@@ -1,7 +1,7 @@
 package io.assent.participant.internal.saga.http;
 
+import io.assent.participant.internal.http.CallablePropagation;
 import io.assent.participant.internal.http.ProblemResponse;
-import io.assent.participant.internal.http.propagation.CallablePropagation;
 import io.assent.participant.internal.saga.SagaCall;
 import io.assent.participant.internal.saga.SagaHeaderOwnership;
 import io.assent.participant.internal.saga.SagaWork;

@@ -1,4 +1,4 @@
-/** Internal: propagates sagas over HTTP, and receives the callbacks of their coordinators. */
+/** Internal: receives the saga of an incoming request, and the callbacks of coordinators. */
 @NullMarked
 package io.assent.participant.internal.saga.http;
 

@@ -6,7 +6,7 @@ import io.assent.participant.initiator.DistributedTransactions;
 import io.assent.participant.internal.http.ClientSecurity;
 import io.assent.participant.internal.http.StubCoordinator;
 import io.assent.participant.internal.http.StubService;
-import io.assent.participant.internal.http.propagation.PropagationInterceptor;
+import io.assent.participant.internal.propagation.PropagationInterceptor;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.time.Duration;

@@ -9,7 +9,6 @@ import static org.mockito.Mockito.when;
 
 import io.assent.participant.CoordinatorClient;
 import io.assent.participant.CoordinatorUnavailableException;
-import io.assent.participant.internal.http.peer.PeerSecret;
 import io.assent.protocol.api.CoordinatorSignature;
 import io.assent.protocol.api.Headers;
 import io.assent.protocol.api.KeysView;

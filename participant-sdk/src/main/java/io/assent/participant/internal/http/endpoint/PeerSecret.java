@@ -1,0 +1,46 @@
+package io.assent.participant.internal.http.endpoint;
+
+import io.assent.protocol.api.Headers;
+import io.assent.transport.BearerToken;
+import io.assent.transport.RotatingSecret;
+import jakarta.servlet.http.HttpServletRequest;
+import java.util.List;
+import java.util.Map;
+import org.springframework.http.HttpHeaders;
+
+/**
+ * The secret with which the members of a THREE_PHASE transaction authenticate their inquiries to each other.
+ *
+ * <p>The initiator names the members' endpoints, so it could obtain whatever is sent to them. A request therefore
+ * contains a token that is derived from the secret and valid only at the addressed endpoint.
+ *
+ * @param sharedWithAll whether every service has this secret anyway. The secret itself is then sent and accepted as
+ *     well, which earlier versions of the SDK require.
+ */
+public record PeerSecret(RotatingSecret secret, boolean sharedWithAll) {
+
+    public Map<String, String> headersFor(String endpoint) {
+        BearerToken primary = secret.primary();
+        String signature = sign(primary, endpoint).text();
+        return sharedWithAll
+                ? Map.of(Headers.PEER_SIGNATURE, signature, HttpHeaders.AUTHORIZATION, primary.authorization())
+                : Map.of(Headers.PEER_SIGNATURE, signature);
+    }
+
+    /** Returns whether the request comes from a peer and was addressed to one of the endpoint URLs. */
+    public boolean authenticates(HttpServletRequest request, List<String> endpoints) {
+        BearerToken offered = BearerToken.fromHeader(request.getHeader(HttpHeaders.AUTHORIZATION));
+        if (sharedWithAll && offered != null && secret.accepts(offered)) {
+            return true;
+        }
+        String signature = request.getHeader(Headers.PEER_SIGNATURE);
+        return signature != null
+                && secret.values().stream()
+                        .flatMap(value -> endpoints.stream().map(endpoint -> sign(value, endpoint)))
+                        .anyMatch(BearerToken.of(signature)::matches);
+    }
+
+    private static BearerToken sign(BearerToken secret, String endpoint) {
+        return secret.derive("assent-peer " + endpoint);
+    }
+}

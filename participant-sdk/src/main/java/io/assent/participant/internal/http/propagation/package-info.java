@@ -1,5 +1,0 @@
-/** Internal: the propagation of transactions in the headers of incoming and outgoing calls. */
-@NullMarked
-package io.assent.participant.internal.http.propagation;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,97 @@
+package io.assent.participant.internal.jdbc;
+
+import io.assent.participant.facts.Dialect;
+import java.sql.Connection;
+import java.sql.SQLException;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs the SDK's own short transactions, each on a separate connection, outside Spring transactions and branches.
+ *
+ * <p>Their queries see the latest committed data, regardless of the isolation level that the application has
+ * configured.
+ */
+public final class LocalTransactions {
+
+    /** Work that runs in one transaction. */
+    @FunctionalInterface
+    public interface Work<T extends @Nullable Object> {
+        T on(Connection connection) throws SQLException;
+    }
+
+    private final DataSource dataSource;
+    private final Dialect dialect;
+
+    /** The data source's default isolation level, or {@link Connection#TRANSACTION_NONE} until it is known. */
+    private volatile int defaultIsolation = Connection.TRANSACTION_NONE;
+
+    public LocalTransactions(DataSource dataSource, Dialect dialect) {
+        this.dataSource = dataSource;
+        this.dialect = dialect;
+    }
+
+    /**
+     * Runs the work and commits, or rolls back if the work throws.
+     *
+     * @throws SQLException if the work fails or the result of the commit is uncertain
+     */
+    public <T extends @Nullable Object> T run(Work<T> work) throws SQLException {
+        try (Connection connection = dataSource.getConnection()) {
+            if (!readsUncommitted(connection) && dialect.seesLatest(defaultIsolation)) {
+                return run(connection, work);
+            }
+            connection.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
+            try {
+                return run(connection, work);
+            } finally {
+                connection.setTransactionIsolation(defaultIsolation);
+            }
+        }
+    }
+
+    /**
+     * Runs a single query, without an explicit transaction if the connection is in auto-commit mode.
+     *
+     * @throws SQLException if the query fails
+     */
+    public <T extends @Nullable Object> T read(Work<T> query) throws SQLException {
+        try (Connection connection = dataSource.getConnection()) {
+            if (connection.getAutoCommit() && !readsUncommitted(connection)) {
+                return query.on(connection);
+            }
+        }
+        return run(query);
+    }
+
+    /** Returns whether the default isolation level would show the rows of a branch that has not committed. */
+    private boolean readsUncommitted(Connection connection) throws SQLException {
+        if (defaultIsolation == Connection.TRANSACTION_NONE) {
+            defaultIsolation = connection.getTransactionIsolation();
+        }
+        return defaultIsolation == Connection.TRANSACTION_READ_UNCOMMITTED;
+    }
+
+    private static <T extends @Nullable Object> T run(Connection connection, Work<T> work) throws SQLException {
+        boolean autoCommit = connection.getAutoCommit();
+        connection.setAutoCommit(false);
+        try {
+            T result = work.on(connection);
+            connection.commit();
+            return result;
+        } catch (SQLException | RuntimeException e) {
+            rollBack(connection, e);
+            throw e;
+        } finally {
+            connection.setAutoCommit(autoCommit);
+        }
+    }
+
+    private static void rollBack(Connection connection, Exception cause) {
+        try {
+            connection.rollback();
+        } catch (SQLException e) {
+            cause.addSuppressed(e);
+        }
+    }
+}

@@ -1,0 +1,59 @@
+package io.assent.participant.internal.jdbc;
+
+import io.assent.participant.TransactionContext;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.ListableBeanFactory;
+
+/** Integrates the persistence contexts of an object-relational mapper, such as Hibernate, with branches. */
+public interface OrmSupport {
+
+    /** For applications without a supported mapper. */
+    OrmSupport NONE = new OrmSupport() {};
+
+    /**
+     * Makes a persistence context give its connection back. It obtains a new one when it next needs it.
+     *
+     * @param resource what is bound to the thread for a transaction manager
+     * @return false if the resource is not a supported persistence context
+     */
+    default boolean releaseConnection(Object resource) {
+        return false;
+    }
+
+    /**
+     * Watches the entities that this thread loads until the scope is closed. If one was modified and never saved, the
+     * transaction is then marked rollback-only.
+     *
+     * @param resource the request's persistence context, whose entities are watched too, or null
+     */
+    default TransactionContext.Scope watchEntities(TransactionContext context, @Nullable Object resource) {
+        return () -> {};
+    }
+
+    /** Excludes the entities of a factory from {@link #watchEntities}, because one persistence context manages them. */
+    default void stopWatching(Object resourceFactory) {}
+
+    /** Gives new persistence contexts the filters of one that has been set aside, until the scope is closed. */
+    default TransactionContext.Scope inheritFilters(Object resource) {
+        return () -> {};
+    }
+
+    /** Detaches all entities after an abort, because a later transaction would build on values that were never stored. */
+    default void clearUnlessCommitted(TransactionContext context, Object resource) {}
+
+    /** Detaches all entities of a persistence context. */
+    default void clear(Object resource) {}
+
+    /** Reloads all entities of a persistence context, or detaches them if that is not possible. */
+    default void refresh(Object resource) {}
+
+    /** Returns whether the resource is a persistence context with changes that have not been flushed. */
+    default boolean isDirty(Object resource) {
+        return false;
+    }
+
+    /** Returns whether the mapper restricts an entity to the rows of the current thread's tenant. */
+    default boolean filtersByTenant(ListableBeanFactory beans) {
+        return false;
+    }
+}

@@ -1,5 +1,0 @@
-/** Internal: the participant's branch records and ledger in its own tables. */
-@NullMarked
-package io.assent.participant.internal.jdbc.store;
-
-import org.jspecify.annotations.NullMarked;

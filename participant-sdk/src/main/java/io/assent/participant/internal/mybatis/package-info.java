@@ -1,5 +1,0 @@
-/** Internal: the integration of branches with MyBatis. It is loaded only if MyBatis is present. */
-@NullMarked
-package io.assent.participant.internal.mybatis;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,176 @@
+package io.assent.participant.internal.propagation;
+
+import feign.Capability;
+import feign.Client;
+import feign.Feign;
+import feign.InvocationHandlerFactory;
+import feign.InvocationHandlerFactory.MethodHandler;
+import feign.Request;
+import feign.RequestTemplate;
+import feign.Response;
+import io.assent.participant.internal.saga.SagaTask;
+import java.io.FilterInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.lang.reflect.Method;
+import java.net.URI;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
+import org.springframework.cloud.openfeign.loadbalancer.FeignBlockingLoadBalancerClient;
+import org.springframework.cloud.openfeign.loadbalancer.RetryableFeignBlockingLoadBalancerClient;
+import org.springframework.core.Ordered;
+import org.springframework.http.HttpHeaders;
+import org.springframework.util.ClassUtils;
+import org.springframework.web.util.UriComponentsBuilder;
+
+/** Propagates the current transaction and saga in calls of an OpenFeign client. */
+public final class FeignPropagation implements Capability, Ordered {
+
+    private static final boolean LOAD_BALANCER = ClassUtils.isPresent(
+                    "org.springframework.cloud.client.loadbalancer.LoadBalancerClient",
+                    FeignPropagation.class.getClassLoader())
+            && ClassUtils.isPresent(
+                    "org.springframework.cloud.openfeign.FeignClient", FeignPropagation.class.getClassLoader());
+
+    private final Propagator propagator;
+
+    /** Creates the capability. */
+    public FeignPropagation(Propagator propagator) {
+        this.propagator = propagator;
+    }
+
+    /** The first capability wraps the client most closely, and so sees every attempt. */
+    @Override
+    public int getOrder() {
+        return HIGHEST_PRECEDENCE;
+    }
+
+    @Override
+    public Client enrich(Client client) {
+        Client direct = LOAD_BALANCER ? LoadBalancers.delegateOf(client) : client;
+        return (request, options) -> {
+            try (OutgoingCall call = propagator.start(
+                    Caller.current(),
+                    request.httpMethod().name(),
+                    uriOf(request),
+                    headersOf(request.headers()),
+                    templateOf(request))) {
+                return send(call, client, direct, request, options);
+            }
+        };
+    }
+
+    /** Runs each method as a task of the saga, because its decoder can throw after a successful response. */
+    @Override
+    public InvocationHandlerFactory enrich(InvocationHandlerFactory factory) {
+        return (target, handlers) -> {
+            Map<Method, MethodHandler> tasks = new LinkedHashMap<>(handlers);
+            tasks.replaceAll((method, handler) -> asTask(Feign.configKey(target.type(), method), handler));
+            return factory.create(target, tasks);
+        };
+    }
+
+    private static MethodHandler asTask(String name, MethodHandler handler) {
+        return arguments -> SagaTask.runBlocking(name, () -> handler.invoke(arguments));
+    }
+
+    /** Some of Feign's clients accept characters that a URI must not have. */
+    private static URI uriOf(Request request) {
+        try {
+            return URI.create(request.url());
+        } catch (IllegalArgumentException e) {
+            return UriComponentsBuilder.fromUriString(request.url(), UriComponentsBuilder.ParserType.WHAT_WG)
+                    .build()
+                    .toUri();
+        }
+    }
+
+    private static @Nullable String templateOf(Request request) {
+        RequestTemplate template = request.requestTemplate();
+        return template == null || template.methodMetadata() == null
+                ? null
+                : template.methodMetadata().template().path();
+    }
+
+    /** Sends the call. One that goes to a named instance bypasses the load balancer. */
+    private static Response send(
+            OutgoingCall call, Client client, Client direct, Request original, Request.Options options)
+            throws IOException {
+        HttpHeaders headers = headersOf(original.headers());
+        call.beforeSend(headers, original.body());
+        boolean redirected = !call.uri().equals(call.original);
+        Request request = copy(original, redirected ? call.uri().toString() : original.url(), headers);
+        try {
+            Response response = receive(call, (redirected ? direct : client).execute(request, options));
+            if (response != null) {
+                return response;
+            }
+        } catch (IOException | RuntimeException e) {
+            if (!call.onFailure(e)) {
+                throw e;
+            }
+        }
+        LockSupport.parkNanos(call.pause().toNanos());
+        return send(call, client, direct, original, options);
+    }
+
+    /** Returns the response for the application, or null to send the request again. */
+    private static @Nullable Response receive(OutgoingCall call, Response response) throws IOException {
+        boolean isProblem = call.onResponse(response.status(), headersOf(response.headers()));
+        Response.Body body = response.body();
+        if (body != null && isProblem) {
+            InputStream content = body.asInputStream();
+            byte[] problem = content.readNBytes(ReceivedProblem.MAX_BODY_BYTES);
+            if (call.onProblem(problem)) {
+                response.close();
+                return null;
+            }
+            return withBody(response, ReceivedProblem.wholeBody(problem, content));
+        }
+        return body != null && !body.isRepeatable() && call instanceof SagaRequest saga
+                ? withBody(response, new ObservedBody(body.asInputStream(), saga.call()))
+                : response;
+    }
+
+    private static Response withBody(Response response, InputStream content) {
+        InputStream closing = new FilterInputStream(content) {
+            @Override
+            public void close() {
+                response.close();
+            }
+        };
+        return response.toBuilder().body(closing, response.body().length()).build();
+    }
+
+    private static Request copy(Request original, String url, HttpHeaders headers) {
+        Map<String, Collection<String>> sent = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+        headers.forEach(sent::put);
+        return Request.create(
+                original.httpMethod(), url, sent, original.body(), original.charset(), original.requestTemplate());
+    }
+
+    private static HttpHeaders headersOf(Map<String, Collection<String>> values) {
+        HttpHeaders headers = new HttpHeaders();
+        values.forEach((name, lines) -> headers.addAll(name, new ArrayList<>(lines)));
+        return headers;
+    }
+
+    /** Loaded only if Spring Cloud LoadBalancer is present. */
+    private static final class LoadBalancers {
+
+        static Client delegateOf(Client client) {
+            if (client instanceof FeignBlockingLoadBalancerClient balanced) {
+                return balanced.getDelegate();
+            }
+            // Checked by name, because the class needs Spring Retry.
+            return client.getClass().getSimpleName().equals("RetryableFeignBlockingLoadBalancerClient")
+                    ? ((RetryableFeignBlockingLoadBalancerClient) client).getDelegate()
+                    : client;
+        }
+    }
+}

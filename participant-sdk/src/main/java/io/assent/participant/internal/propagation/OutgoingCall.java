@@ -1,0 +1,99 @@
+package io.assent.participant.internal.propagation;
+
+import io.assent.protocol.api.Headers;
+import io.assent.protocol.api.ProblemType;
+import java.net.URI;
+import java.time.Duration;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.http.HttpHeaders;
+import org.springframework.http.HttpStatus;
+
+/**
+ * One request of the application, independent of its HTTP client. This class stands for a request whose result affects
+ * no outcome. Its subclasses account for the requests of a transaction and of a saga.
+ */
+sealed class OutgoingCall implements AutoCloseable permits TransactionCall, SagaRequest {
+
+    private static final Logger LOG = LoggerFactory.getLogger(OutgoingCall.class);
+
+    final String method;
+    final URI original;
+    private final Map<String, String> fixedHeaders;
+
+    OutgoingCall(String method, URI uri, Map<String, String> fixedHeaders) {
+        this.method = method;
+        this.original = uri;
+        this.fixedHeaders = fixedHeaders;
+    }
+
+    /** Returns the scheme, the host and the port, without user information. */
+    final String host() {
+        return original.getScheme() + "://"
+                + String.valueOf(original.getRawAuthority()).replaceFirst(".*@", "");
+    }
+
+    /** Returns where the request is to be sent. */
+    URI uri() {
+        return original;
+    }
+
+    /** Returns the time to wait before the request is sent again. */
+    Duration pause() {
+        return Duration.ZERO;
+    }
+
+    /** Adds the headers to a request that is about to be sent. */
+    void beforeSend(HttpHeaders headers) {
+        fixedHeaders.forEach(headers::set);
+    }
+
+    /** Like {@link #beforeSend(HttpHeaders)}, for a client that has the whole body. */
+    void beforeSend(HttpHeaders headers, byte @Nullable [] body) {
+        beforeSend(headers);
+    }
+
+    /**
+     * Records the response.
+     *
+     * @return whether its body must be passed to {@link #onProblem}
+     */
+    boolean onResponse(int status, HttpHeaders headers) {
+        return status == HttpStatus.PRECONDITION_REQUIRED.value() && ReceivedProblem.isProblem(headers);
+    }
+
+    /**
+     * Examines the body of a rejection. A missing transaction is logged, because a fallback can swallow the exception.
+     *
+     * @return whether to send the request again, to {@link #uri}
+     */
+    boolean onProblem(byte[] body) {
+        if (ReceivedProblem.read(body, original).type() == ProblemType.TRANSACTION_REQUIRED) {
+            LOG.error(
+                    "{} rejected a {} request, because it had no distributed transaction. {}",
+                    host(),
+                    method,
+                    fixedHeaders.containsKey(Headers.UNPROPAGATED)
+                            ? "List that host in assent.propagation.hosts if the property is set, and send the request"
+                                    + " before the transactional method returns."
+                            : "Send it from a @DistributedTransactional method. On another thread, bind the"
+                                    + " TransactionContext, or wrap the executor for Micrometer's context propagation.");
+        }
+        return false;
+    }
+
+    /**
+     * Records that the request ended without a response, so that it may or may not have been executed.
+     *
+     * @return whether to send the request again, to {@link #uri}
+     */
+    boolean onFailure(Throwable failure) {
+        return false;
+    }
+
+    /** Ends the call, with or without a response. */
+    @Override
+    public void close() {}
+}

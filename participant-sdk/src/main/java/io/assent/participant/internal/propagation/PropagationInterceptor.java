@@ -1,0 +1,124 @@
+package io.assent.participant.internal.propagation;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.util.List;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import org.springframework.core.Ordered;
+import org.springframework.http.HttpRequest;
+import org.springframework.http.client.ClientHttpRequestExecution;
+import org.springframework.http.client.ClientHttpRequestInterceptor;
+import org.springframework.http.client.ClientHttpResponse;
+import org.springframework.http.client.support.HttpRequestWrapper;
+import org.springframework.web.client.RestClient;
+
+/**
+ * Propagates the current transaction and saga in calls of a {@code RestClient} or {@code RestTemplate}. It is the last
+ * interceptor, so that it sees every attempt of those before it.
+ */
+public final class PropagationInterceptor implements ClientHttpRequestInterceptor, Ordered {
+
+    /** The request attribute in which {@link RestClient} keeps the URI template. */
+    private static final String TEMPLATE = RestClient.class.getName() + ".uriTemplate";
+
+    private final Propagator propagator;
+
+    /** Creates an interceptor for a program whose calls all take part. */
+    public PropagationInterceptor(List<URI> coordinators, BooleanSupplier acceptsVotes) {
+        this(new Propagator(coordinators, acceptsVotes, url -> true, () -> true));
+    }
+
+    /** Creates the interceptor. */
+    public PropagationInterceptor(Propagator propagator) {
+        this.propagator = propagator;
+    }
+
+    Propagator propagator() {
+        return propagator;
+    }
+
+    @Override
+    public int getOrder() {
+        return Ordered.LOWEST_PRECEDENCE;
+    }
+
+    @Override
+    public ClientHttpResponse intercept(HttpRequest request, byte[] body, ClientHttpRequestExecution execution)
+            throws IOException {
+        String template = request.getAttributes().get(TEMPLATE) instanceof String text ? text : null;
+        Caller caller = Caller.current();
+        try (OutgoingCall call = propagator.start(
+                caller, request.getMethod().name(), request.getURI(), request.getHeaders(), template)) {
+            if (!caller.hasContext()) {
+                return send(call, request, body, execution);
+            }
+            try (RepeatableExecution repeatable = new RepeatableExecution(this, execution)) {
+                return send(call, request, body, repeatable);
+            }
+        }
+    }
+
+    /** Sends the request, and again for as long as the call asks for it. */
+    static ClientHttpResponse send(
+            OutgoingCall call, HttpRequest request, byte[] body, ClientHttpRequestExecution execution)
+            throws IOException {
+        call.beforeSend(request.getHeaders(), body);
+        ClientHttpResponse response = null;
+        try {
+            response = execution.execute(request, body);
+            ClientHttpResponse result = receive(call, request, response);
+            if (result != null) {
+                return result;
+            }
+        } catch (IOException | RuntimeException e) {
+            if (response != null) {
+                response.close();
+            }
+            if (!call.onFailure(e)) {
+                throw e;
+            }
+        }
+        LockSupport.parkNanos(call.pause().toNanos());
+        return send(call, new RedirectedRequest(request, call.uri()), body, execution);
+    }
+
+    /** Returns the response for the application, or null to send the request again. */
+    private static @Nullable ClientHttpResponse receive(
+            OutgoingCall call, HttpRequest request, ClientHttpResponse response) throws IOException {
+        ClientHttpResponse result = response;
+        if (call instanceof SagaRequest saga) {
+            saga.afterSend(request.getHeaders());
+            request.getAttributes().put(ReadFailureObserver.CALL, saga.call());
+            result = new ReplacedBodyResponse(response, () -> new ObservedBody(response.getBody(), saga.call()));
+        }
+        if (!call.onResponse(response.getStatusCode().value(), response.getHeaders())) {
+            return result;
+        }
+        InputStream body = response.getBody();
+        byte[] problem = body.readNBytes(ReceivedProblem.MAX_BODY_BYTES);
+        if (call.onProblem(problem)) {
+            response.close();
+            return null;
+        }
+        return new ReplacedBodyResponse(response, () -> ReceivedProblem.wholeBody(problem, body));
+    }
+
+    /** A request redirected to another instance of the service. */
+    private static final class RedirectedRequest extends HttpRequestWrapper {
+
+        private final URI uri;
+
+        RedirectedRequest(HttpRequest request, URI uri) {
+            super(request);
+            this.uri = uri;
+        }
+
+        @Override
+        public URI getURI() {
+            return uri;
+        }
+    }
+}

@@ -1,0 +1,119 @@
+package io.assent.participant.internal.propagation;
+
+import io.assent.participant.ContextState;
+import io.assent.participant.TransactionContext;
+import io.assent.participant.internal.http.SafeMethods;
+import io.assent.participant.internal.saga.SagaCall;
+import io.assent.participant.internal.saga.SagaHeaderOwnership;
+import io.assent.participant.saga.SagaContext;
+import io.assent.protocol.api.Headers;
+import java.net.URI;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.springframework.http.HttpHeaders;
+
+/**
+ * Decides what an outgoing request takes part in, for every kind of HTTP client.
+ *
+ * <p>A request belongs to its caller's transaction if there is one, because no saga step can run in it, and otherwise to
+ * its caller's saga. A request that must not take part is only marked, so that a participant rejects it instead of
+ * working independently. This class is thread-safe.
+ */
+public final class Propagator {
+
+    private final String coordinators;
+    private final BooleanSupplier acceptsVotes;
+    private final Predicate<URI> takesPart;
+    private final SagaHeaderOwnership ownership;
+    private final ProvenPaths paths = new ProvenPaths();
+
+    /**
+     * Creates the propagator.
+     *
+     * @param coordinators the base URLs that are sent to called services as a hint
+     * @param acceptsVotes whether the coordinators accept early votes; if not, none is requested
+     * @param takesPart whether the host of a URL takes part in transactions and sagas
+     */
+    public Propagator(
+            List<URI> coordinators,
+            BooleanSupplier acceptsVotes,
+            Predicate<URI> takesPart,
+            SagaHeaderOwnership ownership) {
+        this.coordinators = coordinators.stream().map(URI::toString).collect(Collectors.joining(", "));
+        this.acceptsVotes = acceptsVotes;
+        this.takesPart = takesPart;
+        this.ownership = ownership;
+    }
+
+    /** Returns the call for a request that takes part in nothing, or null if the request needs {@link #start}. */
+    @Nullable
+    OutgoingCall startIfOutside(Caller caller, String method, URI uri) {
+        if (caller.hasContext() && takesPart.test(uri)) {
+            return null;
+        }
+        Map<String, String> marks = new HashMap<>();
+        if (caller.transaction() != null) {
+            marks.put(Headers.UNPROPAGATED, "?1");
+        }
+        if (caller.saga() != null && !SafeMethods.contains(method)) {
+            marks.put(SagaCall.HEADER, SagaCall.UNPROPAGATED);
+        }
+        return new OutgoingCall(method, uri, marks);
+    }
+
+    /**
+     * Starts a call, which the caller must close.
+     *
+     * @param template the URI template, or null
+     */
+    OutgoingCall start(Caller caller, String method, URI uri, HttpHeaders headers, @Nullable String template) {
+        OutgoingCall outside = startIfOutside(caller, method, uri);
+        if (outside != null) {
+            return outside;
+        }
+        Map<String, String> fixed = new HashMap<>();
+        SagaContext saga = caller.saga();
+        if (saga != null && ownership.setsHeader(headers.getFirst(SagaContext.HEADER) != null)) {
+            fixed.put(SagaContext.HEADER, saga.url());
+        } else {
+            saga = null;
+        }
+        TransactionContext transaction = caller.transaction();
+        if (transaction != null) {
+            // A call that only reads, or that a circuit breaker watches, need not end before the transaction.
+            TransactionContext.Scope inFlight = ContextState.of(transaction)
+                    .tryBeginCall(!SafeMethods.contains(method) && caller.carried() == null);
+            if (inFlight != null) {
+                if (saga != null) {
+                    fixed.put(SagaCall.HEADER, SagaCall.untrackedId(saga));
+                }
+                return new TransactionCall(
+                        this,
+                        new TransactionCall.Origin(transaction, caller.carried(), inFlight),
+                        method,
+                        uri,
+                        fixed,
+                        template);
+            }
+            fixed.put(Headers.UNPROPAGATED, "?1");
+        }
+        return saga == null ? new OutgoingCall(method, uri, fixed) : new SagaRequest(saga, method, uri, fixed);
+    }
+
+    String coordinators() {
+        return coordinators;
+    }
+
+    boolean acceptsVotes() {
+        return acceptsVotes.getAsBoolean();
+    }
+
+    ProvenPaths paths() {
+        return paths;
+    }
+}

@@ -1,0 +1,82 @@
+package io.assent.participant.internal.propagation;
+
+import io.assent.protocol.api.ProblemType;
+import java.io.ByteArrayInputStream;
+import java.io.InputStream;
+import java.io.SequenceInputStream;
+import java.net.URI;
+import org.jspecify.annotations.Nullable;
+import org.springframework.http.HttpHeaders;
+import org.springframework.http.MediaType;
+import org.springframework.util.StringUtils;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+
+/**
+ * A problem response to a call, such as one that names another instance or reports that the branch is lost.
+ *
+ * @param type the problem's type, or null if it is not one of Assent's
+ * @param instanceUrl the URI of the same call at another instance, or null if the problem names no usable one
+ */
+record ReceivedProblem(@Nullable ProblemType type, @Nullable URI instanceUrl) {
+
+    /** The maximum number of bytes to read from the body. */
+    static final int MAX_BODY_BYTES = 64 * 1024;
+
+    private static final JsonMapper JSON = JsonMapper.builder().build();
+
+    static boolean isProblem(HttpHeaders headers) {
+        return StringUtils.startsWithIgnoreCase(
+                headers.getFirst(HttpHeaders.CONTENT_TYPE), MediaType.APPLICATION_PROBLEM_JSON_VALUE);
+    }
+
+    /** Returns the body for the application, given the bytes that have been read from it. */
+    static InputStream wholeBody(byte[] read, InputStream rest) {
+        InputStream start = new ByteArrayInputStream(read);
+        return read.length < MAX_BODY_BYTES ? start : new SequenceInputStream(start, rest);
+    }
+
+    /** Parses the body of the response to a request for this URI. */
+    static ReceivedProblem read(byte[] body, URI requested) {
+        JsonNode problem = problem(body);
+        return new ReceivedProblem(
+                ProblemType.ofUrn(problem.path("type").asString("")).orElse(null),
+                resolveHolderUrl(problem, requested));
+    }
+
+    private static JsonNode problem(byte[] body) {
+        try {
+            return JSON.readTree(body);
+        } catch (JacksonException e) {
+            return JSON.missingNode();
+        }
+    }
+
+    private static @Nullable URI resolveHolderUrl(JsonNode problem, URI requested) {
+        try {
+            URI holder = URI.create(problem.path("instanceUrl").asString(""));
+            // A gateway may have stripped a prefix. The instance behind it expects the path without that prefix.
+            String received = problem.path("instance").asString("");
+            String path = received.startsWith("/") && requested.getRawPath().endsWith(received)
+                    ? received
+                    : requested.getRawPath();
+            String query = requested.getRawQuery() == null ? "" : "?" + requested.getRawQuery();
+            return isSafeTarget(holder, requested)
+                    ? URI.create(holder.toString().replaceAll("/+$", "") + path + query)
+                    : null;
+        } catch (IllegalArgumentException e) {
+            return null;
+        }
+    }
+
+    /** Allows only a plain base URL and no downgrade from TLS, because the request contains user credentials. */
+    private static boolean isSafeTarget(URI holder, URI requested) {
+        boolean http = "http".equalsIgnoreCase(holder.getScheme()) && "http".equalsIgnoreCase(requested.getScheme());
+        return holder.getHost() != null
+                && holder.getRawUserInfo() == null
+                && holder.getRawQuery() == null
+                && holder.getRawFragment() == null
+                && (http || "https".equalsIgnoreCase(holder.getScheme()));
+    }
+}

@@ -1,0 +1,45 @@
+package io.assent.participant.internal.propagation;
+
+import io.assent.participant.internal.http.SafeMethods;
+import io.assent.protocol.api.Headers;
+import java.io.IOException;
+import org.apache.hc.client5.http.HttpRequestRetryStrategy;
+import org.apache.hc.client5.http.protocol.HttpClientContext;
+import org.apache.hc.core5.http.HttpRequest;
+import org.apache.hc.core5.http.HttpResponse;
+import org.apache.hc.core5.http.protocol.HttpContext;
+import org.apache.hc.core5.util.TimeValue;
+import org.jspecify.annotations.Nullable;
+
+/** An Apache HttpClient retry strategy that never retries a call that may write in a transaction, and delegates for all others. */
+public final class RetriesOutsideTransactions implements HttpRequestRetryStrategy {
+
+    private final HttpRequestRetryStrategy delegate;
+
+    /** Creates a strategy that delegates for calls outside transactions. */
+    public RetriesOutsideTransactions(HttpRequestRetryStrategy delegate) {
+        this.delegate = delegate;
+    }
+
+    @Override
+    public boolean retryRequest(HttpRequest request, IOException failure, int attempts, HttpContext context) {
+        return !mayWriteInTransaction(request) && delegate.retryRequest(request, failure, attempts, context);
+    }
+
+    @Override
+    public boolean retryRequest(HttpResponse response, int attempts, HttpContext context) {
+        return !mayWriteInTransaction(HttpClientContext.cast(context).getRequest())
+                && delegate.retryRequest(response, attempts, context);
+    }
+
+    @Override
+    public TimeValue getRetryInterval(HttpResponse response, int attempts, HttpContext context) {
+        return delegate.getRetryInterval(response, attempts, context);
+    }
+
+    private static boolean mayWriteInTransaction(@Nullable HttpRequest request) {
+        return request != null
+                && request.containsHeader(Headers.TRANSACTION)
+                && !SafeMethods.contains(request.getMethod());
+    }
+}

@@ -1,0 +1,122 @@
+package io.assent.participant.internal.propagation;
+
+import io.assent.participant.TransactionContext;
+import io.assent.participant.internal.saga.SubscriptionTask;
+import io.assent.participant.saga.SagaContext;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CancellationException;
+import java.util.function.Function;
+import org.reactivestreams.Publisher;
+import org.springframework.core.io.buffer.DefaultDataBufferFactory;
+import org.springframework.web.reactive.function.client.ClientRequest;
+import org.springframework.web.reactive.function.client.ClientResponse;
+import org.springframework.web.reactive.function.client.ExchangeFilterFunction;
+import org.springframework.web.reactive.function.client.ExchangeFunction;
+import org.springframework.web.reactive.function.client.WebClient;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Hooks;
+import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Schedulers;
+import reactor.util.context.Context;
+
+/**
+ * Propagates the current transaction and saga in calls of a {@code WebClient}.
+ *
+ * <p>Later calls of a reactive chain start on an event loop, where neither is bound. A Reactor hook therefore copies them
+ * into the context of every subscription that starts inside one, as Spring Security does for the authentication.
+ */
+public final class WebClientPropagation implements ExchangeFilterFunction, AutoCloseable {
+
+    private static final String TEMPLATE = WebClient.class.getName() + ".uriTemplate";
+
+    private final Propagator propagator;
+    private final String hook = "assent-" + UUID.randomUUID();
+
+    /** Creates the filter and installs the hook. */
+    public WebClientPropagation(Propagator propagator) {
+        this.propagator = propagator;
+        Hooks.onLastOperator(hook, WebClientPropagation::withCurrentCaller);
+    }
+
+    private static Publisher<Object> withCurrentCaller(Publisher<Object> publisher) {
+        Caller caller = Caller.current();
+        if (!caller.hasContext()) {
+            return publisher;
+        }
+        Function<Context, Context> context = outer -> SubscriptionTask.withSaga(
+                caller.transaction() == null ? outer : outer.put(Caller.class, caller), caller.saga());
+        return switch (publisher) {
+            case Mono<Object> mono -> mono.contextWrite(context);
+            case Flux<Object> flux -> flux.contextWrite(context);
+            default -> publisher;
+        };
+    }
+
+    @Override
+    public Mono<ClientResponse> filter(ClientRequest request, ExchangeFunction next) {
+        return Mono.deferContextual(reactor -> {
+            Caller subscriber = reactor.<Caller>getOrEmpty(Caller.class).orElseGet(Caller::current);
+            TransactionContext transaction = subscriber.transaction();
+            SagaContext saga = reactor.getOrDefault(SagaContext.class, SagaContext.current());
+            OutgoingCall call = propagator.start(
+                    new Caller(transaction, subscriber.carried(), saga),
+                    request.method().name(),
+                    request.url(),
+                    request.headers(),
+                    request.attribute(TEMPLATE).map(String::valueOf).orElse(null));
+            Mono<ClientResponse> response = send(call, request, next);
+            // Beginning the transaction blocks.
+            boolean mayBlock =
+                    transaction == null || transaction.idIfBegun().isPresent() || !Schedulers.isInNonBlockingThread();
+            // These run before the subscriber continues, which may retry the call or be the method that commits.
+            return (mayBlock ? response : response.subscribeOn(Schedulers.boundedElastic()))
+                    .doOnCancel(() -> {
+                        call.onFailure(new CancellationException("the call was cancelled or timed out"));
+                        call.close();
+                    })
+                    .doOnTerminate(call::close);
+        });
+    }
+
+    private static Mono<ClientResponse> send(OutgoingCall call, ClientRequest request, ExchangeFunction next) {
+        Mono<ClientResponse> again = Mono.defer(() -> send(call, request, next).delaySubscription(call.pause()));
+        return Mono.defer(() -> next.exchange(prepare(call, request)))
+                .flatMap(response -> receive(call, response))
+                .onErrorResume(call::onFailure, failure -> Mono.just(Optional.empty()))
+                .flatMap(response -> response.map(Mono::just).orElse(again));
+    }
+
+    private static ClientRequest prepare(OutgoingCall call, ClientRequest request) {
+        ClientRequest.Builder prepared =
+                ClientRequest.from(request).url(call.uri()).headers(call::beforeSend);
+        if (call instanceof SagaRequest saga) {
+            prepared.body(
+                    (message, context) -> request.body().insert(new ObservedClientRequest(message, saga), context));
+        }
+        return prepared.build();
+    }
+
+    /** Emits the response for the application, or an empty value to send the request again. */
+    private static Mono<Optional<ClientResponse>> receive(OutgoingCall call, ClientResponse response) {
+        if (!call.onResponse(response.statusCode().value(), response.headers().asHttpHeaders())) {
+            return Mono.just(Optional.of(
+                    call instanceof SagaRequest saga ? ObservedClientResponse.of(response, saga.call()) : response));
+        }
+        return response.bodyToMono(byte[].class)
+                .defaultIfEmpty(new byte[0])
+                .map(problem -> call.onProblem(problem) ? Optional.empty() : Optional.of(withBody(response, problem)));
+    }
+
+    private static ClientResponse withBody(ClientResponse response, byte[] body) {
+        return response.mutate()
+                .body(consumed -> Flux.just(DefaultDataBufferFactory.sharedInstance.wrap(body)))
+                .build();
+    }
+
+    /** Removes the hook. */
+    @Override
+    public void close() {
+        Hooks.resetOnLastOperator(hook);
+    }
+}

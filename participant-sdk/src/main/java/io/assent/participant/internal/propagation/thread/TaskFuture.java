@@ -1,0 +1,171 @@
+package io.assent.participant.internal.propagation.thread;
+
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The future of a {@link Handoff}, or one that depends on it. It abandons the tasks behind it when the application stops
+ * waiting: by a timeout, a cancellation, or a result of its own, as {@code orTimeout} and {@code completeOnTimeout} set.
+ *
+ * <p>A stage without an executor runs on whichever thread completes the future. It is a task of the saga that has added
+ * it, which differs from the future's own saga if the application shares the future.
+ */
+final class TaskFuture<T extends @Nullable Object> extends CompletableFuture<T> {
+
+    private volatile List<Handoff> tasks;
+
+    TaskFuture(List<Handoff> tasks) {
+        this.tasks = tasks;
+    }
+
+    /** Completes the future with the task's own outcome. */
+    void deliver(T result, @Nullable Throwable failure) {
+        if (failure == null) {
+            super.complete(result);
+        } else {
+            super.completeExceptionally(failure);
+        }
+    }
+
+    @Override
+    public T get(long timeout, TimeUnit unit) throws InterruptedException, ExecutionException, TimeoutException {
+        try {
+            return super.get(timeout, unit);
+        } catch (TimeoutException e) {
+            tasks.forEach(Handoff::abandon);
+            throw e;
+        }
+    }
+
+    @Override
+    public boolean complete(T value) {
+        abandonUnlessDone();
+        return super.complete(value);
+    }
+
+    @Override
+    public boolean completeExceptionally(Throwable failure) {
+        abandonUnlessDone();
+        return super.completeExceptionally(failure);
+    }
+
+    @Override
+    public boolean cancel(boolean interrupt) {
+        abandonUnlessDone();
+        return super.cancel(interrupt);
+    }
+
+    private void abandonUnlessDone() {
+        if (!isDone()) {
+            tasks.forEach(Handoff::abandon);
+        }
+    }
+
+    @Override
+    public <U> CompletableFuture<U> newIncompleteFuture() {
+        return new TaskFuture<>(tasks);
+    }
+
+    /** Its task surrounds only the application's function, because the thread that has run a stage goes on to others. */
+    private static Handoff beginStage() {
+        return Handoff.beginOptional("a stage of a future");
+    }
+
+    /** Adds the tasks of a stage and of a future on which it depends to the stage's future. */
+    private static <U> CompletableFuture<U> behind(
+            CompletableFuture<U> result, Handoff stage, CompletionStage<?> source) {
+        if (result instanceof TaskFuture<U> future) {
+            List<Handoff> earlier = source instanceof TaskFuture<?> known ? known.tasks : List.of();
+            future.tasks = Stream.of(future.tasks, List.of(stage), earlier)
+                    .flatMap(List::stream)
+                    .distinct()
+                    .toList();
+        }
+        return result;
+    }
+
+    @Override
+    public <U> CompletableFuture<U> thenApply(Function<? super T, ? extends U> action) {
+        Handoff stage = beginStage();
+        return behind(super.thenApply(value -> stage.call(() -> action.apply(value))), stage, this);
+    }
+
+    @Override
+    public CompletableFuture<Void> thenAccept(Consumer<? super T> action) {
+        Handoff stage = beginStage();
+        return behind(super.thenAccept(value -> stage.run(() -> action.accept(value))), stage, this);
+    }
+
+    @Override
+    public CompletableFuture<Void> thenRun(Runnable action) {
+        Handoff stage = beginStage();
+        return behind(super.thenRun(() -> stage.run(action)), stage, this);
+    }
+
+    @Override
+    public <U> CompletableFuture<U> thenCompose(Function<? super T, ? extends CompletionStage<U>> action) {
+        Handoff stage = beginStage();
+        return behind(super.thenCompose(value -> stage.call(() -> action.apply(value))), stage, this);
+    }
+
+    @Override
+    public <U> CompletableFuture<U> handle(BiFunction<? super T, Throwable, ? extends U> action) {
+        Handoff stage = beginStage();
+        return behind(super.handle((value, failure) -> stage.call(() -> action.apply(value, failure))), stage, this);
+    }
+
+    @Override
+    public CompletableFuture<T> whenComplete(BiConsumer<? super T, ? super Throwable> action) {
+        Handoff stage = beginStage();
+        return behind(
+                super.whenComplete((value, failure) -> stage.run(() -> action.accept(value, failure))), stage, this);
+    }
+
+    @Override
+    public CompletableFuture<T> exceptionally(Function<Throwable, ? extends T> action) {
+        Handoff stage = beginStage();
+        return behind(super.exceptionally(failure -> stage.call(() -> action.apply(failure))), stage, this);
+    }
+
+    @Override
+    public CompletableFuture<T> exceptionallyCompose(Function<Throwable, ? extends CompletionStage<T>> action) {
+        Handoff stage = beginStage();
+        return behind(super.exceptionallyCompose(failure -> stage.call(() -> action.apply(failure))), stage, this);
+    }
+
+    @Override
+    public <U, V> CompletableFuture<V> thenCombine(
+            CompletionStage<? extends U> other, BiFunction<? super T, ? super U, ? extends V> action) {
+        Handoff stage = beginStage();
+        return behind(
+                super.thenCombine(other, (first, second) -> stage.call(() -> action.apply(first, second))),
+                stage,
+                other);
+    }
+
+    @Override
+    public <U> CompletableFuture<Void> thenAcceptBoth(
+            CompletionStage<? extends U> other, BiConsumer<? super T, ? super U> action) {
+        Handoff stage = beginStage();
+        return behind(
+                super.thenAcceptBoth(other, (first, second) -> stage.run(() -> action.accept(first, second))),
+                stage,
+                other);
+    }
+
+    @Override
+    public CompletableFuture<Void> runAfterBoth(CompletionStage<?> other, Runnable action) {
+        Handoff stage = beginStage();
+        return behind(super.runAfterBoth(other, () -> stage.run(action)), stage, other);
+    }
+}

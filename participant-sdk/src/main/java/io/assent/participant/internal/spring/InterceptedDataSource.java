@@ -1,4 +1,0 @@
-package io.assent.participant.internal.spring;
-
-/** Marks a data source that the SDK already intercepts. Its connections answer {@code isWrapperFor} for this type. */
-public interface InterceptedDataSource {}

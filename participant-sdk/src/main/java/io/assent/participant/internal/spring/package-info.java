@@ -1,5 +1,0 @@
-/** Internal: runs the application's Spring transactions as units of work in a branch. */
-@NullMarked
-package io.assent.participant.internal.spring;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,165 @@
+package io.assent.participant.internal.transaction;
+
+import io.assent.participant.AnswerPath;
+import io.assent.participant.BranchField;
+import io.assent.participant.BranchMember;
+import io.assent.participant.ContextState;
+import io.assent.participant.LocalBranches;
+import io.assent.participant.ReceivedCall;
+import io.assent.participant.TransactionContext;
+import io.assent.participant.internal.http.InterceptedResponse;
+import io.assent.participant.internal.http.ProblemResponse;
+import io.assent.protocol.AbortReason;
+import io.assent.protocol.Vote;
+import io.assent.protocol.api.Headers;
+import jakarta.servlet.http.HttpServletRequest;
+import jakarta.servlet.http.HttpServletResponse;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A response wrapper that reports the branches of a transactional request in the {@code Assent-Branch} header.
+ *
+ * <p>The header is set just before the first byte can be sent, when the request's work is complete. The wrapper also
+ * ensures that a commit cannot miss the branches if the header is lost in transit. If that cannot be guaranteed, it
+ * replaces the response with an error. If more work is done after the response has been committed, it aborts the
+ * transaction.
+ *
+ * <p>This class is thread-safe, because the body may be written by a thread other than the request thread.
+ */
+final class BranchReportingResponse extends InterceptedResponse {
+
+    /** The status of a response that has not been produced yet. */
+    static final int UNKNOWN_STATUS = 0;
+
+    private final HttpServletRequest request;
+    private final TransactionContext context;
+    private final LocalBranches local;
+    private final Enlistment enlistment;
+    private final boolean alwaysSendHeader;
+    private final ReentrantLock lock = new ReentrantLock();
+    private @Nullable String reportedValue;
+    private boolean replaced;
+
+    BranchReportingResponse(
+            HttpServletRequest request,
+            HttpServletResponse response,
+            TransactionContext context,
+            LocalBranches local,
+            Enlistment enlistment) {
+        super(response);
+        this.request = request;
+        this.context = context;
+        this.local = local;
+        this.enlistment = enlistment;
+        this.alwaysSendHeader =
+                ContextState.of(context).receivedCall().map(ReceivedCall::path).orElse(AnswerPath.UNTOLD)
+                        != AnswerPath.UNTOLD;
+    }
+
+    @Override
+    public void reset() {
+        lock.lock();
+        try {
+            super.reset();
+            reportedValue = null;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /**
+     * Sets the header at the end of the request, or verifies that the header already sent is still accurate.
+     *
+     * @param status the response status, or {@link #UNKNOWN_STATUS}
+     */
+    void complete(int status) throws IOException {
+        beforeSending(status);
+    }
+
+    @Override
+    protected boolean beforeSending(int status) throws IOException {
+        lock.lock();
+        try {
+            if (!replaced) {
+                reportChanges(status);
+            }
+            return !replaced;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private void reportChanges(int status) throws IOException {
+        if (status != UNKNOWN_STATUS) {
+            ContextState.of(context).rejectCallsInFlight();
+        }
+        ContextState.of(context).prepareAnswer();
+        List<BranchMember> members = members();
+        if (isCommitted()) {
+            if (!headerValue(members).equals(reportedValue)) {
+                ContextState.of(context)
+                        .setRollbackOnly(reason("the response was committed before the request's work had finished"));
+                enlistment.abort();
+            }
+            return;
+        }
+        Optional<ProblemResponse> problem = enlistment.enlistOrAbort(status, members);
+        if (problem.isPresent()) {
+            rollBackAndReject(status, problem.get());
+        } else {
+            setBranchHeader(members);
+        }
+    }
+
+    private void setBranchHeader(List<BranchMember> members) {
+        String value = headerValue(members);
+        if (!value.isEmpty()) {
+            setHeader(Headers.BRANCH, value);
+        }
+        reportedValue = value;
+    }
+
+    /** Rolls back work whose commit cannot be guaranteed, and ensures that the response is an error. */
+    private void rollBackAndReject(int status, ProblemResponse problem) throws IOException {
+        local.rollBack(context);
+        ContextState.of(context).setRollbackOnly(reason(problem.detail()));
+        if (status >= SC_BAD_REQUEST) {
+            setBranchHeader(members());
+            return;
+        }
+        super.reset();
+        setBranchHeader(members());
+        problem.write(request, (HttpServletResponse) getResponse());
+        replaced = true;
+    }
+
+    private static AbortReason reason(@Nullable String message) {
+        return new AbortReason(AbortReason.Code.INITIATOR, null, message);
+    }
+
+    /**
+     * Returns the members to report. If the list is too long, marks the transaction rollback-only and returns only the
+     * first of this service's own members, if any, with a NO vote.
+     */
+    private List<BranchMember> members() {
+        List<BranchMember> members = ContextState.of(context).answerMembers();
+        if (headerValue(members).length() <= BranchField.BRANCH_LIMIT) {
+            return members;
+        }
+        context.setRollbackOnly("The call involved too many branches: their list exceeds 6 KiB");
+        if (!isCommitted()) {
+            setStatus(SC_INTERNAL_SERVER_ERROR);
+        }
+        List<BranchMember> own = ContextState.of(context).ownMembers();
+        return own.isEmpty() ? List.of() : List.of(own.getFirst().withVote(Vote.NO));
+    }
+
+    private String headerValue(List<BranchMember> members) {
+        String value = BranchField.write(members, context.rollbackOnlyReason().orElse(null));
+        return alwaysSendHeader ? BranchField.ended(value) : value;
+    }
+}

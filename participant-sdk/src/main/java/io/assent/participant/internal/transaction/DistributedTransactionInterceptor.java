@@ -1,0 +1,129 @@
+package io.assent.participant.internal.transaction;
+
+import io.assent.participant.ContextState;
+import io.assent.participant.TransactionContext;
+import io.assent.participant.initiator.DistributedTransactional;
+import io.assent.participant.initiator.DistributedTransactions;
+import io.assent.participant.initiator.IdempotencyKey;
+import io.assent.participant.initiator.TransactionSettings;
+import io.assent.participant.internal.advice.AnnotationPointcuts;
+import io.assent.participant.internal.advice.IdempotencyKeyExpression;
+import io.assent.participant.internal.advice.MethodCache;
+import io.assent.participant.internal.advice.RollbackOnlyBridge;
+import io.assent.participant.internal.advice.SpringTransactions;
+import io.assent.participant.internal.advice.TransactionalInvoker;
+import io.assent.protocol.AbortReason;
+import java.lang.reflect.Method;
+import java.time.Duration;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Flow;
+import java.util.concurrent.Future;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.aopalliance.intercept.MethodInvocation;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.boot.convert.DurationStyle;
+import org.springframework.core.ReactiveAdapterRegistry;
+import org.springframework.transaction.IllegalTransactionStateException;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.StringValueResolver;
+import org.springframework.util.function.SingletonSupplier;
+
+/** The advice of {@link DistributedTransactional}. */
+public final class DistributedTransactionInterceptor implements MethodInterceptor {
+
+    private final Supplier<DistributedTransactions> transactions;
+    private final StringValueResolver placeholders;
+    private final SpringTransactions spring;
+    private final MethodCache<AnnotatedMethod> methods = new MethodCache<>(this::read);
+
+    private record AnnotatedMethod(
+            TransactionSettings settings, @Nullable IdempotencyKeyExpression key, TransactionalInvoker invoker) {}
+
+    /**
+     * Creates the advice.
+     *
+     * @param transactions resolved when a method is first called
+     * @param placeholders resolves placeholders in annotations
+     */
+    public DistributedTransactionInterceptor(
+            Supplier<DistributedTransactions> transactions,
+            StringValueResolver placeholders,
+            SpringTransactions spring) {
+        this.transactions = SingletonSupplier.of(transactions);
+        this.placeholders = placeholders;
+        this.spring = spring;
+    }
+
+    @Override
+    public @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
+        AnnotatedMethod method = methods.get(invocation);
+        IdempotencyKey key = method.key() == null ? null : method.key().evaluate(invocation);
+        DistributedTransactions.Work<@Nullable Object> work = context -> method.invoker()
+                .invoke(invocation, () -> requireFinished(invocation.proceed(), method.settings(), context));
+        if (invocation.getMethod().getReturnType() == void.class) {
+            transactions.get().runWithoutResult(method.settings(), key, work);
+            return null;
+        }
+        return transactions.get().run(method.settings(), key, work);
+    }
+
+    private AnnotatedMethod read(MethodInvocation invocation) {
+        Class<?> type = SpringTransactions.targetClass(invocation);
+        Method specific = AopUtils.getMostSpecificMethod(invocation.getMethod(), type);
+        DistributedTransactional annotation = AnnotationPointcuts.require(invocation, DistributedTransactional.class);
+        String name = type.getSimpleName() + "." + specific.getName();
+        if (returnsBeforeItIsDone(specific.getReturnType())) {
+            throw new IllegalStateException("@DistributedTransactional on " + name
+                    + " cannot work: the method returns before its work is done; return the result itself");
+        }
+        Predicate<Throwable> rollbackOn =
+                spring.rollbackOn(invocation, annotation.rollbackFor(), annotation.noRollbackFor());
+        TransactionSettings settings = new TransactionSettings(
+                annotation.name().isEmpty() ? name : annotation.name(),
+                annotation.protocol(),
+                timeout(annotation.timeout()),
+                annotation.propagation(),
+                annotation.repeatableCalls(),
+                rollbackOn);
+        return new AnnotatedMethod(
+                settings,
+                annotation.idempotencyKey().isEmpty()
+                        ? null
+                        : new IdempotencyKeyExpression(annotation.idempotencyKey(), specific),
+                spring.invoker(
+                        new RollbackOnlyBridge(name, ClassUtils.getQualifiedMethodName(specific, type)),
+                        TransactionDefinition.withDefaults(),
+                        rollbackOn));
+    }
+
+    /** Aborts the transaction, regardless of the rollback rules, if the result represents unfinished work. */
+    private static @Nullable Object requireFinished(
+            @Nullable Object result, TransactionSettings settings, TransactionContext context) {
+        if (result == null
+                || (result instanceof Future<?> future ? future.isDone() : !returnsBeforeItIsDone(result.getClass()))) {
+            return result;
+        }
+        String problem = "The @DistributedTransactional method " + settings.name() + " returned a "
+                + ClassUtils.getShortName(result.getClass()) + " before its work was done, so the transaction would"
+                + " commit without that work. Wait for the result in the method, and return the value.";
+        ContextState.of(context).setRollbackOnly(new AbortReason(AbortReason.Code.INITIATOR, null, problem));
+        throw new IllegalTransactionStateException(problem);
+    }
+
+    private static boolean returnsBeforeItIsDone(Class<?> type) {
+        return CompletionStage.class.isAssignableFrom(type)
+                || Flow.Publisher.class.isAssignableFrom(type)
+                || ReactiveAdapterRegistry.getSharedInstance().getAdapter(type) != null;
+    }
+
+    private Duration timeout(String text) {
+        String resolved = placeholders.resolveStringValue(text);
+        return resolved == null || resolved.isEmpty()
+                ? transactions.get().defaultTimeout()
+                : DurationStyle.detectAndParse(resolved);
+    }
+}

@@ -1,0 +1,246 @@
+package io.assent.participant.internal.transaction;
+
+import io.assent.participant.AnswerPath;
+import io.assent.participant.BranchField;
+import io.assent.participant.BranchRefusedException;
+import io.assent.participant.ContextState;
+import io.assent.participant.CoordinatorClient;
+import io.assent.participant.LocalBranches;
+import io.assent.participant.MalformedBranchFieldException;
+import io.assent.participant.ReceivedCall;
+import io.assent.participant.TransactionContext;
+import io.assent.participant.initiator.TransactionSettings;
+import io.assent.participant.internal.http.CallablePropagation;
+import io.assent.participant.internal.http.ProblemResponse;
+import io.assent.protocol.MalformedTransactionIdException;
+import io.assent.protocol.TransactionId;
+import io.assent.protocol.api.Headers;
+import io.assent.protocol.api.ProblemType;
+import jakarta.servlet.AsyncEvent;
+import jakarta.servlet.AsyncListener;
+import jakarta.servlet.FilterChain;
+import jakarta.servlet.ServletException;
+import jakarta.servlet.http.HttpServletRequest;
+import jakarta.servlet.http.HttpServletResponse;
+import java.io.IOException;
+import java.net.URI;
+import java.time.DateTimeException;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.springframework.core.NestedExceptionUtils;
+import org.springframework.http.HttpHeaders;
+import org.springframework.web.context.request.async.WebAsyncUtils;
+import org.springframework.web.filter.OncePerRequestFilter;
+
+/**
+ * Binds a {@link TransactionContext} to the request thread from the request's propagation headers. Makes the response,
+ * including an error response, list the branches used by this service and by downstream services.
+ */
+public final class TransactionFilter extends OncePerRequestFilter {
+
+    public static final String PROVEN = "proven";
+
+    private static final String NOW = "now";
+
+    private final CoordinatorClient coordinators;
+    private final Duration defaultTimeout;
+    private final Supplier<LocalBranches> local;
+    private @Nullable URI fallback;
+
+    /**
+     * Creates the filter.
+     *
+     * @param defaultTimeout the timeout for requests that specify none
+     * @param local supplies the service's own branches, in which the request may work
+     */
+    public TransactionFilter(CoordinatorClient coordinators, Duration defaultTimeout, Supplier<LocalBranches> local) {
+        this.coordinators = coordinators;
+        this.defaultTimeout = defaultTimeout;
+        this.local = local;
+    }
+
+    @Override
+    protected boolean shouldNotFilter(HttpServletRequest request) {
+        return request.getHeader(Headers.TRANSACTION) == null;
+    }
+
+    @Override
+    protected void doFilterInternal(HttpServletRequest request, HttpServletResponse response, FilterChain chain)
+            throws ServletException, IOException {
+        ReceivedCall call;
+        try {
+            call = read(request);
+        } catch (MalformedTransactionIdException e) {
+            reject(request, response, ProblemType.MALFORMED_ID, Headers.TRANSACTION + ": " + e.getMessage());
+            return;
+        } catch (MalformedBranchFieldException e) {
+            reject(
+                    request,
+                    response,
+                    ProblemType.INVALID_REQUEST,
+                    Headers.BRANCHES + " or " + Headers.WAITING + ": " + e.getMessage());
+            return;
+        } catch (DateTimeException e) {
+            reject(request, response, ProblemType.INVALID_REQUEST, e.getMessage());
+            return;
+        }
+        admit(ContextState.received(call), request, response, chain);
+    }
+
+    /** Turns a call away before the application sees it, so that the caller can send it to another instance. */
+    private void admit(
+            TransactionContext context, HttpServletRequest request, HttpServletResponse response, FilterChain chain)
+            throws ServletException, IOException {
+        Optional<LocalBranches.Scope> accepted;
+        try {
+            accepted = local.get().acceptCall(context);
+        } catch (BranchRefusedException e) {
+            ProblemResponse.of(e).write(request, response);
+            return;
+        }
+        if (accepted.isEmpty() && request.getHeader(Headers.RESEND) != null) {
+            response.setHeader(Headers.RESEND, "?1");
+            response.setHeader(HttpHeaders.CONNECTION, "close");
+            new ProblemResponse(
+                            ProblemType.NOT_READY,
+                            "This instance is shutting down and has not executed the call. Send it to another"
+                                    + " instance.",
+                            context.id(),
+                            fallback)
+                    .write(request, response);
+            return;
+        }
+        try {
+            serve(context, request, response, chain);
+        } finally {
+            accepted.ifPresent(LocalBranches.Scope::close);
+        }
+    }
+
+    /** Sets the URL at which callers can reach other instances while this one shuts down. */
+    public void setFallbackUrl(@Nullable URI url) {
+        fallback = url == null ? null : URI.create(url.getScheme() + "://" + url.getRawAuthority());
+    }
+
+    private void serve(
+            TransactionContext context, HttpServletRequest request, HttpServletResponse response, FilterChain chain)
+            throws ServletException, IOException {
+        LocalBranches branches = local.get();
+        BranchReportingResponse reporting = new BranchReportingResponse(
+                request, response, context, branches, new Enlistment(coordinators, context));
+        WebAsyncUtils.getAsyncManager(request)
+                .registerCallableInterceptor(
+                        CallablePropagation.class, new CallablePropagation(() -> context.bind()::close));
+        TransactionContext.Scope bound = context.bind();
+        int status = HttpServletResponse.SC_INTERNAL_SERVER_ERROR;
+        try {
+            TransactionContext.Scope entered = branches.enterRequest(context, reporting::isCommitted);
+            try {
+                chain.doFilter(request, reporting);
+            } catch (ServletException | RuntimeException e) {
+                if (!(NestedExceptionUtils.getMostSpecificCause(e) instanceof BranchRefusedException rejection)
+                        || reporting.isCommitted()) {
+                    throw e;
+                }
+                // No exception handler has seen it, for example because it was thrown in a servlet filter.
+                reporting.reset();
+                ProblemResponse.of(rejection).writeWithRetryAfter(request, reporting);
+            } finally {
+                entered.close();
+            }
+            status = request.isAsyncStarted() ? BranchReportingResponse.UNKNOWN_STATUS : reporting.getStatus();
+        } finally {
+            try {
+                // The request's work is done. At most the body remains to be written.
+                reporting.complete(status);
+            } finally {
+                if (request.isAsyncStarted()) {
+                    request.getAsyncContext().addListener(new AsyncCompletionListener(reporting, context));
+                } else {
+                    ContextState.of(context).end();
+                }
+                bound.close();
+            }
+        }
+    }
+
+    private ReceivedCall read(HttpServletRequest request) {
+        TransactionId transaction =
+                TransactionId.parse(request.getHeader(Headers.TRANSACTION).trim());
+        List<String> branches = Collections.list(request.getHeaders(Headers.BRANCHES));
+        List<String> waiting = Collections.list(request.getHeaders(Headers.WAITING));
+        return new ReceivedCall(
+                transaction,
+                transaction.protocol(),
+                timeLeft(request.getHeader(Headers.TIMEOUT)),
+                NOW.equals(request.getHeader(Headers.PREPARE)),
+                branches.isEmpty() ? List.of() : BranchField.readLive(branches),
+                waiting.isEmpty() ? Set.of() : BranchField.readParticipants(waiting),
+                path(request.getHeader(Headers.PATH)));
+    }
+
+    private static AnswerPath path(@Nullable String text) {
+        if (text == null) {
+            return AnswerPath.UNTOLD;
+        }
+        return PROVEN.equals(text.trim()) ? AnswerPath.PROVEN : AnswerPath.UNPROVEN;
+    }
+
+    private Duration timeLeft(@Nullable String text) {
+        if (text == null) {
+            return defaultTimeout;
+        }
+        Duration left;
+        try {
+            left = Duration.parse(text.trim());
+        } catch (DateTimeException e) {
+            throw new DateTimeException(
+                    Headers.TIMEOUT + " must be an ISO-8601 duration such as PT24.5S, but is " + text, e);
+        }
+        if (left.isNegative() || left.compareTo(TransactionSettings.LONGEST) > 0) {
+            throw new DateTimeException(Headers.TIMEOUT + " must be between PT0S and PT24H, but is " + text);
+        }
+        return left;
+    }
+
+    private static void reject(
+            HttpServletRequest request, HttpServletResponse response, ProblemType type, @Nullable String detail)
+            throws IOException {
+        new ProblemResponse(type, detail, null).write(request, response);
+    }
+
+    /**
+     * Verifies that the reported branches are still accurate when an asynchronous response completes, on any thread.
+     */
+    private record AsyncCompletionListener(BranchReportingResponse reporting, TransactionContext context)
+            implements AsyncListener {
+        @Override
+        public void onComplete(AsyncEvent event) throws IOException {
+            try {
+                reporting.complete(reporting.getStatus());
+            } finally {
+                ContextState.of(context).end();
+            }
+        }
+
+        @Override
+        public void onTimeout(AsyncEvent event) {
+            // The error response is still to come.
+        }
+
+        @Override
+        public void onError(AsyncEvent event) {
+            // The error response is still to come.
+        }
+
+        @Override
+        public void onStartAsync(AsyncEvent event) {
+            event.getAsyncContext().addListener(this);
+        }
+    }
+}

@@ -1,0 +1,140 @@
+package io.assent.participant.internal.value;
+
+import io.assent.participant.action.ActionContext;
+import java.util.Iterator;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.ListableBeanFactory;
+import tools.jackson.core.json.JsonWriteFeature;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.ObjectNode;
+
+/**
+ * Stores the values of the {@link ActionContext} beans with an action or a saga step, and restores them.
+ *
+ * <p>If there are any, they precede the argument as a line that consists of "@" and a JSON object. An earlier SDK
+ * cannot parse that, and so leaves the action to an instance that can.
+ */
+public final class CallerContext {
+
+    private static final Logger LOG = LoggerFactory.getLogger(CallerContext.class);
+    private static final String MARK = "@";
+    private static final int MAX_LENGTH = 16_384;
+    private static final JsonMapper JSON =
+            JsonMapper.builder().enable(JsonWriteFeature.ESCAPE_NON_ASCII).build();
+
+    private final ListableBeanFactory beans;
+
+    /** Creates an instance for the contexts among these beans. */
+    public CallerContext(ListableBeanFactory beans) {
+        this.beans = beans;
+    }
+
+    /** Returns the argument, preceded by this thread's values. */
+    public String prependTo(String argument) {
+        return prependTo(argument, ActionContext::capture);
+    }
+
+    private String prependTo(String argument, Function<ActionContext, @Nullable String> capture) {
+        ObjectNode values = JSON.createObjectNode();
+        beans.getBeansOfType(ActionContext.class)
+                .forEach((name, context) ->
+                        Optional.ofNullable(capture.apply(context)).ifPresent(value -> values.put(name, value)));
+        if (values.isEmpty()) {
+            return argument;
+        }
+        String line = JSON.writeValueAsString(values);
+        if (line.length() > MAX_LENGTH) {
+            throw new IllegalArgumentException("The values of the ActionContext beans " + values.propertyNames()
+                    + " exceed " + MAX_LENGTH + " characters as JSON. Capture only an ID.");
+        }
+        return MARK + line + "\n" + argument;
+    }
+
+    /** Returns the argument of a stored text. */
+    public static String argumentOf(String stored) {
+        return stored.startsWith(MARK) ? stored.substring(stored.indexOf('\n') + 1) : stored;
+    }
+
+    /** Runs the call with the values of a stored text. */
+    public void runWith(String stored, Runnable call) {
+        if (!stored.startsWith(MARK)) {
+            call.run();
+            return;
+        }
+        AtomicBoolean completed = new AtomicBoolean();
+        JsonNode values = JSON.readTree(stored.substring(MARK.length(), stored.indexOf('\n')));
+        bind(values.properties().iterator(), () -> {
+            call.run();
+            completed.set(true);
+        });
+        if (!completed.get()) {
+            throw new IllegalStateException("One of the ActionContext beans " + values.propertyNames()
+                    + " did not run its call or caught its exception. Correct its method runWith.");
+        }
+    }
+
+    private void bind(Iterator<Map.Entry<String, JsonNode>> values, Runnable call) {
+        if (!values.hasNext()) {
+            call.run();
+            return;
+        }
+        Map.Entry<String, JsonNode> next = values.next();
+        if (!beans.containsBean(next.getKey())) {
+            throw new IllegalStateException("The action was stored with a value of the ActionContext bean \""
+                    + next.getKey() + "\", which this release lacks. Restore the bean, or keep that name as an alias.");
+        }
+        beans.getBean(next.getKey(), ActionContext.class)
+                .runWith(next.getValue().asString(), () -> bind(values, call));
+    }
+
+    /** Returns an executor that runs each task synchronously, with the values that this thread has now. */
+    public Executor carry() {
+        String stored = captureIfAvailable();
+        Thread caller = Thread.currentThread();
+        return task -> {
+            if (Thread.currentThread() != caller) {
+                runWith(stored, task);
+            } else if (stored.equals(captureIfAvailable())) {
+                task.run();
+            } else {
+                runOnOtherThread(stored, task); // Unbinding a value here would remove the caller's own.
+            }
+        };
+    }
+
+    /** A context may throw on a thread without its value, such as a scheduler's, where the task would lack it too. */
+    private String captureIfAvailable() {
+        return prependTo("", context -> {
+            try {
+                return context.capture();
+            } catch (RuntimeException e) {
+                LOG.warn("An ActionContext failed to capture its value. It must return null if there is none", e);
+                return null;
+            }
+        });
+    }
+
+    /**
+     * Runs a call as an action of this thread would be confirmed: on another thread that has only the captured values.
+     *
+     * @throws java.util.concurrent.CompletionException if the call fails
+     */
+    public void rehearse(Runnable call) {
+        runOnOtherThread(prependTo(""), call);
+    }
+
+    private void runOnOtherThread(String stored, Runnable call) {
+        CompletableFuture.runAsync(
+                        () -> runWith(stored, call), Thread.ofVirtual().inheritInheritableThreadLocals(false)::start)
+                .join();
+    }
+}

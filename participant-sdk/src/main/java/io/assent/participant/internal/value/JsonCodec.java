@@ -1,0 +1,129 @@
+package io.assent.participant.internal.value;
+
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.json.JsonWriteFeature;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.JavaType;
+import tools.jackson.databind.MapperFeature;
+import tools.jackson.databind.SerializationFeature;
+import tools.jackson.databind.cfg.DateTimeFeature;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.module.SimpleModule;
+
+/**
+ * Converts the argument or the result of one action or saga step to and from JSON. Values are read only as the declared type.
+ *
+ * @param description names the value in error messages
+ */
+public record JsonCodec(JsonMapper json, JavaType type, String description) {
+
+    static final int MAX_LENGTH = 65_536;
+
+    private static final String BEFORE_PROBLEM = " of this release: ";
+
+    /**
+     * Creates a mapper that is independent of the application's, whose settings may change while actions are pending.
+     */
+    public static JsonMapper newMapper() {
+        return JsonMapper.builder()
+                .annotationIntrospector(new LostProperties.Introspector())
+                .addModule(new SimpleModule().addAbstractTypeMapping(Set.class, LinkedHashSet.class))
+                .addModule(new Jackson2Serializers())
+                .findAndAddModules()
+                .enable(JsonWriteFeature.ESCAPE_NON_ASCII) // Independent of the database's character set.
+                .enable(MapperFeature.ALLOW_FINAL_FIELDS_AS_MUTATORS)
+                .enable(SerializationFeature.FAIL_ON_EMPTY_BEANS)
+                .enable(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
+                .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+                .disable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
+                .disable(DeserializationFeature.ACCEPT_FLOAT_AS_INT)
+                .enable(DateTimeFeature.WRITE_DATES_WITH_ZONE_ID)
+                .disable(DateTimeFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE)
+                .build();
+    }
+
+    /**
+     * Returns the value as JSON, after checking that it can be read back.
+     *
+     * @throws IllegalArgumentException if the value cannot be stored
+     */
+    public String write(@Nullable Object value) {
+        try {
+            String text = json.writerFor(type).writeValueAsString(value);
+            if (text.length() > MAX_LENGTH) {
+                throw new IllegalArgumentException(description + " has " + text.length()
+                        + " characters as JSON, but the limit is " + MAX_LENGTH
+                        + ". Store the data elsewhere and pass its key.");
+            }
+            LostProperties properties = new LostProperties();
+            Object copy = json.readerFor(type).withHandler(properties).readValue(text);
+            // This comes first, because it lets the copy's getters initialize the same lazy fields as the value's.
+            List<String> lost = findLost(properties, text, copy);
+            Optional<String> difference =
+                    new DeepComparison((one, other) -> false).findDifference(value, copy, type.getRawClass());
+            if (difference.isPresent() || !lost.isEmpty()) {
+                throw new IllegalArgumentException(description + " loses data in JSON: "
+                        + difference.orElse("the properties " + lost + " would not be read back")
+                        + ". Use records whose components have exact types, annotate a type that has subclasses with"
+                        + " @JsonTypeInfo, or exclude a field with @JsonIgnore.");
+            }
+            return text;
+        } catch (JacksonException e) {
+            throw new IllegalArgumentException(
+                    description + " cannot be written as JSON and read back as " + type.toCanonical() + ": "
+                            + e.getOriginalMessage() + ". Use a record of plain values.",
+                    e);
+        }
+    }
+
+    /**
+     * Reads a value that this or another release has written.
+     *
+     * @throws IllegalStateException if the value would lack stored data
+     */
+    public @Nullable Object read(String text) {
+        try {
+            LostProperties properties = new LostProperties();
+            Object value = json.readerFor(type).withHandler(properties).readValue(text);
+            List<String> lost = properties.hasCandidates() ? findLost(properties, text, value) : List.of();
+            if (!lost.isEmpty()) {
+                throw unreadable("it would lose the properties " + lost, null);
+            }
+            return value;
+        } catch (JacksonException e) {
+            throw unreadable(e.getOriginalMessage(), e);
+        }
+    }
+
+    /** Returns whether two stored texts, possibly of different releases, stand for the same value. */
+    public boolean isSame(String one, String other) {
+        return one.equals(other)
+                || new DeepComparison((left, right) -> false)
+                        .findDifference(read(one), read(other), type.getRawClass())
+                        .isEmpty();
+    }
+
+    private List<String> findLost(LostProperties properties, String text, @Nullable Object value) {
+        String rewritten = json.writerFor(type).writeValueAsString(value);
+        return rewritten.equals(text) ? List.of() : properties.find(json.readTree(text), json.readTree(rewritten));
+    }
+
+    private IllegalStateException unreadable(String problem, @Nullable Throwable cause) {
+        return new IllegalStateException(
+                description + " does not fit " + type.toCanonical() + BEFORE_PROBLEM + problem
+                        + ". Restore the type, or declare a renamed property with @JsonAlias and a removed one with"
+                        + " @JsonIgnoreProperties(\"name\").",
+                cause);
+    }
+
+    /** Removes the details from an error of {@link #read}, because they can quote a value. Keeps any other error. */
+    public static String redact(String error) {
+        int index = error.indexOf(BEFORE_PROBLEM);
+        return index < 0 ? error : error.substring(0, index);
+    }
+}

@@ -1,0 +1,324 @@
+package io.assent.participant.internal.xa;
+
+import io.assent.participant.facts.Dialect;
+import io.assent.participant.internal.action.ActionJournal;
+import io.assent.participant.internal.action.PendingAction;
+import io.assent.participant.internal.jdbc.LocalTransactions;
+import io.assent.participant.internal.jdbc.dialect.DatabaseTraits;
+import io.assent.participant.internal.jdbc.pool.XaSession;
+import io.assent.participant.internal.jdbc.sql.Sql;
+import io.assent.participant.internal.xa.connection.BranchSession;
+import io.assent.participant.internal.xa.spring.BranchAccess;
+import io.assent.participant.internal.xa.store.BranchRecordStore;
+import io.assent.participant.internal.xa.store.DatabaseLedger;
+import io.assent.protocol.TransactionId;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.springframework.dao.CannotAcquireLockException;
+import org.springframework.dao.DataAccessException;
+import org.springframework.dao.DataAccessResourceFailureException;
+import org.springframework.dao.DuplicateKeyException;
+
+/**
+ * An {@link ActionJournal} in the tables {@code assent_action} and {@code assent_action_result}.
+ *
+ * <p>Everything but the result is written through the spare connections of the SDK's pool, which neither branches nor
+ * the application can take. No branch locks an intent, so a branch that waits for a spare connection cannot deadlock.
+ */
+final class DatabaseJournal implements ActionJournal {
+
+    private static final Duration LOCK_TIMEOUT = Duration.ofSeconds(5);
+    private static final int MAX_ERROR_LENGTH = 500;
+
+    /** A numeric parameter that is bound as a string, in a form that every engine accepts. */
+    private static final String NUMBER = "CAST(? AS DECIMAL(19))";
+
+    private static final String BY_KEY = " WHERE transaction_id = ? AND action_id = ?";
+
+    private final Dialect dialect;
+    private final BranchRecordStore records;
+    private final DatabaseLedger ledger;
+    private final LocalTransactions transactions;
+    private final String intents;
+    private final String results;
+    private final String fromBoth;
+
+    /**
+     * Creates the journal of one participant.
+     *
+     * @param dataSource provides connections that belong to no branch
+     */
+    DatabaseJournal(
+            DataSource dataSource,
+            Dialect dialect,
+            DatabaseTraits traits,
+            BranchRecordStore records,
+            DatabaseLedger ledger) {
+        this.dialect = dialect;
+        this.records = records;
+        this.ledger = ledger;
+        this.transactions = new LocalTransactions(dataSource, dialect);
+        this.intents = traits.tablePrefix() + "assent_action";
+        this.results = traits.tablePrefix() + "assent_action_result";
+        this.fromBoth = " FROM " + intents + " a LEFT JOIN " + results
+                + " r ON r.transaction_id = a.transaction_id AND r.action_id = a.action_id";
+    }
+
+    @Override
+    public void writeIntent(BranchAccess branch, Intent intent, @Nullable String lockKey) {
+        String insert = "INSERT INTO " + intents
+                + " (transaction_id, action_id, handler_name, argument_json, created_at, next_attempt_at, lock_key)"
+                + " VALUES (?, ?, ?, ?, " + NUMBER + ", " + NUMBER + ", NULLIF(?, ''))";
+        try (Connection connection = ((BranchSession) branch).open(null)) {
+            connection.createStatement().close(); // Fails if the branch is aborting or has lost its connection.
+            XaSession unused = XaSession.of(connection); // Unwrapping inserts a deferred row (rule R1).
+        } catch (SQLException e) {
+            throw failure("start the action \"" + intent.handler() + "\"", e);
+        }
+        write("record the action \"" + intent.handler() + "\"", connection -> {
+            dialect.insert(
+                    connection,
+                    LOCK_TIMEOUT,
+                    insert,
+                    intent.transaction().toString(),
+                    intent.id().toString(),
+                    intent.handler(),
+                    intent.argument(),
+                    millis(intent.createdAt()),
+                    millis(intent.nextAttemptAt()),
+                    Objects.requireNonNullElse(lockKey, ""));
+            return true;
+        });
+    }
+
+    @Override
+    public Optional<TransactionId> holderOf(String lockKey) {
+        String query = "SELECT transaction_id FROM " + intents + " WHERE lock_key = ?";
+        return read(connection -> Sql.text(connection, query, lockKey)).map(TransactionId::parse);
+    }
+
+    @Override
+    public Set<UUID> idsOf(String handler) {
+        String query = "SELECT action_id FROM " + intents + " WHERE handler_name = ?";
+        return read(connection -> Sql.column(connection, 0, query, handler)).stream()
+                .map(UUID::fromString)
+                .collect(Collectors.toSet());
+    }
+
+    @Override
+    public String sharedValue(String name, Supplier<String> initial) {
+        try {
+            return ledger.computeIfAbsent(name, initial);
+        } catch (SQLException e) {
+            throw failure("store \"" + name + "\" in assent_meta", e);
+        }
+    }
+
+    @Override
+    public void raiseSharedValue(String name, String value) {
+        try {
+            ledger.raise(name, value);
+        } catch (SQLException e) {
+            throw failure("update \"" + name + "\" in assent_meta", e);
+        }
+    }
+
+    @Override
+    public void writeResult(BranchAccess branch, Intent intent, String result) {
+        try (Connection connection = ((BranchSession) branch).open(null)) {
+            Sql.execute(
+                    connection,
+                    "INSERT INTO " + results + " (transaction_id, action_id, result_json) VALUES (?, ?, ?)",
+                    intent.transaction().toString(),
+                    intent.id().toString(),
+                    result);
+        } catch (SQLException e) {
+            throw failure("record the result of the action \"" + intent.handler() + "\"", e);
+        }
+    }
+
+    @Override
+    public boolean hasBranchEnded(TransactionId transaction) {
+        try {
+            return records.hasEnded(transaction);
+        } catch (SQLException e) {
+            throw failure("check whether a branch has ended", e);
+        }
+    }
+
+    @Override
+    public List<PendingAction> ofTransaction(TransactionId transaction) {
+        return select(0, " WHERE a.transaction_id = ? ORDER BY a.created_at", transaction.toString());
+    }
+
+    @Override
+    public List<PendingAction> due(String handler, Instant now, int limit) {
+        return select(
+                limit,
+                " WHERE a.handler_name = ? AND a.failed = 0 AND a.next_attempt_at <= " + NUMBER
+                        + " ORDER BY a.next_attempt_at",
+                handler,
+                millis(now));
+    }
+
+    @Override
+    public List<PendingAction> oldest(int limit) {
+        return select(limit, " ORDER BY a.created_at");
+    }
+
+    @Override
+    public Troubled troubled(List<String> unknownHandlers, int limit) {
+        String[] names = unknownHandlers.toArray(String[]::new);
+        String condition =
+                " WHERE a.last_error IS NOT NULL OR a.failed <> 0" + " OR a.handler_name = ?".repeat(names.length);
+        List<PendingAction> oldest = select(limit, condition + " ORDER BY a.created_at", names);
+        long listedAsFailed = oldest.stream().filter(PendingAction::failed).count();
+        if (oldest.size() < limit) {
+            return new Troubled(oldest, oldest.size(), listedAsFailed);
+        }
+        String query = "SELECT COUNT(*), COUNT(NULLIF(a.failed, 0)) FROM " + intents + " a" + condition;
+        Troubled counted = read(connection -> Sql.rows(
+                        connection, 0, row -> new Troubled(oldest, row.getLong(1), row.getLong(2)), query, names))
+                .getFirst();
+        // Listed actions may have completed between the two queries.
+        return new Troubled(
+                oldest, Math.max(counted.total(), oldest.size()), Math.max(counted.failed(), listedAsFailed));
+    }
+
+    private List<PendingAction> select(int limit, String condition, String... values) {
+        String query = "SELECT a.transaction_id, a.action_id, a.handler_name, r.action_id, a.created_at, a.attempts,"
+                + " a.next_attempt_at, a.failed, a.last_error" + fromBoth + condition;
+        return read(connection -> Sql.rows(connection, limit, DatabaseJournal::pendingAction, query, values));
+    }
+
+    private static PendingAction pendingAction(ResultSet row) throws SQLException {
+        return new PendingAction(
+                TransactionId.parse(row.getString(1)),
+                UUID.fromString(row.getString(2)),
+                row.getString(3),
+                row.getString(4) != null,
+                Instant.ofEpochMilli(row.getLong(5)),
+                row.getInt(6),
+                Instant.ofEpochMilli(row.getLong(7)),
+                row.getInt(8) != 0,
+                row.getString(9));
+    }
+
+    @Override
+    public List<Backlog> backlogs() {
+        return read(connection -> Sql.rows(
+                connection,
+                0,
+                row -> new Backlog(
+                        row.getString(1),
+                        row.getLong(2) - row.getLong(3),
+                        row.getLong(5),
+                        row.getLong(3),
+                        Instant.ofEpochMilli(row.getLong(4))),
+                "SELECT handler_name, COUNT(*), SUM(failed), MIN(created_at),"
+                        + " COUNT(CASE WHEN failed = 0 AND last_error IS NOT NULL THEN 1 END) FROM " + intents
+                        + " GROUP BY handler_name"));
+    }
+
+    @Override
+    public void postpone(TransactionId transaction, Instant nextAttemptAt) {
+        String update =
+                "UPDATE " + intents + " SET next_attempt_at = " + NUMBER + " WHERE transaction_id = ? AND attempts = 0";
+        write(
+                "postpone actions",
+                connection -> Sql.execute(connection, update, millis(nextAttemptAt), transaction.toString()));
+    }
+
+    @Override
+    public Optional<Payload> claim(PendingAction action, Instant nextAttemptAt) {
+        String transaction = action.transaction().toString();
+        String id = action.id().toString();
+        String update = "UPDATE " + intents + " SET attempts = attempts + 1, next_attempt_at = " + NUMBER + BY_KEY
+                + " AND failed = 0 AND attempts = " + NUMBER;
+        String query =
+                "SELECT a.argument_json, r.result_json" + fromBoth + " WHERE a.transaction_id = ? AND a.action_id = ?";
+        return write("claim an action", connection -> {
+            String attempts = Integer.toString(action.attempts());
+            if (Sql.execute(connection, update, millis(nextAttemptAt), transaction, id, attempts) == 0) {
+                return Optional.empty();
+            }
+            return Sql.rows(connection, 0, DatabaseJournal::payload, query, transaction, id).stream()
+                    .findFirst();
+        });
+    }
+
+    private static Payload payload(ResultSet row) throws SQLException {
+        return new Payload(row.getString(1), row.getString(2));
+    }
+
+    @Override
+    public void recordFailure(PendingAction action, String error, boolean permanent) {
+        String printable =
+                error.substring(0, Math.min(error.length(), MAX_ERROR_LENGTH)).replaceAll("[^ -~]", "?");
+        String update = "UPDATE " + intents + " SET last_error = ?" + (permanent ? ", failed = 1" : "") + BY_KEY
+                + " AND failed = 0";
+        write(
+                "record the failure of an action",
+                connection -> Sql.execute(
+                        connection,
+                        update,
+                        printable,
+                        action.transaction().toString(),
+                        action.id().toString()));
+    }
+
+    /** Deletes only a result that exists, because InnoDB would otherwise lock a gap into which branches insert. */
+    @Override
+    public void delete(PendingAction action, boolean hasResult) {
+        String[] key = {action.transaction().toString(), action.id().toString()};
+        write(
+                "delete a completed action",
+                connection -> Sql.execute(connection, "DELETE FROM " + intents + BY_KEY, key) > 0
+                        && hasResult
+                        && Sql.execute(connection, "DELETE FROM " + results + BY_KEY, key) > 0);
+    }
+
+    private <T> T read(LocalTransactions.Work<T> query) {
+        try {
+            return transactions.read(query);
+        } catch (SQLException e) {
+            throw failure("read the action journal", e);
+        }
+    }
+
+    private <T> T write(String operation, LocalTransactions.Work<T> work) {
+        try {
+            return transactions.run(work);
+        } catch (SQLException e) {
+            String message = "Failed to " + operation + ": " + e.getMessage();
+            if (dialect.isDuplicateKey(e)) {
+                throw new DuplicateKeyException(message, e);
+            }
+            // InnoDB also reports a deadlock (class 40) when several inserts wait for a key that is being deleted.
+            if (dialect.isLockTimeout(e) || String.valueOf(e.getSQLState()).startsWith("40")) {
+                throw new CannotAcquireLockException(message, e);
+            }
+            throw failure(operation, e);
+        }
+    }
+
+    private static String millis(Instant time) {
+        return Long.toString(time.toEpochMilli());
+    }
+
+    private static DataAccessException failure(String operation, SQLException cause) {
+        return new DataAccessResourceFailureException("Failed to " + operation + ": " + cause.getMessage(), cause);
+    }
+}

@@ -1,0 +1,255 @@
+package io.assent.participant.internal.xa;
+
+import io.assent.participant.BranchResource;
+import io.assent.participant.Ledger;
+import io.assent.participant.ResourceBranch;
+import io.assent.participant.StartupRefusedException;
+import io.assent.participant.facts.Dialect;
+import io.assent.participant.internal.action.ActionJournal;
+import io.assent.participant.internal.jdbc.LocalTransactions;
+import io.assent.participant.internal.jdbc.Schema;
+import io.assent.participant.internal.jdbc.SqlAccess;
+import io.assent.participant.internal.jdbc.dialect.BuiltInDialect;
+import io.assent.participant.internal.jdbc.dialect.DatabaseTraits;
+import io.assent.participant.internal.jdbc.dialect.DialectSelector;
+import io.assent.participant.internal.jdbc.dialect.LockWaits;
+import io.assent.participant.internal.jdbc.pool.DataSourceChain;
+import io.assent.participant.internal.jdbc.pool.PoolSettings;
+import io.assent.participant.internal.jdbc.pool.XaDataSourceFactory;
+import io.assent.participant.internal.jdbc.pool.XaPool;
+import io.assent.participant.internal.xa.branch.WaitSource;
+import io.assent.participant.internal.xa.connection.BranchSession;
+import io.assent.participant.internal.xa.connection.PoolLocator;
+import io.assent.participant.internal.xa.connection.WatchedDataSource;
+import io.assent.participant.internal.xa.resource.DatabaseWaits;
+import io.assent.participant.internal.xa.resource.XaDatabase;
+import io.assent.participant.internal.xa.spring.BranchAccess;
+import io.assent.participant.internal.xa.store.BranchRecordStore;
+import io.assent.participant.internal.xa.store.DatabaseLedger;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import javax.sql.DataSource;
+import javax.sql.XADataSource;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
+import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
+
+/** The participant's database: the application's pool, the dialect, and the SDK's own pool for branches. */
+public final class ParticipantDatabase implements AutoCloseable {
+
+    private static final Pattern EMBEDDED_H2 = Pattern.compile("jdbc:h2:(?!tcp:|ssl:)");
+    private static final Logger LOG = LoggerFactory.getLogger(ParticipantDatabase.class);
+
+    /**
+     * The participant's database settings.
+     *
+     * @param participant the participant ID
+     * @param connections how many branches may be live at once, or null to follow the application's pool
+     * @param timeout the time limit of XA calls and of the SDK's own statements
+     * @param bypassWrappers whether to accept a wrapper that cannot apply in a branch
+     * @param pollLockWaits whether to read the database's lock waits
+     * @param declaresOnlySteps whether the service declares saga steps and no branches
+     */
+    public record Settings(
+            String participant,
+            @Nullable Integer connections,
+            Duration timeout,
+            boolean bypassWrappers,
+            boolean pollLockWaits,
+            boolean declaresOnlySteps) {}
+
+    /**
+     * The database once its tables exist.
+     *
+     * @param resource its branches
+     * @param ledger its incarnations and horizons
+     * @param access creates the access of a unit of work to its branch
+     * @param journal its actions, usable only if their tables exist
+     * @param waits the waits of its branches
+     * @param sql the access of features that have tables of their own
+     */
+    public record Opened(
+            BranchResource resource,
+            Ledger ledger,
+            Function<Supplier<ResourceBranch>, BranchAccess> access,
+            ActionJournal journal,
+            WaitSource waits,
+            SqlAccess sql) {}
+
+    private final String participant;
+    private final WatchedDataSource dataSource;
+    private final Dialect dialect;
+    private final LockWaits locks;
+    private final XaPool pool;
+
+    /**
+     * Finds the pool behind the data source and checks the database.
+     *
+     * @param bean the participant's data source, with all of its wrappers
+     * @param name its bean name, for messages
+     * @param xaDataSource the application's own XA data source, or null to derive one from the pool
+     * @throws StartupRefusedException if branches would not be safe or could not be opened
+     */
+    public ParticipantDatabase(DataSource bean, String name, @Nullable XADataSource xaDataSource, Settings settings)
+            throws SQLException {
+        this.participant = settings.participant();
+        this.dataSource = PoolLocator.locate(bean, name, settings.bypassWrappers());
+        PoolSettings poolSettings = PoolSettings.of(dataSource.target());
+        int connections = Objects.requireNonNullElse(settings.connections(), poolSettings.size());
+        try (Connection connection = dataSource.target().getConnection()) {
+            this.dialect = DialectSelector.of(connection);
+            dialect.makeReady(connection, settings.declaresOnlySteps() ? 0 : connections);
+            this.locks = settings.pollLockWaits() ? BuiltInDialect.of(dialect).lockWaits() : LockWaits.NONE;
+            locks.checkServer(connection);
+        }
+        dataSource.guardWith(dialect.guard());
+        if (poolSettings.url() != null) {
+            dialect.checkUrl(poolSettings.url());
+        }
+        this.pool = new XaPool(
+                xaDataSource != null
+                        ? () -> xaDataSource
+                        : XaDataSourceFactory.forPool(poolSettings, name, settings.timeout()),
+                dialect,
+                "assent-" + participant,
+                connections,
+                poolSettings,
+                settings.timeout());
+    }
+
+    /**
+     * Lets a lazy proxy learn its defaults from an ordinary connection. It would otherwise remember those of the first
+     * branch, and later local transactions would never switch auto-commit off.
+     */
+    public static void initializeLazyProxy(DataSource bean) {
+        LazyConnectionDataSourceProxy lazy = DataSourceChain.unwrap(bean, LazyConnectionDataSourceProxy.class);
+        try {
+            if (lazy != null) {
+                lazy.checkDefaultConnectionProperties();
+            }
+        } catch (RuntimeException e) {
+            LOG.debug("A lazy data source provides no connection at startup", e);
+        }
+    }
+
+    /** Returns whether the data source is known not to lead to a participant's database, once all of them are open. */
+    public static boolean isUnrelated(DataSource dataSource) {
+        if (DataSourceChain.isRouting(dataSource)) {
+            return false;
+        }
+        try (Connection connection = dataSource.getConnection()) {
+            return WatchedDataSource.wraps(connection, WatchedDataSource.class)
+                    && !connection.unwrap(WatchedDataSource.class).hasParticipant();
+        } catch (SQLException | RuntimeException e) {
+            LOG.debug("A data source provides no connection at startup", e);
+            return false;
+        }
+    }
+
+    /** Returns the bean name of the intercepted data source. */
+    public String dataSourceName() {
+        return dataSource.name();
+    }
+
+    /** Returns whether the participant's tables exist. */
+    public boolean hasTables() throws SQLException {
+        return Schema.existsIn(pool.spares());
+    }
+
+    /** Returns whether the tables of the action journal exist. */
+    public boolean hasJournal() throws SQLException {
+        return Schema.actionsExistIn(pool.spares());
+    }
+
+    /**
+     * Creates or validates the tables, and binds the data source to the participant.
+     *
+     * @throws StartupRefusedException if the tables are missing or belong to another participant
+     */
+    public Opened open(Schema schema) throws SQLException {
+        schema.apply(pool.spares(), dialect);
+        DatabaseTraits traits;
+        try (Connection connection = pool.spares().getConnection()) {
+            traits = DatabaseTraits.of(dialect, connection);
+        }
+        XaDatabase resource = new XaDatabase(
+                participant, pool, new BranchRecordStore(participant, pool.spares(), dialect, traits), dialect);
+        resource.requireRecovery();
+        DatabaseLedger ledger = new DatabaseLedger(participant, pool.spares(), dialect, traits);
+        ledger.open();
+        dataSource.bindToParticipant(participant, traits);
+        return new Opened(
+                resource,
+                ledger,
+                branch -> BranchSession.forUnit(branch, traits),
+                new DatabaseJournal(pool.spares(), dialect, traits, resource.records(), ledger),
+                new DatabaseWaits(resource, traits, locks),
+                new SqlAccess(dialect, traits.tablePrefix(), onApplicationPool(), dataSource::transactionConnection));
+    }
+
+    /** Work that waits for the application's locks must not occupy the spare connections, which recovery needs. */
+    private LocalTransactions onApplicationPool() {
+        DataSource guarded = new DelegatingDataSource(dataSource.target()) {
+            @Override
+            public Connection getConnection() throws SQLException {
+                return dialect.guard().connection(super.getConnection());
+            }
+        };
+        return new LocalTransactions(guarded, dialect);
+    }
+
+    /**
+     * Creates or validates the tables of a feature.
+     *
+     * @throws StartupRefusedException if they cannot be created or are missing
+     */
+    public void prepareTables(Schema schema, Schema.Tables tables) throws SQLException {
+        schema.apply(pool.spares(), dialect, tables);
+    }
+
+    /** Returns whether the database runs in this process, so that other instances cannot read it. */
+    public boolean isEmbedded() {
+        return EMBEDDED_H2.matcher(url()).lookingAt();
+    }
+
+    /** Returns whether a restart loses the database. */
+    public boolean isInMemory() {
+        return url().startsWith("jdbc:h2:mem:");
+    }
+
+    private String url() {
+        return Objects.toString(PoolSettings.of(dataSource.target()).url(), "");
+    }
+
+    /**
+     * Creates or validates the tables of the action journal.
+     *
+     * @param hasFallback whether coordinators may send this instance's messages to another instance
+     * @throws StartupRefusedException if the tables are missing, or other instances could not see them
+     */
+    public void prepareJournal(Schema schema, boolean hasFallback) throws SQLException {
+        if (hasFallback && isEmbedded()) {
+            throw new StartupRefusedException(
+                    "Actions are stored in an embedded H2 database, which the instances behind"
+                            + " assent.participant.fallback-url cannot read.",
+                    "Remove the property and give each instance its own participant ID, or use a shared database.");
+        }
+        if (isInMemory()) {
+            LOG.warn("Actions are stored in an in-memory database, so a restart loses their confirm and cancel calls."
+                    + " Outside tests, set spring.datasource.url to a durable database.");
+        }
+        schema.applyToActions(pool.spares(), dialect);
+    }
+
+    @Override
+    public void close() {
+        pool.close();
+    }
+}

@@ -1,0 +1,264 @@
+package io.assent.participant.internal.xa.branch;
+
+import io.assent.participant.CoordinatorClient;
+import io.assent.participant.CoordinatorRefusedException;
+import io.assent.participant.CoordinatorUnavailableException;
+import io.assent.participant.Deadline;
+import io.assent.protocol.TransactionId;
+import io.assent.protocol.api.LookupAnswer;
+import io.assent.protocol.api.LookupRequest;
+import io.assent.protocol.participant.BranchEvent;
+import io.assent.protocol.participant.BranchEvent.LookupOutcome;
+import io.assent.protocol.participant.Notice;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ScheduledFuture;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.DisposableBean;
+import org.springframework.context.SmartLifecycle;
+import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
+
+/**
+ * Recovers in-doubt branches, rolls back orphaned ones, and notifies branches when their deadline has passed.
+ *
+ * <p>It scans the resource for prepared branches at startup and periodically. It then polls the coordinators for the
+ * outcome of each in-doubt branch, because a prepared branch never decides on its own.
+ */
+public final class BranchRecovery implements SmartLifecycle, DisposableBean {
+
+    static final int MAX_LOOKUP_SIZE = 1000;
+
+    private static final Duration TICK = Duration.ofMillis(250);
+    private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(5);
+
+    /** How long shutdown waits for running tasks. Long enough for a lookup and the actions that follow from it. */
+    private static final Duration SHUTDOWN_TIMEOUT = LOOKUP_TIMEOUT.plusSeconds(5);
+
+    private static final Logger LOG = LoggerFactory.getLogger(BranchRecovery.class);
+
+    private final BranchRegistry branches;
+    private final HorizonTracker horizons;
+    private final IncarnationTracker incarnations;
+    private final CoordinatorClient coordinators;
+    private final NoticeCounters notices;
+    private final Duration scanInterval;
+    private final ThreadPoolTaskScheduler scheduler = new ThreadPoolTaskScheduler();
+    private final RecoveryTasks tasks;
+    private final Set<TransactionId> foreign = ConcurrentHashMap.newKeySet();
+    private volatile @Nullable Scan lastScan;
+    private volatile boolean started;
+    private volatile boolean running;
+
+    /** The result and time of one scan for prepared branches. */
+    private record Scan(Instant time, Set<TransactionId> transactions) {}
+
+    /**
+     * Creates the recovery for one participant's branches.
+     *
+     * @param scanInterval the delay between scans for prepared branches
+     */
+    public BranchRecovery(
+            BranchRegistry branches,
+            HorizonTracker horizons,
+            IncarnationTracker incarnations,
+            CoordinatorClient coordinators,
+            NoticeCounters notices,
+            Duration scanInterval) {
+        this.branches = branches;
+        this.horizons = horizons;
+        this.incarnations = incarnations;
+        this.coordinators = coordinators;
+        this.notices = notices;
+        this.scanInterval = scanInterval;
+        this.tasks = new RecoveryTasks(SHUTDOWN_TIMEOUT);
+        scheduler.setPoolSize(5); // So that a slow database or coordinator cannot delay deadlines.
+        scheduler.setDaemon(true);
+        // Never interrupted: H2 closes the database file when a thread that uses it is interrupted.
+        scheduler.setWaitForTasksToCompleteOnShutdown(true);
+        scheduler.setAwaitTerminationMillis(SHUTDOWN_TIMEOUT.toMillis());
+        scheduler.setThreadNamePrefix("assent-recovery-");
+        scheduler.setErrorHandler(failure -> LOG.warn("A recovery task failed and will be retried", failure));
+    }
+
+    /**
+     * Starts recovery during application startup, before schema changes that might wait for the locks of branches left
+     * in doubt by an earlier run. Branches whose outcome a coordinator knows are completed before this method returns.
+     */
+    public void startEarly() {
+        findPrepared();
+        lookUp();
+        start();
+    }
+
+    @Override
+    public void start() {
+        if (running) {
+            return;
+        }
+        running = true;
+        tasks.start();
+        started = true;
+        scheduler.initialize();
+        scheduler.execute(incarnations::refresh);
+        schedule(scanInterval, this::findPrepared);
+        schedule(
+                TICK,
+                () -> branches.all().forEach(branch -> branch.dueEvent().ifPresent(event -> dispatch(branch, event))));
+        schedule(TICK, this::lookUp);
+        OrphanedBranches orphans = new OrphanedBranches(branches, coordinators);
+        schedule(TICK, () -> orphans.find().forEach(this::rollBackOrphan));
+    }
+
+    private void rollBackOrphan(LiveBranch branch) {
+        run(branch, () -> {
+            LOG.info(
+                    "Rolling back a branch whose transaction has ended without it: transaction={}",
+                    branch.transaction());
+            branch.dispatch(new BranchEvent.WorkAbandoned(BranchEvent.AbandonReason.TRANSACTION_ENDED));
+            if (branch.inDoubt().isPresent()) {
+                branch.dispatch(new BranchEvent.OutcomeLearned(LookupOutcome.ABORTED));
+            }
+        });
+    }
+
+    private void dispatch(LiveBranch branch, BranchEvent event) {
+        run(branch, () -> branch.dispatch(event));
+    }
+
+    /** Before the start, the work is done on the calling thread, so that {@link #startEarly} can wait for it. */
+    private void run(LiveBranch branch, Runnable task) {
+        if (started) {
+            tasks.submit(branch, task);
+        } else {
+            task.run();
+        }
+    }
+
+    private void schedule(Duration interval, Runnable task) {
+        // The task ends with the scheduler, and failures go to the error handler.
+        ScheduledFuture<?> unused = scheduler.scheduleWithFixedDelay(task, interval);
+    }
+
+    /**
+     * Adopts the resource's prepared branches whose transactions this participant's coordinators began.
+     *
+     * <p>After the first scan, a branch is adopted only if the previous scan listed it too. Another instance may have
+     * just prepared it and be about to complete it.
+     */
+    private void findPrepared() {
+        Scan before = lastScan;
+        Scan now = new Scan(Instant.now(), branches.listPrepared());
+        lastScan = now;
+        List<TransactionId> unknown = new ArrayList<>();
+        for (TransactionId transaction : now.transactions()) {
+            if (before != null && !before.transactions().contains(transaction)) {
+                continue;
+            }
+            if (incarnations.isKnown(transaction)) {
+                LiveBranch branch = branches.getOrCreate(transaction);
+                run(branch, branch::foundPrepared);
+            } else if (!foreign.contains(transaction)) {
+                unknown.add(transaction);
+            }
+        }
+        foreign.retainAll(now.transactions());
+        if (before != null && !unknown.isEmpty()) {
+            incarnations.foreignAmong(unknown).forEach(transaction -> reportForeign(transaction, before.time()));
+        }
+    }
+
+    private void reportForeign(TransactionId transaction, Instant since) {
+        foreign.add(transaction);
+        notices.record(
+                transaction,
+                Notice.FOREIGN_IN_DOUBT,
+                "The branch has been prepared since " + since
+                        + " or earlier and holds its locks. No coordinator in assent.coordinators recognizes its"
+                        + " transaction, so it will not be completed automatically. Check that the coordinators are"
+                        + " running and belong to the right cluster. If the original cluster is permanently lost,"
+                        + " complete the branch manually as described in the runbook.");
+    }
+
+    private void lookUp() {
+        List<LiveBranch> due = branches.all().stream()
+                .filter(branch -> !branch.recovering().get())
+                .filter(branch -> branch.inDoubt().map(LookupBackoff::isDue).orElse(false))
+                .limit(MAX_LOOKUP_SIZE)
+                .toList();
+        if (due.isEmpty()) {
+            return;
+        }
+        List<LookupRequest.Item> items =
+                due.stream().map(LiveBranch::lookupItem).toList();
+        LookupAnswer response;
+        try {
+            response = coordinators.lookup(items, Deadline.in(LOOKUP_TIMEOUT));
+        } catch (CoordinatorUnavailableException e) {
+            LOG.warn("{} branches are in doubt, and no coordinator is available: {}", due.size(), e.getMessage());
+            due.forEach(branch -> dispatch(branch, new BranchEvent.OutcomeNotLearned(false)));
+            return;
+        } catch (CoordinatorRefusedException e) {
+            LOG.error(
+                    "{} branches are in doubt, and a coordinator rejected the outcome lookup: {}",
+                    due.size(),
+                    e.getMessage());
+            due.forEach(branch -> dispatch(branch, new BranchEvent.OutcomeNotLearned(true)));
+            return;
+        } catch (RuntimeException e) {
+            LOG.warn("{} branches are in doubt, and the outcome lookup failed: {}", due.size(), e.getMessage());
+            return;
+        }
+        response.outcomes().forEach(this::applyOutcome);
+        horizons.accept(response.horizons());
+    }
+
+    private void applyOutcome(LookupAnswer.Item item) {
+        Optional<LookupOutcome> outcome = Arrays.stream(LookupOutcome.values())
+                .filter(known -> known.name().equals(item.outcome()))
+                .findFirst();
+        if (outcome.isEmpty() || !item.branch().equals(branches.participant())) {
+            return;
+        }
+        LOG.info(
+                "Looked up the outcome of an in-doubt branch: transaction={} outcome={}",
+                item.transaction(),
+                item.outcome());
+        BranchEvent event = outcome.get() == LookupOutcome.PENDING
+                ? new BranchEvent.OutcomeNotLearned(true)
+                : new BranchEvent.OutcomeLearned(outcome.get());
+        branches.find(TransactionId.parse(item.transaction())).ifPresent(branch -> dispatch(branch, event));
+    }
+
+    /** Stops scheduling new rounds, and waits a limited time for running tasks without interrupting them. */
+    @Override
+    public void stop() {
+        running = false;
+        scheduler.shutdown();
+        tasks.stop();
+    }
+
+    /** Recovery may begin before startup has finished, so it must also stop if startup fails. */
+    @Override
+    public void destroy() {
+        stop();
+    }
+
+    @Override
+    public boolean isRunning() {
+        return running;
+    }
+
+    /** Stops after {@link BranchDrain}, so that recovery keeps running while the drain waits for outcomes. */
+    @Override
+    public int getPhase() {
+        return BranchDrain.LAST_PHASE - 1;
+    }
+}

@@ -1,0 +1,259 @@
+package io.assent.participant.internal.xa.branch;
+
+import io.assent.participant.BranchRefusedException;
+import io.assent.participant.BranchResource;
+import io.assent.participant.Ledger;
+import io.assent.participant.ResourceBranch;
+import io.assent.protocol.TransactionId;
+import io.assent.protocol.message.Message;
+import io.assent.protocol.message.Reply;
+import io.assent.protocol.participant.BranchEvent;
+import io.assent.protocol.participant.ParticipantBranch;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The registry of the branches that this instance holds for one participant.
+ *
+ * <p>It contains active branches, branches that await a decision, and briefly any branch that a message refers to. Its
+ * size is bounded by the resource's capacity, the number of prepared branches in the resource, and the messages in
+ * progress. This class is thread-safe.
+ */
+public final class BranchRegistry implements AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(BranchRegistry.class);
+
+    private final BranchResource resource;
+    private final Ledger ledger;
+    private final NoticeCounters notices;
+    private final PeerInquirer peers;
+    private final Duration initialLookupDelay;
+    private final Duration maxLookupDelay;
+    private final Map<TransactionId, LiveBranch> live = new ConcurrentHashMap<>();
+    private final RecentAborts recentAborts = new RecentAborts();
+
+    private final AdoptedCommits adoptedCommits = new AdoptedCommits();
+
+    private volatile CommitGate commitGate = CommitGate.OPEN;
+
+    /** The number of tasks on {@link #callbackThreads} for each transaction that has any. */
+    private final Map<TransactionId, Integer> runningCallbacks = new ConcurrentHashMap<>();
+
+    private final ExecutorService callbackThreads = Executors.newThreadPerTaskExecutor(
+            Thread.ofVirtual().name("assent-callbacks-", 0).factory());
+
+    /**
+     * Creates an empty registry.
+     *
+     * @param peers queries other members when no coordinator reports the outcome
+     * @param initialLookupDelay the delay before a prepared branch first looks up its outcome
+     * @param maxLookupDelay the maximum delay between lookups
+     */
+    public BranchRegistry(
+            BranchResource resource,
+            Ledger ledger,
+            NoticeCounters notices,
+            PeerInquirer peers,
+            Duration initialLookupDelay,
+            Duration maxLookupDelay) {
+        this.resource = resource;
+        this.ledger = ledger;
+        this.notices = notices;
+        this.peers = peers;
+        this.initialLookupDelay = initialLookupDelay;
+        this.maxLookupDelay = maxLookupDelay;
+    }
+
+    /** Makes the callbacks of a branch wait at the gate, so that they see its changes to files and caches. */
+    public void delayCallbacksBy(CommitGate gate) {
+        commitGate = gate;
+    }
+
+    /**
+     * Sets the action that clears the mapper's caches after the commit of a branch whose work was done by another
+     * process. It runs at once if such a branch has already committed, as it can during startup.
+     */
+    public void afterAdoptedCommit(Runnable clearCaches) {
+        adoptedCommits.setAction(clearCaches);
+    }
+
+    /** Returns the participant id. */
+    public String participant() {
+        return resource.participant();
+    }
+
+    /** Returns whether a branch's token names another database. Earlier releases and other clients name none. */
+    public boolean isOfOtherDatabase(String token) {
+        String own = ledger.databaseId();
+        return !own.isEmpty() && token.indexOf('.') == own.length() && !token.startsWith(own);
+    }
+
+    /** Returns how many messages to process concurrently. Any more would only wait for connections. */
+    int maxConcurrency() {
+        return resource.capacity() + 8;
+    }
+
+    /** Returns the number of branches that accept work, whether or not a unit is running. */
+    long countWorking() {
+        return live.values().stream()
+                .filter(branch -> branch.work().isPresent() && branch.inDoubt().isEmpty())
+                .count();
+    }
+
+    /** Returns the number of prepared branches that await a decision. */
+    long countPrepared() {
+        return live.values().stream()
+                .filter(branch -> branch.inDoubt().isPresent())
+                .count();
+    }
+
+    /** Returns how long the oldest in-doubt branch has been in doubt in this process, or zero if there is none. */
+    public Duration longestInDoubt() {
+        return live.values().stream()
+                .flatMap(branch -> branch.inDoubt().stream())
+                .map(LookupBackoff::age)
+                .max(Duration::compareTo)
+                .orElse(Duration.ZERO);
+    }
+
+    /** Returns the transaction's branch if this instance holds it. */
+    public Optional<LiveBranch> find(TransactionId transaction) {
+        return Optional.ofNullable(live.get(transaction));
+    }
+
+    /** Returns whether this instance has a working or in-doubt branch of the transaction. */
+    public boolean isBusyWith(TransactionId transaction) {
+        return find(transaction)
+                .filter(branch -> branch.work().isPresent() || branch.inDoubt().isPresent())
+                .isPresent();
+    }
+
+    /** Returns all branches that this instance holds. */
+    List<LiveBranch> all() {
+        return List.copyOf(live.values());
+    }
+
+    /**
+     * Begins a unit of work, after waiting for any unit that is running in the branch.
+     *
+     * @param start creates the unit on the resource's branch, once the protocol role has granted it
+     * @throws BranchRefusedException if the branch rejects the work or the deadline expires
+     */
+    public <U extends LiveBranch.Unit> U begin(
+            TransactionId transaction, LiveBranch.WorkRequest terms, BiFunction<LiveBranch, ResourceBranch, U> start) {
+        return withBranch(transaction, branch -> branch.begin(terms, start));
+    }
+
+    /**
+     * Processes a message for this participant.
+     *
+     * @return a future for the reply, which is empty if the message gets none
+     */
+    CompletableFuture<Optional<Reply>> receive(Message message) {
+        return withBranch(message.transaction(), branch -> branch.receive(message));
+    }
+
+    /** Rolls back the branch, prepared or not. The caller must know that the transaction aborts. */
+    public void abort(TransactionId transaction) {
+        Optional<Reply> reply = receive(new Message.Abort(transaction, participant(), transaction.birthTerm()))
+                .getNow(Optional.empty());
+        if (reply.isEmpty()) {
+            LOG.info("The rollback of a branch has been deferred: transaction={}", transaction);
+        }
+    }
+
+    /** Returns why the branch of this transaction cannot commit, if that is known. */
+    public Optional<String> abortReason(TransactionId transaction) {
+        return recentAborts.of(transaction);
+    }
+
+    /** Returns the transactions whose branches the resource lists as prepared. */
+    Set<TransactionId> listPrepared() {
+        return Set.copyOf(resource.prepared());
+    }
+
+    /** Returns the transaction's branch, adding it to the registry if necessary. */
+    LiveBranch getOrCreate(TransactionId transaction) {
+        return live.computeIfAbsent(transaction, this::newBranch);
+    }
+
+    /** Notifies the branches that are now at or below a horizon. */
+    void horizonAdvanced() {
+        for (LiveBranch branch : all()) {
+            if (ledger.isForgotten(branch.transaction())) {
+                branch.dispatch(new BranchEvent.HorizonPassed());
+            }
+        }
+    }
+
+    /**
+     * Applies a function to the transaction's branch.
+     *
+     * @param work returns null if the branch has been dropped, and is then retried with a new instance
+     */
+    private <T> T withBranch(TransactionId transaction, Function<LiveBranch, @Nullable T> work) {
+        while (true) {
+            T result = work.apply(live.computeIfAbsent(transaction, this::newBranch));
+            if (result != null) {
+                return result;
+            }
+        }
+    }
+
+    private LiveBranch newBranch(TransactionId transaction) {
+        return new LiveBranch(
+                ParticipantBranch.unknown(
+                        transaction,
+                        participant(),
+                        ledger.isForgotten(transaction),
+                        recentAborts.of(transaction).orElse(null)),
+                resource.branch(transaction),
+                new LiveBranch.Collaborators(
+                        notices,
+                        recentAborts,
+                        peers,
+                        new DeferredCallbacks(callbacks -> runCallbacks(transaction, callbacks)),
+                        new LookupBackoff(initialLookupDelay, maxLookupDelay),
+                        () -> ledger.databaseId() + "."
+                                + UUID.randomUUID().toString().substring(9),
+                        () -> adoptedCommits.record(transaction),
+                        dropped -> live.remove(transaction, dropped)));
+    }
+
+    private void runCallbacks(TransactionId transaction, Runnable callbacks) {
+        runningCallbacks.merge(transaction, 1, Integer::sum);
+        callbackThreads.execute(() -> {
+            try {
+                commitGate.await(transaction);
+                callbacks.run();
+            } finally {
+                runningCallbacks.computeIfPresent(transaction, (id, count) -> count == 1 ? null : count - 1);
+            }
+        });
+    }
+
+    /** Returns whether this instance has neither a branch of the transaction nor any of its callbacks left to run. */
+    public boolean isDoneWith(TransactionId transaction) {
+        // In this order, because a branch submits its callbacks before it is dropped.
+        return !live.containsKey(transaction) && !runningCallbacks.containsKey(transaction);
+    }
+
+    /** Stops accepting callbacks and waits for those that are running. */
+    @Override
+    public void close() {
+        callbackThreads.close();
+    }
+}

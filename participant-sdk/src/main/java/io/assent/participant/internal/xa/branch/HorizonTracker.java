@@ -1,0 +1,136 @@
+package io.assent.participant.internal.xa.branch;
+
+import io.assent.participant.BranchResource;
+import io.assent.participant.CoordinatorClient;
+import io.assent.participant.Deadline;
+import io.assent.participant.Ledger;
+import io.assent.protocol.TransactionId;
+import io.assent.protocol.api.LookupRequest;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Tracks the coordinators' horizons and deletes the branch records below them. Records are never deleted by age (rule
+ * P7).
+ *
+ * <p>A false horizon would delete commit records and block all new branches, permanently. A horizon in an incoming
+ * request is therefore only a prompt to query the configured coordinators, and only their response is stored.
+ */
+public final class HorizonTracker implements AutoCloseable {
+
+    private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(2);
+    private static final Duration LOG_INTERVAL = Duration.ofMinutes(1);
+
+    /** The number of horizons of one request that are verified. */
+    private static final int MAX_ANNOUNCED = 256;
+
+    /** The leading characters of a horizon that encode group, incarnation and term, and most of the sequence. */
+    private static final int BIRTH_TEXT_LENGTH = 28;
+
+    private static final Logger LOG = LoggerFactory.getLogger(HorizonTracker.class);
+
+    private final BranchRegistry branches;
+    private final BranchResource resource;
+    private final Ledger ledger;
+    private final CoordinatorClient coordinators;
+
+    /** The horizons that await verification. A later request replaces them, since coordinators resend theirs. */
+    private final AtomicReference<List<String>> announced = new AtomicReference<>(List.of());
+
+    private volatile Deadline nextWarning = Deadline.in(Duration.ZERO);
+    private final ExecutorService threads = Executors.newSingleThreadExecutor(
+            Thread.ofVirtual().name("assent-horizons").factory());
+
+    public HorizonTracker(
+            BranchRegistry branches, BranchResource resource, Ledger ledger, CoordinatorClient coordinators) {
+        this.branches = branches;
+        this.resource = resource;
+        this.ledger = ledger;
+        this.coordinators = coordinators;
+    }
+
+    /** Verifies the horizons of an incoming request in the background, and advances as far as they are confirmed. */
+    void verify(@Nullable List<String> horizons) {
+        List<String> wellFormed = Objects.requireNonNullElse(horizons, List.<String>of()).stream()
+                .filter(horizon -> horizon != null && TransactionId.looksLikeOne(horizon))
+                .limit(MAX_ANNOUNCED)
+                .toList();
+        if (!wellFormed.isEmpty() && announced.getAndSet(wellFormed).isEmpty()) {
+            threads.execute(() -> confirm(announced.getAndSet(List.of())));
+        }
+    }
+
+    private void confirm(List<String> horizons) {
+        // A lookup returns the horizon of every group that it mentions, even if the queried node does not host it.
+        List<LookupRequest.Item> probes = horizons.stream()
+                .map(horizon -> new LookupRequest.Item(transactionNear(horizon), branches.participant()))
+                .toList();
+        try {
+            List<String> confirmed = Objects.requireNonNullElse(
+                    coordinators.lookup(probes, Deadline.in(LOOKUP_TIMEOUT)).horizons(), List.of());
+            confirmed.stream().filter(this::advance).forEach(this::deleteExpired);
+            horizons.stream()
+                    .filter(horizon -> confirmed.stream().noneMatch(known -> covers(known, horizon)))
+                    .findFirst()
+                    .ifPresent(horizon -> warn(horizon, "the coordinators report " + confirmed));
+        } catch (RuntimeException e) {
+            warn(horizons.getFirst(), "the lookup failed: " + e.getMessage());
+        }
+    }
+
+    /** A horizon is not a valid transaction ID, because its protocol bits are all set. */
+    private static String transactionNear(String horizon) {
+        return horizon.substring(0, BIRTH_TEXT_LENGTH) + "0".repeat(TransactionId.TEXT_LENGTH - BIRTH_TEXT_LENGTH);
+    }
+
+    private static boolean covers(String confirmed, String horizon) {
+        return confirmed.regionMatches(0, horizon, 0, TransactionId.INCARNATION_TEXT_LENGTH)
+                && confirmed.compareTo(horizon) >= 0;
+    }
+
+    private void warn(String horizon, String cause) {
+        if (nextWarning.isOver()) {
+            nextWarning = Deadline.in(LOG_INTERVAL);
+            LOG.warn("Ignored the unconfirmed horizon {} of an incoming request; {}", horizon, cause);
+        }
+    }
+
+    /** Advances to the horizons in a coordinator's response. */
+    void accept(@Nullable List<String> horizons) {
+        Objects.requireNonNullElse(horizons, List.<String>of()).stream()
+                .filter(this::advance)
+                .forEach(horizon -> threads.execute(() -> deleteExpired(horizon)));
+    }
+
+    private boolean advance(String horizon) {
+        boolean advanced = ledger.advance(horizon);
+        if (advanced) {
+            branches.horizonAdvanced();
+        }
+        return advanced;
+    }
+
+    private void deleteExpired(String horizon) {
+        try {
+            resource.forget(horizon);
+        } catch (RuntimeException e) {
+            LOG.warn(
+                    "Failed to delete expired branch records. Cleanup is retried when the horizon advances: horizon={}",
+                    horizon,
+                    e);
+        }
+    }
+
+    /** Waits for a running verification or cleanup. */
+    @Override
+    public void close() {
+        threads.close();
+    }
+}

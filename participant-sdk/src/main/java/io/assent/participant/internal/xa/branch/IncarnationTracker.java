@@ -1,0 +1,105 @@
+package io.assent.participant.internal.xa.branch;
+
+import io.assent.participant.CoordinatorClient;
+import io.assent.participant.Deadline;
+import io.assent.participant.Ledger;
+import io.assent.protocol.TransactionId;
+import io.assent.protocol.api.ClusterView;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Tracks which group incarnations belong to the participant's own coordinators.
+ *
+ * <p>A branch is prepared ahead of PREPARE only for those incarnations, so that headers from an unknown sender cannot
+ * hold locks forever.
+ */
+public final class IncarnationTracker {
+
+    private static final Duration REFRESH_TIMEOUT = Duration.ofSeconds(2);
+    private static final Duration MIN_REFRESH_INTERVAL = Duration.ofSeconds(10);
+
+    private static final Logger LOG = LoggerFactory.getLogger(IncarnationTracker.class);
+
+    private final Ledger ledger;
+    private final CoordinatorClient coordinators;
+    private final AtomicLong lastRefreshNanos = new AtomicLong(System.nanoTime() - MIN_REFRESH_INTERVAL.toNanos());
+
+    /** Creates an instance that consults the ledger first and then the coordinators. */
+    public IncarnationTracker(Ledger ledger, CoordinatorClient coordinators) {
+        this.ledger = ledger;
+        this.coordinators = coordinators;
+    }
+
+    /**
+     * Returns whether the participant's own coordinators began the transaction. If the ledger does not know, the
+     * coordinators are queried, subject to a rate limit.
+     */
+    public boolean isKnown(TransactionId transaction) {
+        if (!ledger.knows(transaction)) {
+            refreshIfDue();
+        }
+        return ledger.knows(transaction);
+    }
+
+    /**
+     * Persists the incarnation of a transaction that one of the participant's own coordinators began or vouches for.
+     * This must precede any promise to commit, because recovery would otherwise not find the branch.
+     *
+     * @return whether the incarnation is now known; false if it could not be persisted
+     */
+    public boolean register(TransactionId transaction) {
+        return ledger.learn(transaction.incarnationText());
+    }
+
+    private void refreshIfDue() {
+        long last = lastRefreshNanos.get();
+        long now = System.nanoTime();
+        if (now - last >= MIN_REFRESH_INTERVAL.toNanos() && lastRefreshNanos.compareAndSet(last, now)) {
+            refresh();
+        }
+    }
+
+    /**
+     * Returns the transactions that the participant's own coordinators have certainly not begun. There is no certainty
+     * while no coordinator responds, or while the responding one lacks the incarnation of the transaction's group.
+     */
+    List<TransactionId> foreignAmong(List<TransactionId> transactions) {
+        return refresh()
+                .map(groups -> transactions.stream()
+                        .filter(transaction -> groups.stream()
+                                .filter(group -> group.id() == transaction.group())
+                                .allMatch(group -> isOfAnotherIncarnation(transaction, group)))
+                        .filter(transaction -> !ledger.knows(transaction))
+                        .toList())
+                .orElse(List.of());
+    }
+
+    private static boolean isOfAnotherIncarnation(TransactionId transaction, ClusterView.Group group) {
+        return group.incarnation() != null && !transaction.incarnationText().equals(group.incarnation());
+    }
+
+    /**
+     * Fetches the coordinators' groups and persists their incarnations.
+     *
+     * @return the groups, or empty if no coordinator responded
+     */
+    Optional<List<ClusterView.Group>> refresh() {
+        try {
+            ClusterView cluster = coordinators.cluster(Deadline.in(REFRESH_TIMEOUT));
+            for (ClusterView.Group group : cluster.groups()) {
+                if (group.incarnation() != null) {
+                    ledger.learn(group.incarnation());
+                }
+            }
+            return Optional.of(cluster.groups());
+        } catch (RuntimeException e) {
+            LOG.info("Failed to fetch the cluster's groups from the coordinators: {}", e.getMessage());
+            return Optional.empty();
+        }
+    }
+}

@@ -1,0 +1,482 @@
+package io.assent.participant.internal.xa.branch;
+
+import io.assent.participant.BranchRefusedException;
+import io.assent.participant.Deadline;
+import io.assent.participant.ResourceBranch;
+import io.assent.participant.internal.advice.ThrowingCall;
+import io.assent.protocol.Member;
+import io.assent.protocol.TransactionId;
+import io.assent.protocol.Vote;
+import io.assent.protocol.api.LookupRequest;
+import io.assent.protocol.api.ProblemType;
+import io.assent.protocol.message.Message;
+import io.assent.protocol.message.Reply;
+import io.assent.protocol.participant.BranchAction;
+import io.assent.protocol.participant.BranchCondition;
+import io.assent.protocol.participant.BranchEvent;
+import io.assent.protocol.participant.BranchStep;
+import io.assent.protocol.participant.ParticipantBranch;
+import io.assent.protocol.participant.PendingOperation;
+import io.assent.protocol.participant.Work;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.transaction.annotation.Isolation;
+import org.springframework.transaction.support.TransactionSynchronization;
+
+/**
+ * The runtime of one branch that this instance holds.
+ *
+ * <p>It processes one event at a time, lets the participant's protocol role decide, and executes the resulting actions
+ * on the resource. Messages are also accepted while a unit of work runs, and the role accounts for that. An instance is
+ * dropped as soon as it holds nothing that would be lost, because the authoritative state is in the resource.
+ */
+public final class LiveBranch {
+
+    private static final Logger LOG = LoggerFactory.getLogger(LiveBranch.class);
+
+    /** Twice as long as a coordinator waits for all members to pre-commit. */
+    private static final Duration PRE_COMMIT_TIMEOUT = Duration.ofSeconds(10);
+
+    private final TransactionId transaction;
+    private final ResourceBranch resource;
+    private final Collaborators collaborators;
+    private final ReentrantLock lock = new ReentrantLock();
+    private final Condition changed = lock.newCondition();
+    private final CacheChanges cacheChanges = new CacheChanges();
+
+    /** Written under the lock. Volatile, so that readers do not wait for operations on the resource. */
+    private volatile ParticipantBranch state;
+
+    private volatile Deadline deadline = Deadline.in(Duration.ofHours(24));
+    private Isolation isolation = Isolation.DEFAULT;
+    private boolean dropped;
+    private volatile boolean knownToInitiator;
+    private volatile boolean votedEarly;
+    private volatile boolean completedWork;
+
+    /** Whether the branch was found prepared without its work, so that its changes are unknown. */
+    private boolean adopted;
+
+    /** The time after which no coordinator can still be waiting for other members to pre-commit. */
+    private volatile @Nullable Deadline preCommitDeadline;
+
+    /** The thread that holds read leases; {@code leases} counts them. */
+    private @Nullable Thread reader;
+
+    private int leases;
+
+    /** Whether recovery has a task for this branch that has not finished. */
+    private final AtomicBoolean recovering = new AtomicBoolean();
+
+    /** The running unit of work, if any. */
+    private @Nullable Unit unit;
+
+    /** The pending reply to a message that the role can handle only after the unit has ended. */
+    private @Nullable CompletableFuture<Optional<Reply>> pendingReply;
+
+    /**
+     * The collaborators that a branch reports to, and the schedule of its outcome lookups.
+     *
+     * @param adoptedCommit called when a branch whose changes are unknown may have committed
+     * @param dropped called once, when the branch no longer holds anything that would be lost
+     */
+    record Collaborators(
+            NoticeCounters notices,
+            RecentAborts recentAborts,
+            PeerInquirer peers,
+            DeferredCallbacks callbacks,
+            LookupBackoff lookupBackoff,
+            Supplier<String> tokens,
+            Runnable adoptedCommit,
+            Consumer<LiveBranch> dropped) {}
+
+    /** A unit of work that runs in the branch. */
+    @FunctionalInterface
+    public interface Unit {
+
+        /** Requests cancellation of the unit. May be called from any thread. */
+        void cancel();
+    }
+
+    /**
+     * The parameters of a request to work in a branch.
+     *
+     * @param byInitiator whether the work belongs to the initiator itself, rather than to a call that it has made
+     */
+    public record WorkRequest(
+            @Nullable String token,
+            boolean newCall,
+            boolean writing,
+            boolean byInitiator,
+            Isolation isolation,
+            Deadline deadline) {}
+
+    LiveBranch(ParticipantBranch state, ResourceBranch resource, Collaborators collaborators) {
+        this.transaction = state.transaction();
+        this.state = state;
+        this.resource = resource;
+        this.collaborators = collaborators;
+    }
+
+    /** Returns the transaction id. */
+    public TransactionId transaction() {
+        return transaction;
+    }
+
+    /** Returns the item that identifies this branch in an outcome lookup. */
+    LookupRequest.Item lookupItem() {
+        return new LookupRequest.Item(transaction.toString(), state.participant());
+    }
+
+    /** Returns the branch's live or prepared work, or empty if there is none or it is unknown. */
+    public Optional<Work> work() {
+        return Optional.ofNullable(state.work());
+    }
+
+    /** Returns the lookup schedule if the branch is in doubt, otherwise empty. */
+    Optional<LookupBackoff> inDoubt() {
+        return state.isInDoubt() ? Optional.of(collaborators.lookupBackoff()) : Optional.empty();
+    }
+
+    /** Returns whether the initiator may know nothing of the branch's unprepared work, or of its early vote. */
+    boolean mayBeOrphaned() {
+        boolean undecided = state.condition() instanceof BranchCondition.Working
+                || (votedEarly && state.isInDoubt() && !deadline.isOver());
+        return !knownToInitiator && undecided && state.explanation() == null;
+    }
+
+    /** Returns whether this service has worked in the branch as the transaction's initiator. */
+    boolean isOwn() {
+        return knownToInitiator;
+    }
+
+    /** Returns whether a unit has ended without being undone. */
+    public boolean hasCompletedWork() {
+        return completedWork;
+    }
+
+    public void recordCompletedWork() {
+        completedWork = true;
+    }
+
+    /** Returns whether a unit that has ended has changed the rows behind a part of a cache. */
+    public boolean hasChangedCached(Object part) {
+        return cacheChanges.contains(part);
+    }
+
+    /** Runs the work under the branch's lock, and then drops the branch if it is no longer needed. */
+    private <T extends @Nullable Object> T withLock(Supplier<T> work) {
+        lock.lock();
+        try {
+            return work.get();
+        } finally {
+            if (!dropped && unit == null && pendingReply == null && state.mayBeDropped()) {
+                dropped = true;
+                collaborators.dropped().accept(this);
+            }
+            changed.signalAll();
+            lock.unlock();
+        }
+    }
+
+    /**
+     * Begins a unit of work, after waiting for any running unit to end.
+     *
+     * @param start creates the unit once the role has granted it
+     * @return the unit, or null if this branch has been dropped and must be looked up again
+     * @throws BranchRefusedException if the role rejects the work, or the deadline expires while another unit runs
+     */
+    <U extends Unit> @Nullable U begin(WorkRequest request, BiFunction<LiveBranch, ResourceBranch, U> start) {
+        return this.<@Nullable U>withLock(() -> {
+            awaitUnitEnd(request.deadline());
+            if (dropped) {
+                return null;
+            }
+            deadline = request.deadline();
+            isolation = request.isolation();
+            knownToInitiator = knownToInitiator || request.byInitiator();
+            if (deadline.isOver()) {
+                perform(new BranchEvent.DeadlinePassed());
+            }
+            BranchAction response =
+                    perform(new BranchEvent.WorkRequested(request.token(), request.newCall(), request.writing()));
+            if (response instanceof BranchAction.RefuseWork rejection) {
+                throw Rejections.of(rejection.reason(), transaction, deadline.isOver());
+            }
+            U begun = start.apply(this, resource);
+            unit = begun;
+            return begun;
+        });
+    }
+
+    private void awaitUnitEnd(Deadline until) {
+        try {
+            while (!dropped && isRunning()) {
+                long left = until.left().toNanos();
+                if (left <= 0 || changed.awaitNanos(left) <= 0 && isRunning()) {
+                    throw new BranchRefusedException(
+                            ProblemType.TRANSACTION_OVER,
+                            transaction,
+                            "The transaction timed out while another call was using this branch. Begin a new"
+                                    + " transaction.");
+                }
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new BranchRefusedException(
+                    ProblemType.NOT_READY,
+                    transaction,
+                    "Interrupted while waiting for another call to release this branch");
+        }
+    }
+
+    private boolean isRunning() {
+        return work().map(Work::running).orElse(false) || reader != null && reader != Thread.currentThread();
+    }
+
+    /**
+     * Takes a lease for reading, once the running unit has ended.
+     *
+     * @return the lease, or empty if the branch has no work to see
+     * @throws BranchRefusedException if the branch is prepared, so that its work cannot be read
+     */
+    public Optional<BranchReadLease> beginRead(Deadline until) {
+        return withLock(() -> {
+            awaitUnitEnd(until);
+            if (state.isInDoubt()) {
+                throw Rejections.unreadable(transaction);
+            }
+            if (dropped || !(state.condition() instanceof BranchCondition.Working working)) {
+                return Optional.empty();
+            }
+            reader = Thread.currentThread();
+            leases++;
+            return Optional.of(new BranchReadLease(
+                    this, resource.connection(), working.work().token()));
+        });
+    }
+
+    /** Returns whether the branch with this token still accepts work. */
+    boolean isWorking(@Nullable String token) {
+        return state.condition() instanceof BranchCondition.Working working
+                && Objects.equals(token, working.work().token());
+    }
+
+    /** Makes a call under a lease. */
+    @Nullable
+    Object read(@Nullable String token, ThrowingCall call) throws Throwable {
+        lock.lock();
+        try {
+            if (!isWorking(token)) {
+                throw state.isInDoubt()
+                        ? Rejections.unreadable(transaction)
+                        : Rejections.transactionOver(transaction, "The branch ended while a query was using it");
+            }
+            return call.run();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Runs the action and ends a lease. */
+    void endRead(Runnable action) {
+        this.<@Nullable Void>withLock(() -> {
+            if (--leases == 0) {
+                reader = null;
+            }
+            action.run();
+            return null;
+        });
+    }
+
+    /**
+     * Ends the running unit of work, and processes any message that was waiting for it.
+     *
+     * @param failure a description of why the branch lacks some of the unit's work, or null if it has all of it
+     * @param callbacks the unit's callbacks, which run once the outcome is known
+     * @return whether the branch can still commit; it may already be prepared
+     */
+    public boolean end(@Nullable String failure, List<TransactionSynchronization> callbacks, CacheChanges changes) {
+        return withLock(() -> {
+            unit = null;
+            collaborators.callbacks().addAll(callbacks);
+            cacheChanges.addAll(changes);
+            BranchAction response = perform(new BranchEvent.UnitEnded(failure == null, failure));
+            if (pendingReply != null) {
+                pendingReply.complete(replyIn(response));
+                pendingReply = null;
+            }
+            return state.explanation() == null;
+        });
+    }
+
+    /**
+     * Processes a message.
+     *
+     * @return a future for the role's reply, which is empty if the message gets none; or null if this branch has been
+     *     dropped
+     */
+    @Nullable
+    CompletableFuture<Optional<Reply>> receive(Message message) {
+        return this.<@Nullable CompletableFuture<Optional<Reply>>>withLock(() -> {
+            if (dropped) {
+                return null;
+            }
+            PendingOperation before = state.operation();
+            BranchAction response = perform(new BranchEvent.MessageReceived(message));
+            PendingOperation now = state.operation();
+            if (now == null || !now.awaitsUnit() || now.equals(before)) {
+                return CompletableFuture.completedFuture(replyIn(response));
+            }
+            if (pendingReply != null) {
+                pendingReply.complete(Optional.empty());
+            }
+            pendingReply = new CompletableFuture<>();
+            return pendingReply;
+        });
+    }
+
+    private static Optional<Reply> replyIn(@Nullable BranchAction response) {
+        return response instanceof BranchAction.Reply reply ? Optional.of(reply.reply()) : Optional.empty();
+    }
+
+    /**
+     * Prepares the branch for an early vote in a call's response, or for the initiator.
+     *
+     * @param token the token of the expected branch
+     * @return the vote, or empty if the token does not match or a unit is running
+     */
+    public Optional<Vote> vote(@Nullable String token) {
+        return withLock(() -> {
+            Work work = state.work();
+            if (work == null || work.running() || !Objects.equals(token, work.token())) {
+                return Optional.empty();
+            }
+            votedEarly = true;
+            BranchAction response = perform(new BranchEvent.VoteRequested());
+            return Optional.of(response instanceof BranchAction.ReportVote reported ? reported.vote() : Vote.NO);
+        });
+    }
+
+    /** Processes an event that needs no reply. */
+    void dispatch(BranchEvent event) {
+        this.<@Nullable BranchAction>withLock(() -> dropped ? null : perform(event));
+    }
+
+    /** Records that the resource lists the branch as prepared. If that is new, an outcome lookup is due at once. */
+    void foundPrepared() {
+        boolean known = state.isInDoubt();
+        dispatch(resource.foundPrepared());
+        if (!known) {
+            inDoubt().ifPresent(LookupBackoff::makeDue);
+        }
+    }
+
+    /** Returns the event that the passage of time has caused, if there is one. */
+    Optional<BranchEvent> dueEvent() {
+        ParticipantBranch now = state;
+        boolean open = now.work() != null && (transaction.protocol().preCommits() || !now.isInDoubt());
+        if (open && !now.overdue() && deadline.isOver()) {
+            return Optional.of(new BranchEvent.DeadlinePassed());
+        }
+        Deadline until = preCommitDeadline;
+        boolean preCommitTimedOut = until != null
+                && until.isOver()
+                && now.condition() instanceof BranchCondition.PreCommitted known
+                && !known.preCommitTimedOut();
+        return preCommitTimedOut ? Optional.of(new BranchEvent.PreCommitTimedOut()) : Optional.empty();
+    }
+
+    /** Returns the flag that is set while recovery has a task for this branch. */
+    AtomicBoolean recovering() {
+        return recovering;
+    }
+
+    /**
+     * Processes an event to completion, feeding the result of each action back as the next event.
+     *
+     * @return the role's reply to the source of the event, or null if there is none
+     */
+    private @Nullable BranchAction perform(BranchEvent first) {
+        boolean wasInDoubt = state.isInDoubt();
+        BranchAction response = null;
+        for (BranchEvent event = first; event != null; ) {
+            BranchStep step = state.on(event);
+            state = step.next();
+            adopted |= state.isInDoubt() && !completedWork;
+            LOG.debug("transaction={} event={} step={}", transaction, event, step);
+            event = null;
+            for (BranchAction action : step.actions()) {
+                switch (action) {
+                    case BranchAction.Reporting reporting ->
+                        event = new ResourceOperations(resource, isolation, deadline, collaborators.tokens())
+                                .execute(reporting);
+                    case BranchAction.RefuseWork rejection -> response = rejection;
+                    case BranchAction.ReportVote vote -> response = vote;
+                    case BranchAction.Reply reply -> response = reply;
+                    case BranchAction.GrantWork grant -> {}
+                    case BranchAction.CancelUnit cancel -> cancelUnit();
+                    case BranchAction.QueryPeers inquiry -> inquire(inquiry);
+                    case BranchAction.ReportNotice report ->
+                        collaborators.notices().record(transaction, report.notice());
+                }
+            }
+        }
+        startTimers(wasInDoubt);
+        collaborators.recentAborts().record(state, response);
+        if (!state.isInDoubt() && state.work() == null) {
+            invalidateCaches();
+            collaborators.callbacks().run(state);
+        }
+        return response;
+    }
+
+    /** Runs before the reply and the callbacks, so that whoever learns of the commit finds no obsolete entry. */
+    private void invalidateCaches() {
+        cacheChanges.complete(transaction);
+        if (adopted && !(state.condition() instanceof BranchCondition.Aborted)) {
+            collaborators.adoptedCommit().run();
+        }
+        adopted = false;
+    }
+
+    private void startTimers(boolean wasInDoubt) {
+        if (state.isInDoubt() && !wasInDoubt) {
+            collaborators.lookupBackoff().start();
+        }
+        if (preCommitDeadline == null && state.condition() instanceof BranchCondition.PreCommitted) {
+            preCommitDeadline = Deadline.in(PRE_COMMIT_TIMEOUT);
+        }
+    }
+
+    private void cancelUnit() {
+        if (unit != null) {
+            unit.cancel();
+        }
+    }
+
+    /** Sends inquiries to peers. Their replies arrive later as events. */
+    private void inquire(BranchAction.QueryPeers inquiry) {
+        for (Member peer : inquiry.peers()) {
+            collaborators
+                    .peers()
+                    .inquire(
+                            peer,
+                            new Message.Inquire(
+                                    transaction, peer.participant(), inquiry.term(), false, state.participant()),
+                            reported -> dispatch(new BranchEvent.PeerReplied(inquiry.term(), reported)));
+        }
+    }
+}

@@ -1,0 +1,214 @@
+package io.assent.participant.internal.xa.branch;
+
+import io.assent.protocol.Vote;
+import io.assent.protocol.message.Message;
+import io.assent.protocol.message.MessageBatch;
+import io.assent.protocol.message.MessageForm;
+import io.assent.protocol.message.Reply;
+import io.assent.protocol.message.ReplyBatch;
+import io.assent.protocol.message.ReplyForm;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Processes incoming messages, each on its own virtual thread.
+ *
+ * <p>Concurrency is limited according to the number of available connections. A duplicate of a message that is still
+ * being processed shares its result.
+ */
+public final class MessageHandler implements ParticipantMessages, AutoCloseable {
+
+    /** How long to wait for further results after the first one. */
+    private static final Duration LINGER = Duration.ofMillis(20);
+
+    /** How long a request waits for its first result. */
+    private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(9);
+
+    private static final Logger LOG = LoggerFactory.getLogger(MessageHandler.class);
+
+    private final BranchRegistry branches;
+    private final IncarnationTracker incarnations;
+    private final HorizonTracker horizons;
+    private final DirectVotes directVotes;
+    private final CommitGate commitGate;
+    private final Semaphore permits;
+    private final Map<Key, CompletableFuture<Optional<Reply>>> inProgress = new ConcurrentHashMap<>();
+    private final ExecutorService threads = Executors.newThreadPerTaskExecutor(
+            Thread.ofVirtual().name("assent-message-", 0).factory());
+
+    /**
+     * Creates a handler for the branches of one participant.
+     *
+     * @param directVotes sends votes to acceptors
+     */
+    public MessageHandler(
+            BranchRegistry branches,
+            IncarnationTracker incarnations,
+            HorizonTracker horizons,
+            DirectVotes directVotes,
+            CommitGate commitGate) {
+        this.branches = branches;
+        this.incarnations = incarnations;
+        this.horizons = horizons;
+        this.directVotes = directVotes;
+        this.commitGate = commitGate;
+        this.permits = new Semaphore(branches.maxConcurrency());
+    }
+
+    /** The deduplication key: the identity of a message (rule P5) and the other fields that affect its reply. */
+    private record Key(Message message) {
+        static Key of(Message message) {
+            return new Key(
+                    message instanceof Message.Prepare p
+                            ? new Message.Prepare(
+                                    p.transaction(), p.branch(), p.term(), List.of(), 0, p.token(), p.calls())
+                            : message);
+        }
+    }
+
+    @Override
+    public ReplyBatch answer(MessageBatch batch) {
+        horizons.verify(batch.horizons());
+        long now = TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
+        List<CompletableFuture<Optional<Reply>>> results = new ArrayList<>();
+        for (MessageForm form : Optional.ofNullable(batch.messages()).orElse(List.of())) {
+            form.toMessage(now)
+                    .filter(message -> message.branch().equals(branches.participant()))
+                    .ifPresent(message -> results.add(submit(message)));
+        }
+        awaitFirst(results);
+        return new ReplyBatch(results.stream()
+                .filter(CompletableFuture::isDone)
+                .flatMap(result -> result.getNow(Optional.empty()).stream())
+                .map(ReplyForm::of)
+                .toList());
+    }
+
+    private CompletableFuture<Optional<Reply>> submit(Message message) {
+        Key key = Key.of(message);
+        CompletableFuture<Optional<Reply>> created = new CompletableFuture<>();
+        CompletableFuture<Optional<Reply>> running = inProgress.putIfAbsent(key, created);
+        if (running != null) {
+            return running;
+        }
+        threads.execute(() -> handle(key, message, created));
+        return created;
+    }
+
+    private void handle(Key key, Message message, CompletableFuture<Optional<Reply>> result) {
+        permits.acquireUninterruptibly();
+        CompletableFuture<Optional<Reply>> pendingReply = CompletableFuture.completedFuture(Optional.empty());
+        try {
+            if (message instanceof Message.Commit
+                    && branches.find(message.transaction())
+                            .filter(LiveBranch::hasCompletedWork)
+                            .isEmpty()) {
+                commitGate.beforeForeignCommit();
+            }
+            if (registerIncarnationIfNeeded(message)) {
+                pendingReply = branches.receive(message);
+            }
+        } catch (RuntimeException e) {
+            LOG.error("Failed to process a message. The sender will retry it: {}", message, e);
+        } finally {
+            permits.release();
+        }
+        // The reply may have to wait for a unit of work to end, so do not block here.
+        CompletableFuture<Void> unused = pendingReply.thenAccept(reply -> {
+            Optional<Reply> finalReply = reply.map(original -> withDirectVote(message, original))
+                    .flatMap(original -> passGate(message, original));
+            inProgress.remove(key);
+            result.complete(finalReply);
+        });
+    }
+
+    /** COMMIT never waits for a unit of work, so the gate runs on the message's own thread and may block. */
+    private Optional<Reply> passGate(Message message, Reply reply) {
+        if (!(message instanceof Message.Commit) || !(reply instanceof Reply.Acknowledged acknowledgement)) {
+            return Optional.of(reply);
+        }
+        try {
+            return commitGate.review(acknowledgement);
+        } catch (RuntimeException e) {
+            LOG.error("Failed to process a message. The sender will retry it: {}", message, e);
+            return Optional.empty();
+        }
+    }
+
+    /**
+     * Sends a YES vote directly to the acceptors where that is allowed.
+     *
+     * <p>Acceptors may receive only YES, which implies that the branch is durably prepared (Q5). They must register the
+     * members named by the leader of the birth term, because no one else proposes at ballot 0 (Q8).
+     */
+    private Reply withDirectVote(Message message, Reply reply) {
+        boolean direct = reply instanceof Reply.Voted voted
+                && voted.vote() == Vote.YES
+                && message instanceof Message.Prepare prepare
+                && prepare.protocol().asksAcceptors()
+                && prepare.term() == prepare.transaction().birthTerm()
+                && !prepare.acceptors().isEmpty()
+                && cast(prepare);
+        return direct ? new Reply.Voted(reply.transaction(), reply.branch(), Vote.YES, null, true) : reply;
+    }
+
+    private boolean cast(Message.Prepare prepare) {
+        try {
+            return directVotes.cast(prepare);
+        } catch (RuntimeException e) {
+            LOG.error(
+                    "Failed to send a vote to the acceptors. The leader will forward it: transaction={}",
+                    prepare.transaction(),
+                    e);
+            return false;
+        }
+    }
+
+    private boolean registerIncarnationIfNeeded(Message message) {
+        boolean mayPrepareOrCommit = message instanceof Message.Prepare || message instanceof Message.CommitOnePhase;
+        return !mayPrepareOrCommit || incarnations.register(message.transaction());
+    }
+
+    private static void awaitFirst(List<CompletableFuture<Optional<Reply>>> results) {
+        if (results.isEmpty()) {
+            return;
+        }
+        CompletableFuture<?>[] all = results.toArray(CompletableFuture[]::new);
+        if (await(CompletableFuture.anyOf(all), REPLY_TIMEOUT)) {
+            await(CompletableFuture.allOf(all), LINGER);
+        }
+    }
+
+    private static boolean await(CompletableFuture<?> future, Duration timeout) {
+        try {
+            future.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
+            return true;
+        } catch (TimeoutException e) {
+            return false;
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return false;
+        } catch (ExecutionException e) {
+            throw new IllegalStateException("A message result completed exceptionally", e);
+        }
+    }
+
+    /** Stops accepting messages and waits for those in progress. */
+    @Override
+    public void close() {
+        threads.close();
+    }
+}

@@ -1,0 +1,59 @@
+package io.assent.participant.internal.xa.branch;
+
+import io.assent.participant.BranchMember;
+import io.assent.protocol.Member;
+import io.assent.protocol.Protocol;
+import io.assent.protocol.Vote;
+import io.assent.protocol.participant.Work;
+import java.util.List;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The id and endpoints of a participant.
+ *
+ * @param participant the participant id
+ * @param endpoint supplies the URL to which coordinators send messages; throws while the URL is not yet known
+ * @param fallbackEndpoint the URL that coordinators may use if this instance is gone, or null
+ * @param onePhase whether a branch that has written its row can prove a one-phase commit
+ */
+public record ParticipantIdentity(
+        String participant,
+        Supplier<String> endpoint,
+        @Nullable String fallbackEndpoint,
+        boolean onePhase) {
+
+    /** The protocols that this participant supports, which is all of them. */
+    static final List<Protocol> PROTOCOLS = List.of(Protocol.values());
+
+    /**
+     * Checks that the endpoint is known, because a branch cannot be reported without it.
+     *
+     * @throws IllegalStateException if it is not known
+     */
+    public void requireReachable() {
+        if (endpoint.get().isEmpty()) {
+            throw new IllegalStateException("The participant " + participant + " has no endpoint");
+        }
+    }
+
+    /** Returns the member that reports the given work. */
+    public BranchMember member(Work work, int seen, @Nullable Vote vote) {
+        Member member = new Member(
+                participant,
+                endpoint.get(),
+                fallbackEndpoint,
+                PROTOCOLS,
+                onePhase && work.writing(),
+                work.token(),
+                work.calls(),
+                vote);
+        return new BranchMember(member, seen);
+    }
+
+    /** Returns a member with a NO vote, which aborts the transaction although it has no live branch here. */
+    public BranchMember memberVotingNo() {
+        return BranchMember.of(
+                new Member(participant, endpoint.get(), fallbackEndpoint, PROTOCOLS, false, null, null, Vote.NO));
+    }
+}

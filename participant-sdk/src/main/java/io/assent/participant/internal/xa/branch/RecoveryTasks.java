@@ -1,0 +1,66 @@
+package io.assent.participant.internal.xa.branch;
+
+import java.time.Duration;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.core.task.TaskRejectedException;
+import org.springframework.scheduling.concurrent.ThreadPoolTaskExecutor;
+
+/**
+ * Runs the recovery work of each branch separately, so that a branch that waits for a silent connection delays no
+ * other. A branch has at most one task at a time, which bounds the queue by the number of branches.
+ */
+final class RecoveryTasks {
+
+    /** How many branches may wait for the database before others queue. Each wait has a time limit. */
+    private static final int THREADS = 32;
+
+    private static final Logger LOG = LoggerFactory.getLogger(RecoveryTasks.class);
+
+    private final ThreadPoolTaskExecutor threads = new ThreadPoolTaskExecutor();
+
+    /**
+     * Creates the executor.
+     *
+     * @param shutdownWait how long {@link #stop} waits for running tasks
+     */
+    RecoveryTasks(Duration shutdownWait) {
+        threads.setCorePoolSize(THREADS);
+        threads.setAllowCoreThreadTimeOut(true);
+        threads.setDaemon(true);
+        // Never interrupted: H2 closes the database file when a thread that uses it is interrupted.
+        threads.setWaitForTasksToCompleteOnShutdown(true);
+        threads.setAwaitTerminationMillis(shutdownWait.toMillis());
+        threads.setThreadNamePrefix("assent-recovery-branch-");
+    }
+
+    void start() {
+        threads.initialize();
+    }
+
+    /** Runs the task, unless the branch still has one. Recovery retries a skipped task later. */
+    void submit(LiveBranch branch, Runnable task) {
+        if (!branch.recovering().compareAndSet(false, true)) {
+            return;
+        }
+        try {
+            threads.execute(() -> run(branch, task));
+        } catch (TaskRejectedException e) {
+            branch.recovering().set(false); // The application is shutting down.
+        }
+    }
+
+    private static void run(LiveBranch branch, Runnable task) {
+        try {
+            task.run();
+        } catch (RuntimeException e) {
+            LOG.warn("Recovery of a branch failed and will be retried: transaction={}", branch.transaction(), e);
+        } finally {
+            branch.recovering().set(false);
+        }
+    }
+
+    void stop() {
+        threads.shutdown();
+    }
+}

@@ -1,0 +1,144 @@
+package io.assent.participant.internal.xa.branch;
+
+import io.assent.participant.CoordinatorClient;
+import io.assent.participant.CoordinatorRefusedException;
+import io.assent.participant.Deadline;
+import io.assent.protocol.AbortReason;
+import io.assent.protocol.TransactionId;
+import io.assent.protocol.api.VictimsView;
+import io.assent.protocol.api.WaitReport;
+import io.assent.protocol.deadlock.ObservedWait;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.context.SmartLifecycle;
+
+/**
+ * Reports a participant's waits to the coordinators, and cancels those that they select as victims (rule P13).
+ * Nothing is sent while no branch waits or blocks another instance.
+ */
+public final class WaitReporter implements SmartLifecycle {
+
+    /**
+     * InnoDB refreshes its lock tables only after nobody has read them for 100 ms. All instances therefore look at the
+     * same multiples of this interval on their system clocks.
+     */
+    private static final long INTERVAL_MILLIS = 150;
+
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration PAUSE_AFTER_REJECTION = Duration.ofSeconds(10);
+    private static final Duration WARNING_INTERVAL = Duration.ofMinutes(10);
+    private static final Logger LOG = LoggerFactory.getLogger(WaitReporter.class);
+
+    private final String instance = UUID.randomUUID().toString();
+    private final String participant;
+    private final WaitSource source;
+    private final CoordinatorClient coordinators;
+    private volatile @Nullable Thread thread;
+    private volatile Deadline nextReport = Deadline.in(Duration.ZERO);
+    private volatile Deadline nextWarning = Deadline.in(Duration.ZERO);
+    private volatile boolean hasOpenReport;
+
+    /** Creates the reporter of one participant. */
+    public WaitReporter(String participant, WaitSource source, CoordinatorClient coordinators) {
+        this.participant = participant;
+        this.source = source;
+        this.coordinators = coordinators;
+    }
+
+    private void run() {
+        while (thread == Thread.currentThread()) {
+            try {
+                if (nextReport.isOver()) {
+                    report();
+                }
+            } catch (RuntimeException e) {
+                onFailure(e);
+            }
+            LockSupport.parkNanos(
+                    TimeUnit.MILLISECONDS.toNanos(INTERVAL_MILLIS - System.currentTimeMillis() % INTERVAL_MILLIS));
+        }
+    }
+
+    private void report() {
+        List<WaitSource.Observation> observed = source.observe();
+        if (observed.isEmpty() && !hasOpenReport) {
+            return;
+        }
+        hasOpenReport = !observed.isEmpty();
+        List<WaitReport.@Nullable Entry> entries = new ArrayList<>();
+        int size = 0;
+        for (WaitSource.Observation each : observed) {
+            size += each.branch().size();
+            if (size <= WaitReport.MAX_SIZE) {
+                entries.add(toEntry(each.branch()));
+            }
+        }
+        VictimsView response =
+                coordinators.reportWaits(new WaitReport(participant, instance, entries), Deadline.in(REQUEST_TIMEOUT));
+        for (VictimsView.Victim victim : response.victims()) {
+            AbortReason reason = AbortReason.ofBranch(
+                    AbortReason.Code.DEADLOCK, participant, "Deadlock between services: " + victim.cycle());
+            observed.stream()
+                    .filter(each -> each.branch().transaction().toString().equals(victim.transaction()))
+                    .forEach(each -> each.cancel().accept(reason));
+        }
+    }
+
+    private static WaitReport.Entry toEntry(ObservedWait branch) {
+        ObservedWait.Resource resource = branch.resource();
+        return new WaitReport.Entry(
+                branch.transaction().toString(),
+                branch.session(),
+                branch.ageMillis(),
+                resource == null ? null : resource.name(),
+                branch.transactions().stream()
+                        .<@Nullable String>map(TransactionId::toString)
+                        .toList(),
+                new ArrayList<@Nullable String>(branch.sessions()));
+    }
+
+    private void onFailure(RuntimeException failure) {
+        if (failure instanceof CoordinatorRefusedException) {
+            nextReport = Deadline.in(PAUSE_AFTER_REJECTION);
+        }
+        if (nextWarning.isOver() && isRunning()) {
+            nextWarning = Deadline.in(WARNING_INTERVAL);
+            LOG.warn(
+                    "Failed to report lock waits, so a deadlock between services may last until a timeout."
+                            + " Coordinators of earlier releases do not accept these reports: participant={} cause={}",
+                    participant,
+                    failure.toString());
+        }
+    }
+
+    @Override
+    public void start() {
+        Thread started =
+                Thread.ofPlatform().daemon().name("assent-waits-" + participant).unstarted(this::run);
+        thread = started;
+        started.start();
+    }
+
+    /** Does not interrupt the thread, because H2 would close its file. */
+    @Override
+    public void stop() {
+        thread = null;
+    }
+
+    @Override
+    public boolean isRunning() {
+        return thread != null;
+    }
+
+    @Override
+    public int getPhase() {
+        return BranchDrain.LAST_PHASE - 1;
+    }
+}

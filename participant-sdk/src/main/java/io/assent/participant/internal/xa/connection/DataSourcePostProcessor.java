@@ -1,0 +1,57 @@
+package io.assent.participant.internal.xa.connection;
+
+import io.assent.participant.internal.jdbc.pool.DataSourceChain;
+import io.assent.participant.internal.xa.spring.UnitOfWorkTracker;
+import java.util.Objects;
+import javax.sql.DataSource;
+import org.springframework.aop.scope.ScopedObject;
+import org.springframework.aop.scope.ScopedProxyUtils;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.core.PriorityOrdered;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
+import org.springframework.util.ClassUtils;
+
+/**
+ * Intercepts every {@code DataSource} of the application at its connection pool. This post-processor runs before all
+ * others, so tenant selectors, lazy proxies and SQL loggers end up in front of the interception and apply in a branch.
+ */
+public final class DataSourcePostProcessor implements BeanPostProcessor, PriorityOrdered {
+
+    private static final boolean SPRING_JDBC = ClassUtils.isPresent(
+            "org.springframework.jdbc.datasource.DelegatingDataSource", DataSourcePostProcessor.class.getClassLoader());
+
+    private final UnitOfWorkTracker units;
+
+    /** Creates the post-processor for one application. */
+    public DataSourcePostProcessor(UnitOfWorkTracker units) {
+        this.units = units;
+    }
+
+    @Override
+    public int getOrder() {
+        return HIGHEST_PRECEDENCE;
+    }
+
+    @Override
+    public Object postProcessAfterInitialization(Object bean, String name) {
+        if (!(bean instanceof DataSource dataSource) || ScopedProxyUtils.isScopedTarget(name)) {
+            return bean;
+        }
+        return SPRING_JDBC && interceptTarget(dataSource, name)
+                ? bean
+                : WatchedDataSource.watch(dataSource, name, units);
+    }
+
+    private boolean interceptTarget(DataSource dataSource, String name) {
+        // Unwrapping a scoped proxy would create its target.
+        if (!(dataSource instanceof ScopedObject)) {
+            ReadReplica.install(dataSource, name, units);
+        }
+        DelegatingDataSource last = DataSourceChain.lastDelegating(dataSource);
+        if (last != null) {
+            last.setTargetDataSource(
+                    WatchedDataSource.watch(Objects.requireNonNull(last.getTargetDataSource()), name, units));
+        }
+        return last != null;
+    }
+}

@@ -1,0 +1,54 @@
+package io.assent.participant.internal.xa.connection;
+
+import io.assent.participant.internal.action.HandlerThread;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.regex.Pattern;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/**
+ * Commits the statements that an action handler runs through Spring without a transaction. A pool whose auto-commit is
+ * disabled would roll them back.
+ */
+final class HandlerAutoCommit {
+
+    /** The frames of libraries that run statements and never commit. */
+    private static final Pattern TEMPLATE =
+            Pattern.compile("org\\.springframework\\.jdbc\\.core\\.JdbcTemplate\\(.*StatementCallback"
+                    + "|org\\.mybatis\\.spring\\.|org\\.jooq\\.impl\\.AbstractQuery\\(");
+
+    private HandlerAutoCommit() {}
+
+    /** Returns the connection, in auto-commit mode until it is closed if it is for such statements. */
+    static Connection apply(Connection connection) throws SQLException {
+        if (!HandlerThread.isCurrent()
+                || TransactionSynchronizationManager.isActualTransactionActive()
+                || connection.getAutoCommit()
+                || !isForTemplate()) {
+            return connection;
+        }
+        connection.setAutoCommit(true);
+        ProxyFactory proxy = new ProxyFactory();
+        proxy.setTarget(connection);
+        proxy.addInterface(Connection.class);
+        proxy.addAdvice((MethodInterceptor) call -> {
+            if (call.getMethod().getName().equals("close") && !connection.isClosed()) {
+                try (connection) {
+                    connection.setAutoCommit(false);
+                }
+                return null;
+            }
+            return call.proceed();
+        });
+        return (Connection) proxy.getProxy(HandlerAutoCommit.class.getClassLoader());
+    }
+
+    /** A transaction manager, and code that commits by itself, obtain their connections directly. */
+    private static boolean isForTemplate() {
+        return StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE)
+                .walk(frames -> frames.anyMatch(frame -> TEMPLATE.matcher(frame.getClassName() + frame.getDescriptor())
+                        .lookingAt()));
+    }
+}

@@ -1,0 +1,113 @@
+package io.assent.participant.internal.xa.connection;
+
+import io.assent.participant.StartupRefusedException;
+import io.assent.participant.internal.jdbc.pool.DataSourceChain;
+import io.assent.participant.internal.jdbc.pool.PoolSettings;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.IntroductionAdvisor;
+import org.springframework.aop.PointcutAdvisor;
+import org.springframework.aop.framework.Advised;
+import org.springframework.aop.scope.ScopedObject;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.util.ClassUtils;
+
+/** Finds the intercepted pool behind the participant's data source, and rejects arrangements that are not safe. */
+public final class PoolLocator {
+
+    /** The packages of the pools whose {@code getConnection} does nothing that a branch needs. */
+    private static final List<String> POOLS =
+            List.of("com.zaxxer.hikari.", "org.apache.tomcat.jdbc.pool.", "org.apache.commons.dbcp2.");
+
+    private PoolLocator() {}
+
+    /**
+     * Takes one connection through the wrappers to see where it comes from.
+     *
+     * @throws StartupRefusedException if there are several databases, or a wrapper would not apply in a branch
+     */
+    public static WatchedDataSource locate(DataSource bean, String name, boolean bypassWrappers) throws SQLException {
+        if (DataSourceChain.isRouting(bean)) {
+            throw new StartupRefusedException(
+                    "The data source \"" + name + "\" routes to several databases ("
+                            + AopUtils.getTargetClass(bean).getSimpleName()
+                            + "), but a participant has exactly one database.",
+                    "Define the participant's data source as a separate bean, and name it in"
+                            + " assent.participant.data-source. A branch that is routed to another database is"
+                            + " rejected.");
+        }
+        WatchedDataSource found;
+        try (Connection connection = bean.getConnection()) {
+            if (!WatchedDataSource.wraps(connection, WatchedDataSource.class)) {
+                throw new StartupRefusedException(
+                        "Unable to intercept the connections of the data source \"" + name + "\".",
+                        "Declare the connection pool as a bean, and make sure that the connections of its wrappers"
+                                + " delegate unwrap and isWrapperFor. Do not inject the pool into a BeanPostProcessor"
+                                + " or a BeanFactoryPostProcessor.");
+            }
+            found = connection.unwrap(WatchedDataSource.class);
+        }
+        Class<?> type = bypassWrappers ? null : bypassedClass(found.target());
+        if (type != null) {
+            throw new StartupRefusedException(
+                    "A branch would bypass the getConnection method of " + type.getName() + " (data source \"" + name
+                            + "\"), and with it any tenant, role or logging that the method sets up.",
+                    "Declare a plain connection pool as a bean and wrap that bean, for example in a"
+                            + " DelegatingDataSource. If branches do not need the method, set"
+                            + " assent.participant.bypass-wrappers=true.");
+        }
+        return found;
+    }
+
+    /**
+     * Returns the class whose {@code getConnection} a branch would skip, or null if the data source is a plain pool.
+     */
+    private static @Nullable Class<?> bypassedClass(DataSource dataSource) throws SQLException {
+        if (dataSource instanceof Advised proxy) {
+            // The advice of a scoped proxy only manages the life cycle of its target.
+            return !(proxy instanceof ScopedObject) && advisesGetConnection(proxy)
+                    ? dataSource.getClass()
+                    : bypassedClassBehind(proxy);
+        }
+        Class<?> type = ClassUtils.getUserClass(dataSource);
+        return Proxy.isProxyClass(type) || AopUtils.isAopProxy(dataSource) || addsBehavior(dataSource, type)
+                ? type
+                : null;
+    }
+
+    private static boolean advisesGetConnection(Advised proxy) {
+        Method getConnection = ClassUtils.getMethod(DataSource.class, "getConnection");
+        Class<?> target = Objects.requireNonNullElse(proxy.getTargetClass(), DataSource.class);
+        return Arrays.stream(proxy.getAdvisors())
+                .anyMatch(advisor -> advisor instanceof PointcutAdvisor selective
+                        ? selective.getPointcut().getMethodMatcher().matches(getConnection, target)
+                        : !(advisor instanceof IntroductionAdvisor));
+    }
+
+    private static @Nullable Class<?> bypassedClassBehind(Advised proxy) throws SQLException {
+        Object target;
+        try {
+            target = proxy.getTargetSource().getTarget();
+        } catch (Exception e) {
+            throw new SQLException("Failed to obtain the target of a DataSource proxy", e);
+        }
+        return target instanceof DataSource dataSource ? bypassedClass(dataSource) : proxy.getClass();
+    }
+
+    private static boolean addsBehavior(DataSource dataSource, Class<?> type) {
+        String owner =
+                ClassUtils.getMethod(type, "getConnection").getDeclaringClass().getName();
+        if (POOLS.stream().anyMatch(owner::startsWith)
+                || owner.startsWith("org.springframework.jdbc.datasource.Abstract")) {
+            return false;
+        }
+        return PoolSettings.of(dataSource).url() != null || DataSourceChain.holdsDataSource(type);
+    }
+}

@@ -1,0 +1,52 @@
+package io.assent.participant.internal.xa.connection;
+
+import io.assent.participant.internal.jdbc.pool.DataSourceChain;
+import io.assent.participant.internal.xa.spring.UnitOfWorkTracker;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Objects;
+import javax.sql.DataSource;
+import org.springframework.beans.DirectFieldAccessor;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
+import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
+
+/**
+ * The read-only data source of a lazy proxy. It leads to the primary database once the transaction has a branch,
+ * because a replica cannot see the branch's changes.
+ */
+final class ReadReplica extends DelegatingDataSource {
+
+    private final LazyConnectionDataSourceProxy proxy;
+    private final UnitOfWorkTracker units;
+
+    private ReadReplica(DataSource replica, LazyConnectionDataSourceProxy proxy, UnitOfWorkTracker units) {
+        super(replica);
+        this.proxy = proxy;
+        this.units = units;
+    }
+
+    /** Intercepts the replica of the lazy proxy that the bean is or wraps, if there is one. */
+    static void install(DataSource bean, String name, UnitOfWorkTracker units) {
+        LazyConnectionDataSourceProxy proxy = DataSourceChain.unwrap(bean, LazyConnectionDataSourceProxy.class);
+        // Spring has no getter for this property.
+        if (proxy != null
+                && new DirectFieldAccessor(proxy).getPropertyValue("readOnlyDataSource") instanceof DataSource replica
+                && !(replica instanceof ReadReplica)) {
+            proxy.setReadOnlyDataSource(new ReadReplica(WatchedDataSource.watch(replica, name, units), proxy, units));
+        }
+    }
+
+    @Override
+    public Connection getConnection() throws SQLException {
+        return select().getConnection();
+    }
+
+    @Override
+    public Connection getConnection(String user, String password) throws SQLException {
+        return select().getConnection(user, password);
+    }
+
+    private DataSource select() {
+        return units.readsFromBranch() ? Objects.requireNonNull(proxy.getTargetDataSource()) : obtainTargetDataSource();
+    }
+}

@@ -1,0 +1,69 @@
+package io.assent.participant.internal.xa.connection;
+
+import io.assent.participant.internal.jdbc.pool.BranchSavepoint;
+import io.assent.participant.internal.jdbc.sql.SqlText;
+import java.lang.reflect.Method;
+import java.util.HashSet;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Notices a rollback to a savepoint that precedes work which the rollback cannot undo. This class is thread-safe,
+ * because another thread can do that work.
+ */
+final class SavepointSeal {
+
+    private static final Set<String> COMMANDS = Set.of("SAVEPOINT", "ROLLBACK");
+    private static final Pattern STATEMENT = Pattern.compile("(?i)\\b(?:(?<release>release\\s+savepoint)"
+            + "|(?<rollback>rollback\\s+(?:work\\s+|transaction\\s+)?to(?:\\s+savepoint)?)|savepoint)"
+            + "\\s+[\"`]?(?<name>[^\\s;\"`]+)");
+
+    private int latest;
+    private int sealed;
+    private @Nullable String reason;
+
+    /** The savepoints that SQL statements have set since the last seal. */
+    private final Set<String> unsealedNames = new HashSet<>();
+
+    /** Seals the savepoints that have been set so far. */
+    synchronized void apply(String cause) {
+        sealed = latest;
+        reason = cause;
+        unsealedNames.clear();
+    }
+
+    /** Observes a call of the connection, and returns the reason if it has rolled back to a sealed savepoint. */
+    synchronized Optional<String> check(Method method, Object @Nullable [] args, @Nullable Object result) {
+        if (result instanceof BranchSavepoint created) {
+            latest = created.number();
+        }
+        boolean broken = args != null
+                && args[0] instanceof BranchSavepoint target
+                && target.number() <= sealed
+                && method.getName().equals("rollback");
+        return broken ? Optional.ofNullable(reason) : Optional.empty();
+    }
+
+    /** Observes SQL, and returns the reason if it rolls back to a sealed savepoint. */
+    synchronized Optional<String> check(SqlText sql) {
+        if (reason == null || sql.statements().stream().noneMatch(words -> COMMANDS.contains(words.getFirst()))) {
+            return Optional.empty();
+        }
+        Matcher statement = STATEMENT.matcher(sql.text());
+        while (statement.find()) {
+            String name = statement.group("name").toUpperCase(Locale.ROOT);
+            if (statement.group("release") != null) {
+                unsealedNames.remove(name);
+            } else if (statement.group("rollback") == null) {
+                unsealedNames.add(name);
+            } else if (!unsealedNames.contains(name)) {
+                return Optional.of(reason);
+            }
+        }
+        return Optional.empty();
+    }
+}

@@ -1,0 +1,272 @@
+package io.assent.participant.internal.xa.connection;
+
+import io.assent.participant.DatabaseGuard;
+import io.assent.participant.TransactionContext;
+import io.assent.participant.WorkOutsideBranchException;
+import io.assent.participant.internal.jdbc.dialect.DatabaseTraits;
+import io.assent.participant.internal.jdbc.pool.DataSourceChain;
+import io.assent.participant.internal.xa.branch.BranchReadLease;
+import io.assent.participant.internal.xa.spring.InterceptedDataSource;
+import io.assent.participant.internal.xa.spring.OutsideWorkErrors;
+import io.assent.participant.internal.xa.spring.UnitOfWorkTracker;
+import io.assent.participant.internal.xa.store.DatabaseLedger;
+import java.lang.reflect.Modifier;
+import java.lang.reflect.Proxy;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Arrays;
+import java.util.Optional;
+import javax.sql.DataSource;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.dao.DataAccessResourceFailureException;
+import org.springframework.jdbc.datasource.ConnectionHolder;
+import org.springframework.jdbc.support.JdbcUtils;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.util.ClassUtils;
+
+/**
+ * Decides which connection a {@code DataSource} of the application returns.
+ *
+ * <p>A participant's data source returns the branch's connection inside a unit of work, and also outside of one if
+ * the branch has earlier work that a query must see. Any other connection comes from the pool and may only read during
+ * a distributed transaction.
+ */
+public final class WatchedDataSource {
+
+    @FunctionalInterface
+    private interface ConnectionSource {
+        Connection open() throws SQLException;
+    }
+
+    private final DataSource target;
+    private final String name;
+    private final UnitOfWorkTracker units;
+    private final OutsideWorkErrors outsideWork;
+    private volatile DatabaseGuard guard = DatabaseGuard.NONE;
+    private volatile @Nullable Owner owner;
+
+    /** The participant whose data source this is. */
+    private record Owner(String participant, DatabaseTraits traits) {}
+
+    private WatchedDataSource(DataSource target, String name, UnitOfWorkTracker units) {
+        this.target = target;
+        this.name = name;
+        this.units = units;
+        this.outsideWork = new OutsideWorkErrors(units);
+    }
+
+    /** Returns a proxy of the data source. It has the same class, if that class can be extended. */
+    static DataSource watch(DataSource target, String name, UnitOfWorkTracker units) {
+        if (target instanceof InterceptedDataSource) {
+            return target;
+        }
+        WatchedDataSource watched = new WatchedDataSource(target, name, units);
+        ClassLoader targetLoader = target.getClass().getClassLoader();
+        boolean visible =
+                ClassUtils.isVisible(InterceptedDataSource.class, targetLoader); // False for a server's own pool.
+        ProxyFactory proxy = new ProxyFactory(target);
+        proxy.addInterface(InterceptedDataSource.class);
+        proxy.setProxyTargetClass(visible && canBeSubclassed(target.getClass()));
+        proxy.addAdvice((MethodInterceptor)
+                call -> "getConnection".equals(call.getMethod().getName())
+                        ? watched.connection(call.getArguments())
+                        : call.proceed());
+        return (DataSource) proxy.getProxy(visible ? targetLoader : InterceptedDataSource.class.getClassLoader());
+    }
+
+    private static boolean canBeSubclassed(Class<?> type) {
+        return !Proxy.isProxyClass(type)
+                && !Modifier.isFinal(type.getModifiers())
+                && Arrays.stream(type.getMethods())
+                        .filter(method -> method.getDeclaringClass() != Object.class)
+                        .noneMatch(method -> Modifier.isFinal(method.getModifiers()));
+    }
+
+    /** Returns the name of the bean. */
+    public String name() {
+        return name;
+    }
+
+    /** Returns the data source behind the interception. */
+    public DataSource target() {
+        return target;
+    }
+
+    /** Passes all connections through this guard from now on. */
+    public void guardWith(DatabaseGuard databaseGuard) {
+        guard = databaseGuard;
+    }
+
+    /** Makes this the data source of the participant. */
+    public void bindToParticipant(String participant, DatabaseTraits traits) {
+        owner = new Owner(participant, traits);
+    }
+
+    public boolean hasParticipant() {
+        return owner != null;
+    }
+
+    /** Returns the connection from this data source on which the thread's Spring transaction runs, if there is one. */
+    public Optional<Connection> transactionConnection() {
+        for (Object resource :
+                TransactionSynchronizationManager.getResourceMap().values()) {
+            if (resource instanceof ConnectionHolder holder
+                    && holder.getConnectionHandle() != null
+                    && isOwnTransaction(holder.getConnection())) {
+                return Optional.of(holder.getConnection());
+            }
+        }
+        return Optional.empty();
+    }
+
+    private boolean isOwnTransaction(Connection connection) {
+        Owner own = owner;
+        try {
+            if (wraps(connection, BranchSession.class)) {
+                return own != null
+                        && connection.unwrap(BranchSession.class)
+                                == units.activeAccess(own.participant()).orElse(null);
+            }
+            return wraps(connection, WatchedDataSource.class)
+                    && connection.unwrap(WatchedDataSource.class) == this
+                    && !connection.getAutoCommit();
+        } catch (SQLException e) {
+            throw new DataAccessResourceFailureException("Failed to inspect the connection of the transaction", e);
+        }
+    }
+
+    /** Returns whether a change made now, outside a unit of work, is meant to be independent of the transaction. */
+    boolean mayChange() {
+        return units.mayCommitIndependently() || IsolatedWorkDetector.isInProgress();
+    }
+
+    /** Rejects a statement that changes data, unless it is meant to be independent of the transaction. */
+    void rejectChange(String sql) {
+        if (TransactionContext.current() != null && !mayChange()) {
+            throw changeOutsideUnit(sql);
+        }
+    }
+
+    /** Returns whether this thread's queries have a branch to see. */
+    boolean readsFromBranch() {
+        return units.readsFromBranch();
+    }
+
+    /**
+     * Rejects a query that would miss the branch's changes. The session of a {@code SUPPORTS} method keeps the
+     * connection of its first query, even if the method changes data afterwards.
+     */
+    void rejectStaleRead(Connection connection, String sql) throws SQLException {
+        if (!TransactionSynchronizationManager.isSynchronizationActive()
+                || TransactionSynchronizationManager.isActualTransactionActive()
+                || !readsFromBranch()
+                || mayChange()) {
+            return;
+        }
+        Owner own = owner;
+        if (own == null ? isReplicaOfChangedDatabase(connection) : units.hasChanges(own.participant())) {
+            throw outsideWork.ofStaleRead(sql);
+        }
+    }
+
+    /** Returns the error for a statement that changes data outside a unit of work. */
+    WorkOutsideBranchException changeOutsideUnit(String sql) {
+        return outsideWork.ofStatement(name, owner != null, sql);
+    }
+
+    private Connection connection(@Nullable Object[] login) throws SQLException {
+        ConnectionSource pool = login.length == 0
+                ? () -> HandlerAutoCommit.apply(target.getConnection())
+                : () -> target.getConnection((String) login[0], (String) login[1]);
+        Owner own = owner;
+        if (own == null) {
+            return otherConnection(pool, units.isInUnit());
+        }
+        BranchSession session =
+                units.activeAccess(own.participant()).orElse(null) instanceof BranchSession active ? active : null;
+        if (session == null && units.isInUnit()) {
+            throw outsideWork.ofOtherParticipant(name, own.participant());
+        }
+        if (session == null) {
+            BranchReadLease read = units.beginRead(own.participant()).orElse(null);
+            session = read == null ? null : BranchSession.forReading(read, own.traits(), this);
+        }
+        if (session == null) {
+            return outside(pool);
+        }
+        // The first connection of a unit belongs to the transaction manager, which spares most units the stack walk.
+        if ((session.isReading() || session.hasConnection()) && IsolatedWorkDetector.isInProgress()) {
+            session.endIfReading();
+            return outside(pool);
+        }
+        return session.open(login.length == 0 ? null : (String) login[0]);
+    }
+
+    /** A data source other than the participant's may still be a wrapper or a router that leads to it. */
+    private Connection otherConnection(ConnectionSource pool, boolean inUnit) throws SQLException {
+        Connection connection = openOnPrimaryIfNeeded(pool);
+        if (wraps(connection, BranchSession.class)) {
+            return connection;
+        }
+        if (units.readsFromBranch() && DataSourceChain.isRouting(target)) {
+            closeAndRejectIfReplica(connection);
+        }
+        if (wraps(connection, WatchedDataSource.class)) {
+            return connection;
+        }
+        if (inUnit) {
+            connection.close();
+            throw outsideWork.ofOtherDatabase(name);
+        }
+        return outside(() -> connection);
+    }
+
+    private void closeAndRejectIfReplica(Connection connection) throws SQLException {
+        try {
+            if (isReplicaOfChangedDatabase(connection)) {
+                throw outsideWork.ofReplica(name);
+            }
+        } catch (SQLException | RuntimeException e) {
+            JdbcUtils.closeConnection(connection);
+            throw e;
+        }
+    }
+
+    /** A replica is recognized by its copy of the participant's tables. */
+    private boolean isReplicaOfChangedDatabase(Connection connection) throws SQLException {
+        boolean primary = wraps(connection, WatchedDataSource.class)
+                && connection.unwrap(WatchedDataSource.class).hasParticipant();
+        return !primary
+                && DatabaseLedger.participantOf(connection)
+                        .filter(units::hasChanges)
+                        .isPresent();
+    }
+
+    /** Routers choose a replica by Spring's read-only flag, so the flag is hidden from them if there is a branch. */
+    private Connection openOnPrimaryIfNeeded(ConnectionSource pool) throws SQLException {
+        if (!TransactionSynchronizationManager.isCurrentTransactionReadOnly() || !units.readsFromBranch()) {
+            return pool.open();
+        }
+        TransactionSynchronizationManager.setCurrentTransactionReadOnly(false);
+        try {
+            return pool.open();
+        } finally {
+            TransactionSynchronizationManager.setCurrentTransactionReadOnly(true);
+        }
+    }
+
+    private Connection outside(ConnectionSource pool) throws SQLException {
+        return OutsideConnection.watch(guard.connection(pool.open()), this);
+    }
+
+    /** Returns whether the connection leads to an object of this type. */
+    public static boolean wraps(Connection connection, Class<?> type) {
+        try {
+            return connection.isWrapperFor(type);
+        } catch (SQLException e) {
+            return false; // The driver does not implement the method, and no connection of the SDK is in front of it.
+        }
+    }
+}

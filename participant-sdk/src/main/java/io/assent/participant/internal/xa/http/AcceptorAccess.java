@@ -1,0 +1,69 @@
+package io.assent.participant.internal.xa.http;
+
+import io.assent.participant.internal.xa.http.AcceptorClient.Recipients;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides which of the acceptor URLs in a PREPARE may be called. Host names are compared as text and never resolved.
+ */
+final class AcceptorAccess {
+
+    private static final String VOTES_PATH = "/v1/acceptor/votes";
+    private static final Pattern LOOPBACK = Pattern.compile("localhost|127(\\.[0-9]{1,3}){3}|\\[::1]");
+
+    private final Recipients recipients;
+    private final Supplier<List<URI>> coordinators;
+
+    /**
+     * Creates the access check.
+     *
+     * @param coordinators supplies the base URLs of the known coordinators
+     */
+    AcceptorAccess(Recipients recipients, Supplier<List<URI>> coordinators) {
+        this.recipients = recipients;
+        this.coordinators = coordinators;
+    }
+
+    /** Returns the vote URL of the acceptor at the given base URL, or empty if it must not be called. */
+    Optional<URI> votesUrl(String base) {
+        URI uri;
+        try {
+            uri = new URI(base.replaceAll("/+$", "") + VOTES_PATH);
+        } catch (URISyntaxException e) {
+            return Optional.empty();
+        }
+        boolean http = "http".equalsIgnoreCase(uri.getScheme()) || "https".equalsIgnoreCase(uri.getScheme());
+        boolean plain = uri.getHost() != null
+                && uri.getPort() <= 65_535
+                && uri.getRawUserInfo() == null
+                && uri.getRawQuery() == null
+                && uri.getRawFragment() == null;
+        return http && plain && (isAllowedRecipient(uri) || isCoordinator(uri)) ? Optional.of(uri) : Optional.empty();
+    }
+
+    private boolean isAllowedRecipient(URI uri) {
+        return switch (recipients) {
+            case ALL -> true;
+            case COORDINATORS_AND_THIS_MACHINE ->
+                LOOPBACK.matcher(lower(uri.getHost())).matches();
+            case COORDINATORS -> false;
+        };
+    }
+
+    private boolean isCoordinator(URI uri) {
+        return coordinators.get().stream()
+                .anyMatch(known -> lower(known.getScheme()).equals(lower(uri.getScheme()))
+                        && lower(known.getRawAuthority()).equals(lower(uri.getRawAuthority())));
+    }
+
+    private static String lower(@Nullable String text) {
+        return String.valueOf(text).toLowerCase(Locale.ROOT);
+    }
+}

@@ -1,0 +1,290 @@
+package io.assent.participant.internal.xa.http;
+
+import io.assent.participant.Deadline;
+import io.assent.participant.internal.http.ClientSecurity;
+import io.assent.participant.internal.xa.branch.DirectVotes;
+import io.assent.protocol.AcceptorList;
+import io.assent.protocol.Member;
+import io.assent.protocol.message.Message;
+import io.assent.protocol.message.ParticipantAddress;
+import io.assent.protocol.message.VotesAnswerForm;
+import io.assent.protocol.message.VotesForm;
+import java.io.IOException;
+import java.net.URI;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+import tools.jackson.core.JacksonException;
+
+/**
+ * Sends votes directly to the acceptors that a PREPARE names.
+ *
+ * <p>A vote goes to the first F+1 acceptors, and to the rest as soon as one of those does not accept it. Votes queued
+ * for the same acceptor share a request. Nothing is retried, because the leader relays any vote that the acceptors do
+ * not report. This class is thread-safe.
+ */
+public final class AcceptorClient implements DirectVotes, AutoCloseable {
+
+    /** The maximum number of votes in flight. Further votes are left for the leader to relay. */
+    static final int MAX_PENDING_VOTES = 512;
+
+    static final int MAX_VOTES_PER_REQUEST = 256;
+
+    private static final int MAX_BYTES_PER_REQUEST = 400 * 1024;
+
+    /** The limit of concurrent requests per acceptor, the same as a coordinator's limit per participant. */
+    private static final int MAX_CONCURRENT_REQUESTS = 4;
+
+    private static final Duration LOG_INTERVAL = Duration.ofSeconds(5);
+
+    private static final Logger LOG = LoggerFactory.getLogger(AcceptorClient.class);
+
+    private final AcceptorAccess access;
+    private final ClientSecurity security;
+    private final JsonPoster post;
+    private final ExecutorService threads = Executors.newThreadPerTaskExecutor(
+            Thread.ofVirtual().name("assent-vote-", 0).factory());
+
+    private volatile Deadline nextLog = Deadline.in(Duration.ZERO);
+
+    // The monitor guards these fields and the mutable state of votes and queues. Nothing blocks while holding it.
+    private final Map<AcceptorList.Entry, VoteQueue> queues = new HashMap<>();
+    private int pendingVotes;
+    private boolean closed;
+
+    /**
+     * Creates a client with its own connections.
+     *
+     * @param recipients which of the acceptors in a PREPARE may receive votes, and with them the secret
+     * @param coordinators supplies the base URLs of the known coordinators
+     * @param timeout the timeout for an acceptor, after which the vote goes to the remaining ones
+     */
+    public AcceptorClient(
+            ClientSecurity security, Recipients recipients, Supplier<List<URI>> coordinators, Duration timeout) {
+        this(security, new AcceptorAccess(recipients, coordinators), new JsonPoster(security.tls(), timeout, timeout));
+    }
+
+    /** Creates a client that sends its requests through the given poster, and closes the poster with itself. */
+    AcceptorClient(ClientSecurity security, AcceptorAccess access, JsonPoster post) {
+        this.access = access;
+        this.security = security;
+        this.post = post;
+    }
+
+    /** Selects which acceptor URLs in a PREPARE may be called. */
+    public enum Recipients {
+        /** Any URL, because a secret proves that the PREPARE came from a coordinator. */
+        ALL,
+        /** Known coordinators and loopback addresses. */
+        COORDINATORS_AND_THIS_MACHINE,
+        /** Known coordinators only. */
+        COORDINATORS
+    }
+
+    /** A vote in flight. */
+    private static final class PendingVote {
+
+        private final VotesForm.Item form;
+        private final int size;
+
+        /** The fallback acceptors, which receive the vote only if another one does not accept it. */
+        private List<Target> fallbacks;
+
+        /** The number of acceptors whose response is outstanding. */
+        private int pendingResponses;
+
+        PendingVote(VotesForm.Item form, List<Target> fallbacks) {
+            this.form = form;
+            this.fallbacks = fallbacks;
+            this.size = Objects.requireNonNullElse(form.participants(), List.<ParticipantAddress>of()).stream()
+                    .mapToInt(PendingVote::size)
+                    .sum();
+        }
+
+        private static int size(ParticipantAddress address) {
+            return String.valueOf(address.participant()).length()
+                    + String.valueOf(address.endpoint()).length()
+                    + "{'participant':'','endpoint':''},".length();
+        }
+
+        VoteKey key() {
+            return new VoteKey(form.transaction(), form.branch());
+        }
+    }
+
+    /** Identifies a vote in a response. */
+    private record VoteKey(
+            @Nullable String transaction, @Nullable String branch) {}
+
+    /** An acceptor and its vote URL. */
+    private record Target(AcceptorList.Entry acceptor, URI votes) {}
+
+    /** The votes for one acceptor. The queue exists only while votes are waiting or in flight. */
+    private static final class VoteQueue {
+        private final Deque<PendingVote> waiting = new ArrayDeque<>();
+        private int requests;
+    }
+
+    @Override
+    public boolean cast(Message.Prepare prepare) {
+        List<Target> targets = targets(prepare.acceptors());
+        int needed = prepare.acceptors().size() / 2 + 1;
+        if (targets.size() < needed || !canBeRegistered(prepare)) {
+            return false;
+        }
+        PendingVote vote = new PendingVote(form(prepare), targets.subList(needed, targets.size()));
+        synchronized (this) {
+            if (closed || pendingVotes >= MAX_PENDING_VOTES) {
+                return false;
+            }
+            pendingVotes++;
+            targets.subList(0, needed).forEach(target -> enqueue(vote, target));
+            return true;
+        }
+    }
+
+    private static boolean canBeRegistered(Message.Prepare prepare) {
+        return prepare.members().stream().map(Member::participant).anyMatch(prepare.branch()::equals)
+                && prepare.members().stream().map(Member::endpoint).noneMatch(String::isEmpty);
+    }
+
+    private List<Target> targets(List<AcceptorList.Entry> acceptors) {
+        List<Target> targets = new ArrayList<>();
+        for (AcceptorList.Entry acceptor : acceptors.stream().distinct().toList()) {
+            access.votesUrl(acceptor.url()).ifPresent(votes -> targets.add(new Target(acceptor, votes)));
+        }
+        return targets;
+    }
+
+    /** Passes J to the acceptors exactly as the leader sent it, since it is the leader's proposal for the registrar. */
+    private static VotesForm.Item form(Message.Prepare prepare) {
+        return new VotesForm.Item(
+                prepare.transaction().toString(),
+                prepare.branch(),
+                prepare.members().stream()
+                        .map(member -> new ParticipantAddress(member.participant(), member.endpoint()))
+                        .toList());
+    }
+
+    private void enqueue(PendingVote vote, Target target) {
+        if (closed) {
+            return;
+        }
+        vote.pendingResponses++;
+        VoteQueue queue = queues.computeIfAbsent(target.acceptor(), unused -> new VoteQueue());
+        queue.waiting.add(vote);
+        if (queue.requests < MAX_CONCURRENT_REQUESTS) {
+            queue.requests++;
+            threads.execute(() -> drain(target, queue));
+        }
+    }
+
+    private void drain(Target target, VoteQueue queue) {
+        for (List<PendingVote> batch = nextBatch(target, queue); !batch.isEmpty(); batch = nextBatch(target, queue)) {
+            onResponse(
+                    queue,
+                    batch,
+                    send(target, batch.stream().map(vote -> vote.form).toList()));
+        }
+    }
+
+    /** Sends the votes and returns the acceptor's response, or empty if there is no usable one. */
+    private Optional<VotesAnswerForm> send(Target target, List<VotesForm.Item> votes) {
+        AcceptorList.Entry acceptor = target.acceptor();
+        VotesForm form = new VotesForm(acceptor.id().replica(), acceptor.id().incarnationText(), votes);
+        try {
+            return Optional.of(post.send(target.votes(), security.headers(), form, VotesAnswerForm.class));
+        } catch (IOException | JacksonException e) {
+            boolean logDue = nextLog.isOver(); // Log an unavailable acceptor periodically rather than for every vote.
+            if (logDue) {
+                nextLog = Deadline.in(LOG_INTERVAL);
+            }
+            LOG.atLevel(logDue ? Level.INFO : Level.DEBUG)
+                    .log(
+                            "An acceptor is unavailable. Its votes are sent to the other acceptors:"
+                                    + " acceptor={} url={}: {}",
+                            acceptor.id(),
+                            acceptor.url(),
+                            e.getMessage());
+            return Optional.empty();
+        } catch (RuntimeException e) {
+            LOG.error("Failed to send votes: acceptor={}", acceptor.id(), e);
+            return Optional.empty();
+        }
+    }
+
+    /** Takes the votes for the next request. If none is queued, releases this thread's request slot. */
+    private synchronized List<PendingVote> nextBatch(Target target, VoteQueue queue) {
+        List<PendingVote> batch = new ArrayList<>();
+        int bytes = 0;
+        for (PendingVote vote = queue.waiting.peek();
+                vote != null
+                        && batch.size() < MAX_VOTES_PER_REQUEST
+                        && (batch.isEmpty() || bytes + vote.size <= MAX_BYTES_PER_REQUEST);
+                vote = queue.waiting.peek()) {
+            bytes += vote.size;
+            batch.add(queue.waiting.remove());
+        }
+        if (batch.isEmpty() && --queue.requests == 0) {
+            queues.remove(target.acceptor(), queue);
+        }
+        return batch;
+    }
+
+    /**
+     * Processes the result of a request. If the acceptor did not respond, the votes still queued for it fail over
+     * immediately instead of waiting for their own timeout.
+     */
+    private void onResponse(VoteQueue queue, List<PendingVote> batch, Optional<VotesAnswerForm> response) {
+        Set<VoteKey> accepted = response.map(AcceptorClient::accepted).orElse(Set.of());
+        synchronized (this) {
+            List<PendingVote> finished = new ArrayList<>(batch);
+            if (response.isEmpty()) {
+                finished.addAll(queue.waiting);
+                queue.waiting.clear();
+            }
+            for (PendingVote vote : finished) {
+                if (!accepted.contains(vote.key())) {
+                    List<Target> fallbacks = vote.fallbacks;
+                    vote.fallbacks = List.of();
+                    fallbacks.forEach(other -> enqueue(vote, other));
+                }
+                if (--vote.pendingResponses == 0) {
+                    pendingVotes--;
+                }
+            }
+        }
+    }
+
+    private static Set<VoteKey> accepted(VotesAnswerForm response) {
+        return Objects.requireNonNullElse(response.replies(), List.<VotesAnswerForm.Item>of()).stream()
+                .filter(item -> Boolean.TRUE.equals(item.accepted()))
+                .map(item -> new VoteKey(item.transaction(), item.branch()))
+                .collect(Collectors.toSet());
+    }
+
+    /** Stops accepting votes. Those already queued are still sent once. */
+    @Override
+    public void close() {
+        synchronized (this) {
+            closed = true;
+        }
+        threads.close();
+        post.close();
+    }
+}

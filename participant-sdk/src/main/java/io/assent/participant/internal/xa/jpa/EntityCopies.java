@@ -1,0 +1,119 @@
+package io.assent.participant.internal.xa.jpa;
+
+import jakarta.persistence.EntityNotFoundException;
+import java.util.HashMap;
+import java.util.IdentityHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.hibernate.UnresolvableObjectException;
+import org.hibernate.engine.spi.SessionImplementor;
+import org.hibernate.persister.entity.EntityPersister;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks the instances that stand for the same row in one {@code @DistributedTransactional} method. Each local
+ * transaction there has its own session and its own instances, so a change to one leaves the others out of date.
+ */
+final class EntityCopies {
+
+    /** The part of an entity that is not in a collection. */
+    static final String COLUMNS = "";
+
+    private static final class Row {
+        /** The number of the last update of each part: {@link #COLUMNS}, or the role of a collection. */
+        private final Map<String, Long> lastUpdates = new HashMap<>();
+
+        private long updates;
+        private boolean deleted;
+    }
+
+    /** What an instance has seen of its row. A merged instance also counts the updates of its managed copy. */
+    private record Copy(Row row, long updates, @Nullable Object mergedFrom) {}
+
+    private record Key(
+            Object factory, String entity, @Nullable Object id) {}
+
+    private final Map<Key, Row> rows = new HashMap<>();
+    private final IdentityHashMap<Object, Copy> copies = new IdentityHashMap<>();
+
+    /** Records an instance that has the current state of its row. At most {@link EntitySnapshots#LIMIT} are kept. */
+    void add(Object entity, EntityPersister persister, @Nullable Object id) {
+        if (copies.size() < EntitySnapshots.LIMIT) {
+            Row row = rows.computeIfAbsent(
+                    new Key(persister.getFactory(), persister.getRootEntityName(), id), key -> new Row());
+            copies.put(entity, new Copy(row, row.updates, null));
+        }
+    }
+
+    void merged(Object detached, Object managed) {
+        copies.computeIfPresent(managed, (key, copy) -> new Copy(copy.row(), copy.updates(), detached));
+    }
+
+    boolean isMergedFrom(Object managed, Object detached) {
+        Copy copy = copies.get(managed);
+        return copy != null && copy.mergedFrom() == detached;
+    }
+
+    void updated(Object entity, String part) {
+        Copy written = copies.get(entity);
+        if (written != null) {
+            long updates = ++written.row().updates;
+            written.row().lastUpdates.put(part, updates);
+            copies.put(entity, new Copy(written.row(), updates, written.mergedFrom()));
+            if (written.mergedFrom() != null) {
+                copies.computeIfPresent(written.mergedFrom(), (key, copy) -> new Copy(copy.row(), updates, null));
+            }
+        }
+    }
+
+    void deleted(Object entity) {
+        rowOf(entity).ifPresent(row -> row.deleted = true);
+    }
+
+    /** Returns whether the part has been updated through another instance since this one was loaded or saved. */
+    boolean isOutdated(Object entity, String part) {
+        Copy copy = copies.get(entity);
+        return copy != null && copy.updates() < copy.row().lastUpdates.getOrDefault(part, 0L);
+    }
+
+    /** Returns whether the entity's row is known, and has been neither updated nor deleted. */
+    boolean isUntouched(Object entity) {
+        return rowOf(entity).filter(row -> !row.deleted && row.updates == 0).isPresent();
+    }
+
+    boolean isUpdated(Object entity) {
+        return rowOf(entity).filter(row -> row.updates > 0).isPresent();
+    }
+
+    /** Brings the entities of a session that was set aside up to date. */
+    void refresh(SessionImplementor session) {
+        for (var managed : session.getPersistenceContext().reentrantSafeEntityEntries()) {
+            Object entity = managed.getKey();
+            Row row = rowOf(entity).orElse(null);
+            if (row != null && row.deleted) {
+                session.detach(entity);
+            } else if (isUpdated(entity) && session.contains(entity)) {
+                try {
+                    session.refresh(entity);
+                } catch (EntityNotFoundException | UnresolvableObjectException e) {
+                    session.detach(entity); // A restriction or a filter now hides the row.
+                }
+            }
+        }
+    }
+
+    /** Forgets the entities of a session factory. */
+    void ignore(Object factory) {
+        Set<Row> ignored = rows.entrySet().stream()
+                .filter(row -> row.getKey().factory() == factory)
+                .map(Map.Entry::getValue)
+                .collect(Collectors.toSet());
+        copies.values().removeIf(copy -> ignored.contains(copy.row()));
+    }
+
+    private Optional<Row> rowOf(Object entity) {
+        return Optional.ofNullable(copies.get(entity)).map(Copy::row);
+    }
+}

@@ -1,0 +1,77 @@
+package io.assent.participant.internal.xa.jpa;
+
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.List;
+import java.util.Set;
+import org.hibernate.cache.spi.QueryKey;
+import org.hibernate.cache.spi.QueryResultsCache;
+import org.hibernate.cache.spi.QueryResultsRegion;
+import org.hibernate.cache.spi.TimestampsCache;
+import org.hibernate.cache.spi.TimestampsRegion;
+import org.hibernate.engine.spi.SharedSessionContractImplementor;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Applies the rules of {@link BranchAwareCache} to query results. The timestamps alone cannot tell a branch that a
+ * result lacks its changes, because a pre-invalidation expires, and any other commit to the table replaces it.
+ */
+record GuardedQueryCache(QueryResultsCache target, CacheGuard guard) implements QueryResultsCache {
+
+    @Override
+    public QueryResultsRegion getRegion() {
+        return target.getRegion();
+    }
+
+    @Override
+    public boolean put(QueryKey key, List<?> result, SharedSessionContractImplementor session) {
+        return guard.mayPutLoaded() && target.put(key, result, session);
+    }
+
+    @Override
+    public @Nullable List<?> get(QueryKey key, Set<String> spaces, SharedSessionContractImplementor session) {
+        return spaces.stream().anyMatch(guard::isChanged) ? null : target.get(key, spaces, session);
+    }
+
+    @Override
+    public @Nullable List<?> get(QueryKey key, String[] spaces, SharedSessionContractImplementor session) {
+        return Arrays.stream(spaces).anyMatch(guard::isChanged) ? null : target.get(key, spaces, session);
+    }
+
+    /** Records the query spaces that a branch changes, and invalidates them at its outcome. */
+    record Timestamps(TimestampsCache target, CacheGuard guard) implements TimestampsCache {
+
+        @Override
+        public TimestampsRegion getRegion() {
+            return target.getRegion();
+        }
+
+        @Override
+        public void preInvalidate(String[] spaces, SharedSessionContractImplementor session) {
+            Arrays.stream(spaces).forEach(guard::recordChange);
+            target.preInvalidate(spaces, session);
+        }
+
+        @Override
+        public void invalidate(String[] spaces, SharedSessionContractImplementor session) {
+            if (spaces.length == 0 || !guard.defer(() -> target.invalidate(spaces, session))) {
+                target.invalidate(spaces, session);
+            }
+        }
+
+        @Override
+        public boolean isUpToDate(String[] spaces, Long timestamp, SharedSessionContractImplementor session) {
+            return target.isUpToDate(spaces, timestamp, session);
+        }
+
+        @Override
+        public boolean isUpToDate(Collection<String> spaces, Long timestamp, SharedSessionContractImplementor session) {
+            return target.isUpToDate(spaces, timestamp, session);
+        }
+
+        @Override
+        public void clear() {
+            target.clear();
+        }
+    }
+}

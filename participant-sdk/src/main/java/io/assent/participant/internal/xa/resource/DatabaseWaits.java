@@ -1,0 +1,186 @@
+package io.assent.participant.internal.xa.resource;
+
+import io.assent.participant.Deadline;
+import io.assent.participant.internal.jdbc.dialect.BlockedSession;
+import io.assent.participant.internal.jdbc.dialect.DatabaseTraits;
+import io.assent.participant.internal.jdbc.dialect.LockWaits;
+import io.assent.participant.internal.jdbc.pool.BranchAdmission;
+import io.assent.participant.internal.jdbc.pool.BranchPermit;
+import io.assent.participant.internal.xa.branch.WaitSource;
+import io.assent.protocol.TransactionId;
+import io.assent.protocol.deadlock.ObservedWait;
+import io.micrometer.observation.Observation;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Observes the waits of one database's branches for rows, files and connections.
+ *
+ * <p>A branch is reported as waiting for the holders at the head of its queue. The sessions in between wait for the
+ * same holders, so aborting one of them would not end a deadlock. A cycle inside the database has no head, and is left
+ * to the database.
+ */
+public final class DatabaseWaits implements WaitSource {
+
+    /** The age at which a branch is worth a query. */
+    private static final long SLOW_MILLIS = 100;
+
+    private static final Duration PAUSE_AFTER_FAILURE = Duration.ofSeconds(5);
+
+    private static final Logger LOG = LoggerFactory.getLogger(DatabaseWaits.class);
+
+    private final XaDatabase database;
+    private final DatabaseTraits traits;
+    private final LockWaits locks;
+
+    /** Whether the last attempt to read the lock waits failed, which has then been logged. */
+    private volatile boolean failing;
+
+    private volatile Deadline nextAttempt = Deadline.in(Duration.ZERO);
+
+    /** What a branch was doing before the database was queried. */
+    private record Sample(BranchPermit permit, BranchPermit.@Nullable Activity activity) {
+
+        Sample(BranchPermit permit) {
+            this(permit, permit.activity());
+        }
+
+        Observation observed(
+                ObservedWait.@Nullable Resource resource, List<TransactionId> transactions, List<String> sessions) {
+            return new Observation(
+                    new ObservedWait(
+                            permit.transaction(),
+                            permit.session(),
+                            permit.ageMillis(),
+                            resource,
+                            transactions,
+                            sessions),
+                    reason -> permit.cancel(activity, reason));
+        }
+    }
+
+    public DatabaseWaits(XaDatabase database, DatabaseTraits traits, LockWaits locks) {
+        this.database = database;
+        this.traits = traits;
+        this.locks = locks;
+        readLocks(); // Reports a missing privilege at startup.
+    }
+
+    @Override
+    public List<Observation> observe() {
+        BranchAdmission admission = database.pool().admission();
+        List<Sample> open = admission.granted().stream().map(Sample::new).toList();
+        if (open.stream().noneMatch(sample -> isSlow(sample.permit()))) {
+            return List.of();
+        }
+        Map<String, List<BlockedSession>> byWaiter = readLocks();
+        // A connection may have passed to another branch during the query.
+        Set<BranchPermit> stillOpen = Set.copyOf(admission.granted());
+        List<Observation> observed = new ArrayList<>(ofLocks(
+                open.stream()
+                        .filter(sample -> stillOpen.contains(sample.permit()))
+                        .toList(),
+                byWaiter));
+        if (stillOpen.stream().allMatch(DatabaseWaits::isSlow)) {
+            List<TransactionId> holders =
+                    stillOpen.stream().map(BranchPermit::transaction).toList();
+            admission.waitingHolders().stream()
+                    .filter(DatabaseWaits::isSlow)
+                    .map(Sample::new)
+                    .forEach(sample ->
+                            observed.add(sample.observed(ObservedWait.Resource.CONNECTION, holders, List.of())));
+        }
+        return observed;
+    }
+
+    private static boolean isSlow(BranchPermit permit) {
+        return permit.ageMillis() >= SLOW_MILLIS;
+    }
+
+    private Map<String, List<BlockedSession>> readLocks() {
+        if (!nextAttempt.isOver()) {
+            return Map.of();
+        }
+        try (Connection connection = database.pool().spares().getConnection()) {
+            List<BlockedSession> pairs = locks.read(connection, database, traits);
+            failing = false;
+            return pairs.stream().collect(Collectors.groupingBy(BlockedSession::waiter));
+        } catch (SQLException e) {
+            if (failing) {
+                nextAttempt = Deadline.in(PAUSE_AFTER_FAILURE);
+            } else {
+                LOG.warn(
+                        "Failed to read the database's lock waits, so a deadlock between services may last until a"
+                                + " timeout. If a privilege is missing, grant it and restart the service. {}"
+                                + " participant={} cause={}",
+                        locks.remedy(),
+                        database.participant(),
+                        e.getMessage());
+            }
+            failing = true;
+            return Map.of();
+        }
+    }
+
+    private static List<Observation> ofLocks(List<Sample> open, Map<String, List<BlockedSession>> byWaiter) {
+        Map<@Nullable String, TransactionId> own = new HashMap<>();
+        open.forEach(
+                sample -> own.put(sample.permit().session(), sample.permit().transaction()));
+        List<String> foreignWaiters = byWaiter.keySet().stream()
+                .filter(session -> !own.containsKey(session))
+                .toList();
+        Set<String> blockingOthers = heads(foreignWaiters, byWaiter).stream()
+                .map(BlockedSession::blocker)
+                .collect(Collectors.toSet());
+        List<Observation> observed = new ArrayList<>();
+        for (Sample sample : open) {
+            String session = sample.permit().session();
+            BranchPermit.Activity activity = sample.activity();
+            List<TransactionId> transactions = new ArrayList<>();
+            List<String> sessions = new ArrayList<>();
+            if (activity != null && activity == sample.permit().activity()) {
+                Optional.ofNullable(activity.blocker()).ifPresent(transactions::add);
+                for (BlockedSession head : heads(session == null ? List.of() : List.of(session), byWaiter)) {
+                    Optional.ofNullable(head.prepared() != null ? head.prepared() : own.get(head.blocker()))
+                            .ifPresentOrElse(transactions::add, () -> sessions.add(head.blocker()));
+                }
+            }
+            boolean waits = !transactions.isEmpty() || !sessions.isEmpty();
+            if (waits || blockingOthers.contains(session)) {
+                observed.add(sample.observed(waits ? ObservedWait.Resource.LOCK : null, transactions, sessions));
+            }
+        }
+        return observed;
+    }
+
+    /** Follows the waits of the sessions to the blockers that do not wait in this database. */
+    public static List<BlockedSession> heads(List<String> sessions, Map<String, List<BlockedSession>> byWaiter) {
+        List<BlockedSession> heads = new ArrayList<>();
+        Set<String> visited = new HashSet<>(sessions);
+        Deque<String> pending = new ArrayDeque<>(sessions);
+        while (!pending.isEmpty()) {
+            for (BlockedSession pair : byWaiter.getOrDefault(pending.remove(), List.of())) {
+                if (!byWaiter.containsKey(pair.blocker())) {
+                    heads.add(pair);
+                } else if (visited.add(pair.blocker())) {
+                    pending.add(pair.blocker());
+                }
+            }
+        }
+        return heads;
+    }
+}

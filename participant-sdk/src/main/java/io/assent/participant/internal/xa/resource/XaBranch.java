@@ -1,0 +1,458 @@
+package io.assent.participant.internal.xa.resource;
+
+import io.assent.participant.ContextState;
+import io.assent.participant.Deadline;
+import io.assent.participant.ResourceBranch;
+import io.assent.participant.TransactionContext;
+import io.assent.participant.facts.Dialect.Prepared;
+import io.assent.participant.internal.jdbc.dialect.BranchXid;
+import io.assent.participant.internal.jdbc.dialect.PipelinedPrepare;
+import io.assent.participant.internal.jdbc.pool.BranchPermit;
+import io.assent.participant.internal.jdbc.pool.XaLease;
+import io.assent.participant.internal.jdbc.pool.XaSession;
+import io.assent.participant.internal.xa.resource.XaDatabase.XaCall;
+import io.assent.participant.internal.xa.store.BranchRecordStore;
+import io.assent.protocol.Member;
+import io.assent.protocol.participant.BranchEvent.FactsRead;
+import io.assent.protocol.participant.BranchEvent.Obstacle;
+import io.assent.protocol.participant.BranchEvent.PrepareResult;
+import io.assent.protocol.participant.BranchEvent.TombstoneResult;
+import io.assent.protocol.participant.Facts;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import javax.transaction.xa.XAException;
+import javax.transaction.xa.XAResource;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.transaction.CannotCreateTransactionException;
+import org.springframework.transaction.annotation.Isolation;
+
+/**
+ * A {@link ResourceBranch} that is an XA branch.
+ *
+ * <p>It holds a session from its opening until it is prepared, or until it is decided if the engine requires that. A
+ * branch that was prepared elsewhere or before a restart is completed on a spare session.
+ *
+ * <p>If prepared branches outlive their connection, a session that has failed is closed before the stored state is
+ * read. It can then have no further effect, and another session can complete the branch.
+ */
+final class XaBranch implements ResourceBranch {
+
+    private static final Logger LOG = LoggerFactory.getLogger(XaBranch.class);
+
+    private final BranchXid xid;
+    private final XaDatabase database;
+    private @Nullable XaLease lease;
+    private boolean rowInserted;
+    private boolean reusable = true;
+
+    /** Whether XA end has been called. H2 allows a second call, but other engines do not. */
+    private boolean ended;
+
+    private @Nullable String failureReason;
+
+    XaBranch(BranchXid xid, XaDatabase database) {
+        this.xid = xid;
+        this.database = database;
+    }
+
+    @Override
+    public Optional<Obstacle> begin(Opening opening) {
+        Optional<Obstacle> openFailure = opening.open() ? open(opening) : Optional.empty();
+        if (openFailure.isPresent()) {
+            return openFailure;
+        }
+        limitOwnCalls();
+        Optional<Obstacle> obstacle = insertRow(opening);
+        if (lease != null) {
+            lease.session().networkTimeout().allowUntil(opening.until());
+        }
+        return obstacle;
+    }
+
+    private void limitOwnCalls() {
+        if (lease != null) {
+            lease.session().networkTimeout().limitOwnCalls();
+        }
+    }
+
+    private Optional<Obstacle> insertRow(Opening opening) {
+        boolean needsRow = opening.insertRow() || !database.dialect().knowsUncommittedChanges();
+        if (!needsRow || rowInserted) {
+            return Optional.empty();
+        }
+        Optional<Obstacle> obstacle = opening.open()
+                ? database.records().insertInNewBranch(connection(), xid.transaction())
+                : database.records().insertInBranch(connection(), xid.transaction());
+        rowInserted = obstacle.isEmpty();
+        if (obstacle.isPresent() && opening.open()) {
+            rollBackLive();
+        }
+        return obstacle;
+    }
+
+    private Optional<Obstacle> open(Opening opening) {
+        BranchPermit permit = new BranchPermit(xid.transaction(), countOtherBranches());
+        XaLease opened;
+        try {
+            opened = database.pool().borrow(permit, opening.until().left());
+        } catch (SQLException e) {
+            LOG.warn(
+                    "Failed to obtain a connection for a branch: transaction={} cause={}",
+                    xid.transaction(),
+                    e.getMessage());
+            return Optional.of(Obstacle.FAILED);
+        }
+        try {
+            if (opening.isolation() != Isolation.DEFAULT) {
+                opened.connection().setTransactionIsolation(opening.isolation().value());
+            }
+            opened.session().assignTo(permit);
+            opened.session().begin(xid);
+            lease = opened;
+            ended = false;
+            return Optional.empty();
+        } catch (SQLException | XAException e) {
+            opened.discard();
+            if (e instanceof XAException failure && failure.errorCode == XAException.XAER_DUPID) {
+                return Optional.of(Obstacle.KEY_HELD); // MariaDB detects that another session uses this XID.
+            }
+            LOG.warn("Failed to open a branch: transaction={}", xid.transaction(), e);
+            return Optional.of(Obstacle.FAILED);
+        }
+    }
+
+    /** A caller of an earlier release names only the branches that wait for its call. */
+    private static int countOtherBranches() {
+        TransactionContext context = TransactionContext.current();
+        return context == null
+                ? 0
+                : Math.max(
+                        ContextState.of(context).live().size(),
+                        ContextState.of(context).waiting().size());
+    }
+
+    @Override
+    public Connection connection() {
+        XaLease open = lease;
+        if (open == null) {
+            throw new IllegalStateException("The branch of " + xid.transaction() + " is not open");
+        }
+        return open.connection();
+    }
+
+    @Override
+    public void preventReuse() {
+        reusable = false;
+    }
+
+    @Override
+    public boolean isIntact() {
+        limitOwnCalls();
+        try {
+            XaSession.of(connection()).insertDeferredRow();
+            return !rowInserted || database.records().isVisibleInBranch(connection(), xid.transaction());
+        } catch (SQLException e) {
+            LOG.info("A branch failed its integrity check: transaction={} cause={}", xid.transaction(), e.getMessage());
+            failureReason = e.getMessage();
+            return false;
+        }
+    }
+
+    /** The row's key is free for a moment. If a tombstone or another instance takes it, the branch fails (F2). */
+    @Override
+    public boolean restart(Deadline until) {
+        XaLease open = Objects.requireNonNull(lease);
+        String problem =
+                "Failed to restart the branch of " + xid.transaction() + " for a retry. Retry the whole transaction.";
+        try {
+            endWork(open, XAResource.TMSUCCESS);
+            open.session().resource().rollback(xid);
+            open.session().begin(xid);
+            ended = false;
+        } catch (SQLException | XAException e) {
+            throw new CannotCreateTransactionException(problem, e);
+        }
+        if (rowInserted
+                && database.records()
+                        .insertInBranch(connection(), xid.transaction())
+                        .isPresent()) {
+            throw new CannotCreateTransactionException(problem);
+        }
+        open.session().networkTimeout().allowUntil(until);
+        return true;
+    }
+
+    @Override
+    public Optional<String> objection() {
+        return Optional.ofNullable(failureReason);
+    }
+
+    @Override
+    public PrepareResult prepare() {
+        failureReason = null;
+        XaLease open = lease;
+        if (open == null) {
+            return failPrepare("the branch has lost its connection");
+        }
+        if (!rowInserted) {
+            return completeReadOnly(open);
+        }
+        try {
+            open.session().insertDeferredRow();
+        } catch (SQLException e) {
+            return failPrepare(PipelinedPrepare.DAMAGED + ": " + e.getMessage());
+        }
+        if (!(open.session().resource() instanceof PipelinedPrepare) && !isIntact()) {
+            return failPrepare(describeDamage());
+        }
+        try {
+            endWork(open, XAResource.TMSUCCESS);
+        } catch (XAException e) {
+            return failPrepare(describe("XA end", e), e);
+        }
+        return prepare(open);
+    }
+
+    private String describeDamage() {
+        return PipelinedPrepare.DAMAGED + (failureReason == null ? "" : ": " + failureReason);
+    }
+
+    private PrepareResult prepare(XaLease open) {
+        try {
+            XAResource resource = open.session().resource();
+            int result = resource instanceof PipelinedPrepare pipelined
+                    ? pipelined.prepareIf(database.records().intactQuery(xid.transaction()), xid)
+                    : resource.prepare(xid);
+            if (result != XAResource.XA_OK) {
+                failPrepare("XA prepare returned " + result);
+                return PrepareResult.UNKNOWN; // It has written its row, so it cannot be read-only.
+            }
+        } catch (XAException e) {
+            PrepareResult failed = failPrepare(describe("XA prepare", e), e);
+            return isRollback(e) ? failed : PrepareResult.UNKNOWN;
+        }
+        switch (database.dialect().prepared()) {
+            case LOST_WITH_CONNECTION -> open.session().markPrepared();
+            case BOUND_TO_CONNECTION -> {}
+            case FREE -> release(open);
+        }
+        return PrepareResult.PREPARED;
+    }
+
+    /** Ends a read-only branch. It has no row to prove a commit, so it fails if it has written anything. */
+    private PrepareResult completeReadOnly(XaLease open) {
+        limitOwnCalls();
+        try {
+            if (database.dialect().hasUncommittedChanges(open.connection())) {
+                return failPrepare("the branch modified data although all of its methods are declared read-only");
+            }
+        } catch (SQLException e) {
+            return failPrepare("the check for uncommitted changes failed: " + e.getMessage(), e);
+        }
+        rollBackLive();
+        return PrepareResult.READ_ONLY;
+    }
+
+    private PrepareResult failPrepare(String reason) {
+        return failPrepare(reason, null);
+    }
+
+    private PrepareResult failPrepare(String reason, @Nullable Exception cause) {
+        LOG.warn("Failed to prepare a branch: transaction={}: {}", xid.transaction(), reason, cause);
+        failureReason = reason;
+        return PrepareResult.FAILED;
+    }
+
+    private void endWork(XaLease open, int flag) throws XAException {
+        if (!ended) {
+            ended = true;
+            open.session().resource().end(xid, flag);
+        }
+    }
+
+    /** Describes an XA failure, preferring the database's message because it is more informative than the driver's. */
+    private static String describe(String step, XAException e) {
+        String message = e.getCause() instanceof SQLException cause ? cause.getMessage() : e.getMessage();
+        return step + " failed with code " + e.errorCode + (message == null ? "" : ": " + message);
+    }
+
+    private static boolean isRollback(XAException e) {
+        return e.errorCode >= XAException.XA_RBBASE && e.errorCode <= XAException.XA_RBEND;
+    }
+
+    /**
+     * While the preparing session is closing, MariaDB can acknowledge another session's commit without executing it.
+     * Such a commit counts as unconfirmed, so that the branch's row is read (rule P4).
+     */
+    @Override
+    public boolean commitPrepared() {
+        XaLease held = lease;
+        return held == null
+                ? database.completeOnSpare(xid, spare -> spare.commit(xid, false)) && !isBoundToConnection()
+                : end(held, resource -> resource.commit(xid, false));
+    }
+
+    private boolean isBoundToConnection() {
+        return database.dialect().prepared() == Prepared.BOUND_TO_CONNECTION;
+    }
+
+    @Override
+    public boolean commitOnePhase() {
+        failureReason = null;
+        XaLease held = lease;
+        if (held == null || !isIntact()) {
+            failureReason = describeDamage();
+            return false;
+        }
+        return end(held, resource -> {
+            endWork(held, XAResource.TMSUCCESS);
+            resource.commit(xid, true);
+        });
+    }
+
+    @Override
+    public void rollBackLive() {
+        XaLease held = lease;
+        if (held == null) {
+            return;
+        }
+        boolean rolledBack = end(held, resource -> {
+            try {
+                endWork(held, XAResource.TMFAIL);
+            } catch (XAException e) {
+                LOG.debug(
+                        "XA end failed, probably because the branch is already rolled back: transaction={}",
+                        xid.transaction(),
+                        e);
+            }
+            resource.rollback(xid);
+        });
+        if (!rolledBack) {
+            discard(held);
+        }
+    }
+
+    @Override
+    public void rollBack() {
+        rollBackLive();
+        database.completeOnSpare(xid, spare -> database.dialect().rollBackPrepared(spare, xid));
+    }
+
+    @Override
+    public TombstoneResult writeTombstone() {
+        return database.records().writeTombstone(xid.transaction());
+    }
+
+    @Override
+    public boolean writeKnown(List<Member> members) {
+        return database.records().writeKnown(xid.transaction(), members);
+    }
+
+    /**
+     * Reads the branch's stored state. A session is still held at this point only after a failed prepare or commit.
+     *
+     * <p>That session is closed first if closing it cannot harm a prepared branch. On H2, it is closed only if the
+     * database shows nothing or the connection is broken. The state is then read again, when the session can no longer
+     * change them.
+     */
+    @Override
+    public FactsRead readFacts() {
+        XaLease held = lease;
+        if (held == null) {
+            return readOnce();
+        }
+        if (database.dialect().prepared() == Prepared.LOST_WITH_CONNECTION) {
+            FactsRead read = readOnce();
+            boolean absent = read.facts() == Facts.NONE || read.facts() == Facts.FORGOTTEN;
+            if (!absent && held.session().isOpen()) {
+                return read;
+            }
+        }
+        discard(held);
+        return readOnce();
+    }
+
+    /** A branch whose commit was only acknowledged is neither listed nor committed, but still holds its key. */
+    @Override
+    public FactsRead readFactsAgain() {
+        FactsRead read = readFacts();
+        if (read.facts() != Facts.NONE || !isBoundToConnection()) {
+            return read;
+        }
+        try {
+            if (database.records().hasEnded(xid.transaction())) {
+                return readOnce();
+            }
+            LOG.error(
+                    "The database holds the locks of a branch that it does not list as prepared. The branch stays in"
+                            + " doubt. If this persists, restart the database server, after which the branch completes."
+                            + " Do not correct its data: transaction={} participant={}",
+                    xid.transaction(),
+                    database.participant());
+        } catch (SQLException e) {
+            LOG.warn("Failed to check whether a branch has ended: transaction={}", xid.transaction(), e);
+        }
+        return FactsRead.of(Facts.UNREADABLE);
+    }
+
+    private FactsRead readOnce() {
+        try {
+            boolean prepared = database.isPrepared(xid.transaction());
+            Optional<List<Member>> known = xid.transaction().protocol().preCommits()
+                    ? database.records().known(xid.transaction())
+                    : Optional.empty();
+            if (prepared) {
+                return storedState(known.isPresent() ? Facts.PRE_COMMITTED : Facts.PREPARED, known);
+            }
+            Optional<BranchRecordStore.Row> row = database.records().row(xid.transaction());
+            if (row.isPresent()) {
+                return storedState(
+                        row.get() == BranchRecordStore.Row.COMMITTED ? Facts.COMMITTED : Facts.ABORTED, known);
+            }
+            // Last, because the horizon is stored before the rows below it are deleted.
+            return storedState(
+                    database.records().isForgotten(xid.transaction()) ? Facts.FORGOTTEN : Facts.NONE, Optional.empty());
+        } catch (SQLException | RuntimeException e) {
+            LOG.warn("Failed to read the stored state of a branch: transaction={}", xid.transaction(), e);
+            return FactsRead.of(Facts.UNREADABLE);
+        }
+    }
+
+    private static FactsRead storedState(Facts state, Optional<List<Member>> known) {
+        return new FactsRead(state, null, null, known.orElse(List.of()));
+    }
+
+    /** Completes the branch on its own session, and releases the session if the resource confirms the completion. */
+    private boolean end(XaLease held, XaCall call) {
+        try {
+            call.on(held.session().resource());
+        } catch (XAException e) {
+            LOG.warn("Failed to complete a branch: transaction={} code={}", xid.transaction(), e.errorCode, e);
+            failureReason = describe("XA completion", e);
+            return false;
+        }
+        release(held);
+        return true;
+    }
+
+    private void release(XaLease held) {
+        lease = null;
+        rowInserted = false;
+        if (reusable) {
+            held.release();
+        } else {
+            held.discard();
+        }
+    }
+
+    private void discard(XaLease held) {
+        lease = null;
+        rowInserted = false;
+        held.discard();
+    }
+}

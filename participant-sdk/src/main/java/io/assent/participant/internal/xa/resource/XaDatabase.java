@@ -1,0 +1,233 @@
+package io.assent.participant.internal.xa.resource;
+
+import io.assent.participant.BranchResource;
+import io.assent.participant.Deadline;
+import io.assent.participant.ResourceBranch;
+import io.assent.participant.StartupRefusedException;
+import io.assent.participant.facts.Dialect;
+import io.assent.participant.facts.Dialect.Prepared;
+import io.assent.participant.internal.jdbc.dialect.BranchXid;
+import io.assent.participant.internal.jdbc.dialect.BuiltInDialect;
+import io.assent.participant.internal.jdbc.pool.XaLease;
+import io.assent.participant.internal.jdbc.pool.XaPool;
+import io.assent.participant.internal.xa.store.BranchRecordStore;
+import io.assent.protocol.TransactionId;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import javax.transaction.xa.XAException;
+import javax.transaction.xa.XAResource;
+import javax.transaction.xa.Xid;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.dao.DataAccessException;
+import org.springframework.dao.DataAccessResourceFailureException;
+
+/** A {@link BranchResource} for a database that runs branches through XA and stores their records in its own tables. */
+public final class XaDatabase implements BranchResource {
+
+    /** How long a server may take to notice that the connection of a prepared branch has closed. */
+    private static final Duration DETACH_TIMEOUT = Duration.ofSeconds(2);
+
+    private static final Duration RETRY_DELAY = Duration.ofMillis(20);
+
+    private static final Logger LOG = LoggerFactory.getLogger(XaDatabase.class);
+
+    private final String participant;
+    private final XaPool pool;
+    private final BranchRecordStore records;
+    private final Dialect dialect;
+
+    /** Creates the resource for the given participant. */
+    public XaDatabase(String participant, XaPool pool, BranchRecordStore records, Dialect dialect) {
+        this.participant = participant;
+        this.pool = pool;
+        this.records = records;
+        this.dialect = dialect;
+    }
+
+    /**
+     * Verifies at startup that prepared branches can be listed, so that a problem is noticed before a crash.
+     *
+     * @throws StartupRefusedException if prepared branches cannot be listed
+     */
+    public void requireRecovery() {
+        try {
+            prepared();
+        } catch (DataAccessException e) {
+            throw new StartupRefusedException(
+                    "Unable to list prepared transactions, so branches could not be recovered after a crash: "
+                            + e.getMostSpecificCause().getMessage() + ".",
+                    "Check that the XA data source connects to the same database as the participant's data"
+                            + " source, and that its user may list prepared transactions.");
+        }
+    }
+
+    @Override
+    public String participant() {
+        return participant;
+    }
+
+    @Override
+    public boolean onePhase() {
+        return true;
+    }
+
+    @Override
+    public int capacity() {
+        return pool.branches();
+    }
+
+    @Override
+    public ResourceBranch branch(TransactionId transaction) {
+        return new XaBranch(new BranchXid(transaction, participant), this);
+    }
+
+    @Override
+    public Set<TransactionId> prepared() {
+        return prepared(transaction -> true);
+    }
+
+    /** Returns whether the transaction's branch is listed as prepared, without reading the rows of other branches. */
+    boolean isPrepared(TransactionId transaction) {
+        return !prepared(transaction::equals).isEmpty();
+    }
+
+    private Set<TransactionId> prepared(Predicate<TransactionId> wanted) {
+        try {
+            XaLease spare = pool.borrowSpare();
+            try {
+                Set<TransactionId> prepared = prepared(spare, wanted);
+                spare.release();
+                return prepared;
+            } catch (SQLException | XAException e) {
+                spare.discard();
+                throw e;
+            }
+        } catch (SQLException | XAException e) {
+            throw new DataAccessResourceFailureException("Failed to list the prepared branches", e);
+        }
+    }
+
+    private Set<TransactionId> prepared(XaLease spare, Predicate<TransactionId> wanted)
+            throws SQLException, XAException {
+        try {
+            return dialect
+                    .listPrepared(
+                            spare.session().resource(),
+                            xid -> BranchXid.transactionOf(xid, participant)
+                                    .filter(wanted)
+                                    .isPresent(),
+                            xid -> hasCommittedRow(spare.connection(), xid))
+                    .stream()
+                    .map(xid -> TransactionId.ofBytes(xid.getGlobalTransactionId()))
+                    .collect(Collectors.toSet());
+        } catch (RuntimeException e) {
+            // H2 throws this if another application has prepared a transaction whose name is not an XID.
+            XAException failure = new XAException(XAException.XAER_RMERR);
+            failure.initCause(e);
+            throw failure;
+        }
+    }
+
+    /** The connection has the isolation level of the application's pool, which may show a prepared branch's row. */
+    private boolean hasCommittedRow(Connection connection, Xid xid) throws SQLException {
+        boolean dirty = connection.getTransactionIsolation() == Connection.TRANSACTION_READ_UNCOMMITTED;
+        if (dirty) {
+            connection.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
+        }
+        try {
+            return records.row(connection, TransactionId.ofBytes(xid.getGlobalTransactionId()))
+                    .isPresent();
+        } finally {
+            if (dirty) {
+                connection.setTransactionIsolation(Connection.TRANSACTION_READ_UNCOMMITTED);
+            }
+        }
+    }
+
+    /** A call that commits or rolls back a branch. */
+    @FunctionalInterface
+    interface XaCall {
+        void on(XAResource resource) throws XAException;
+    }
+
+    /**
+     * Completes a prepared branch on a session other than the one that prepared it.
+     *
+     * <p>Until the server notices that the preparing session has closed, it may report the branch as unknown while
+     * still listing it. This method retries in that case.
+     *
+     * @return whether the database confirmed the completion
+     */
+    boolean completeOnSpare(BranchXid xid, XaCall call) {
+        Deadline deadline = Deadline.in(DETACH_TIMEOUT);
+        Completion completion = tryOnSpare(xid, call);
+        while (completion == Completion.UNKNOWN_BRANCH
+                && dialect.prepared() == Prepared.BOUND_TO_CONNECTION
+                && !deadline.isOver()
+                && isPrepared(xid.transaction())) {
+            LockSupport.parkNanos(RETRY_DELAY.toNanos());
+            completion = tryOnSpare(xid, call);
+        }
+        return completion == Completion.DONE;
+    }
+
+    private enum Completion {
+        DONE,
+        UNKNOWN_BRANCH,
+        FAILED
+    }
+
+    private Completion tryOnSpare(BranchXid xid, XaCall call) {
+        try {
+            XaLease spare = pool.borrowSpare();
+            try {
+                BuiltInDialect.of(dialect).beforeRecovery(spare.connection());
+                call.on(spare.session().resource());
+                spare.release();
+                return Completion.DONE;
+            } catch (XAException | SQLException | RuntimeException e) {
+                if (e instanceof XAException failure && failure.errorCode == XAException.XAER_NOTA) {
+                    spare.release();
+                    LOG.debug("No such prepared branch: transaction={}", xid.transaction(), e);
+                    return Completion.UNKNOWN_BRANCH;
+                }
+                spare.discard();
+                LOG.warn("Failed to complete a prepared branch: transaction={}", xid.transaction(), e);
+            }
+        } catch (SQLException e) {
+            LOG.warn(
+                    "Failed to obtain a connection to complete a prepared branch: transaction={}",
+                    xid.transaction(),
+                    e);
+        }
+        return Completion.FAILED;
+    }
+
+    @Override
+    public void forget(String horizon) {
+        try {
+            int rows = records.forget(horizon);
+            LOG.debug("Deleted expired branch records: horizon={} rows={}", horizon, rows);
+        } catch (SQLException e) {
+            throw new DataAccessResourceFailureException("Failed to delete expired branch records", e);
+        }
+    }
+
+    XaPool pool() {
+        return pool;
+    }
+
+    public BranchRecordStore records() {
+        return records;
+    }
+
+    Dialect dialect() {
+        return dialect;
+    }
+}

@@ -1,0 +1,109 @@
+package io.assent.participant.internal.xa.spring;
+
+import io.assent.participant.ContextState;
+import io.assent.participant.TransactionContext;
+import java.lang.reflect.Method;
+import java.util.Collection;
+import java.util.function.Supplier;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.aopalliance.intercept.MethodInvocation;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.aop.support.StaticMethodMatcherPointcut;
+import org.springframework.core.task.SimpleAsyncTaskExecutor;
+import org.springframework.modulith.events.core.EventPublicationRegistry;
+import org.springframework.modulith.events.core.TargetEventPublication;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/**
+ * Releases the publications of aborted transactions from Spring Modulith's registry. The registry keeps each one in
+ * memory until its listener has run, which never happens after a rollback.
+ *
+ * <p>A publication is released by the transaction whose commit would have called its listener.
+ */
+public final class AbortedPublications extends StaticMethodMatcherPointcut implements MethodInterceptor {
+
+    private static final int MAX_CONCURRENT_RELEASES = 100;
+
+    private static final Logger LOG = LoggerFactory.getLogger(AbortedPublications.class);
+
+    private final SimpleAsyncTaskExecutor threads = new SimpleAsyncTaskExecutor("assent-publications-");
+    private final Supplier<EventPublicationRegistry> registry;
+    private final UnitOfWorkTracker units;
+
+    /** Creates the advice, which is also its own pointcut. */
+    public AbortedPublications(Supplier<EventPublicationRegistry> registry, UnitOfWorkTracker units) {
+        this.units = units;
+        this.registry = registry;
+        threads.setVirtualThreads(true);
+        threads.setConcurrencyLimit(MAX_CONCURRENT_RELEASES);
+        setClassFilter(EventPublicationRegistry.class::isAssignableFrom);
+    }
+
+    @Override
+    public boolean matches(Method method, Class<?> targetClass) {
+        return method.getName().equals("store");
+    }
+
+    @Override
+    public @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
+        TransactionContext context = TransactionContext.current();
+        if (context != null) {
+            rejectIfReadOnly();
+        }
+        Object stored = invocation.proceed();
+        if (context != null && stored instanceof Collection<?> publications) {
+            TransactionSynchronization release = new Release(publications);
+            if (TransactionSynchronizationManager.isActualTransactionActive()) {
+                TransactionSynchronizationManager.registerSynchronization(release);
+            } else if (context.isInitiated()
+                    && ContextState.of(context).isActiveOnThisThread()
+                    && !units.isIndependent()) {
+                context.registerSynchronization(release);
+            }
+        }
+        return stored;
+    }
+
+    /** Such a transaction need not be a unit of work, so its commit could call the listener before the outcome. */
+    private static void rejectIfReadOnly() {
+        if (TransactionSynchronizationManager.isActualTransactionActive()
+                && TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
+            throw OutsideWorkErrors.illegalState("An event cannot be published in a read-only transaction, because"
+                    + " it could be delivered even if the distributed transaction aborts. Remove readOnly = true, or"
+                    + " publish the event after that method has returned.");
+        }
+    }
+
+    private final class Release implements TransactionSynchronization {
+
+        private final Collection<?> publications;
+
+        Release(Collection<?> publications) {
+            this.publications = publications;
+        }
+
+        /** Uses another thread, because an enclosing unit of this one may still lock the publication's row. */
+        @Override
+        public void afterCompletion(int status) {
+            if (status == STATUS_ROLLED_BACK) {
+                threads.execute(this::release);
+            }
+        }
+
+        /** The row never commits, so marking the publication as failed affects only the registry's memory. */
+        private void release() {
+            try {
+                for (Object stored : publications) {
+                    if (stored instanceof TargetEventPublication publication) {
+                        registry.get().markFailed(publication.getEvent(), publication.getTargetIdentifier());
+                    }
+                }
+            } catch (RuntimeException e) {
+                LOG.warn("Failed to release the event of an aborted transaction from memory", e);
+            }
+        }
+    }
+}

@@ -1,0 +1,218 @@
+package io.assent.participant.internal.xa.spring;
+
+import io.assent.participant.TransactionContext;
+import io.assent.participant.TransactionContext.Scope;
+import io.assent.participant.internal.jdbc.OrmSupport;
+import io.assent.protocol.TransactionId;
+import io.assent.protocol.participant.Work;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.springframework.transaction.IllegalTransactionStateException;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.TransactionStatus;
+import org.springframework.transaction.support.DefaultTransactionDefinition;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/** Provides the unit of work in which an action runs, and rejects callers whose work is not part of a branch. */
+public final class ActionUnits {
+
+    private final UnitOfWorkTracker units;
+    private final OrmSupport orm;
+
+    /** Creates an instance for one service. */
+    public ActionUnits(UnitOfWorkTracker units, OrmSupport orm) {
+        this.units = units;
+        this.orm = orm;
+    }
+
+    /** A running unit of work whose branch holds the key of its row (F2). */
+    public final class WritingUnit {
+
+        private final UnitOfWork unit;
+
+        private WritingUnit(UnitOfWork unit) {
+            this.unit = unit;
+        }
+
+        /** Returns the ID of the unit's transaction. */
+        public TransactionId transaction() {
+            return unit.branch().transaction();
+        }
+
+        /** Returns the ID of the participant in whose branch the unit works. */
+        public String participant() {
+            return unit.owner().participant();
+        }
+
+        /** Returns whether the unit works in the database of the service's main participant. */
+        public boolean isInMainDatabase() {
+            return units.participants().main().orElse(null) == unit.owner();
+        }
+
+        /** Returns the unit's access to its branch. */
+        public BranchAccess access() {
+            return unit.access();
+        }
+
+        /** Makes a call on this thread, outside all local transactions and the distributed transaction. */
+        public @Nullable Object callOutside(Supplier<@Nullable Object> call) {
+            return suspending(units.all().iterator(), call);
+        }
+    }
+
+    private @Nullable Object suspending(Iterator<UnitOfWork> open, Supplier<@Nullable Object> call) {
+        if (open.hasNext()) {
+            PlatformTransactionManager manager = open.next().manager();
+            TransactionStatus suspension = manager.getTransaction(
+                    new DefaultTransactionDefinition(TransactionDefinition.PROPAGATION_NOT_SUPPORTED));
+            try {
+                return suspending(open, call);
+            } finally {
+                manager.commit(suspension);
+            }
+        }
+        Scope withoutUnit = units.suspend();
+        Scope withoutContext = TransactionContext.suspend();
+        try {
+            return call.get();
+        } finally {
+            withoutContext.close();
+            withoutUnit.close();
+        }
+    }
+
+    /**
+     * Runs the work in this thread's unit, or in a new one of the main participant if an initiating method has none.
+     *
+     * @param action the action's name, for messages
+     * @throws IllegalTransactionStateException if the work could not be part of a writing branch
+     */
+    public @Nullable Object inWritingUnit(String action, Function<WritingUnit, @Nullable Object> work) {
+        requireWritingContext(action);
+        if (units.isBetweenUnits()) {
+            return inNewUnit(action, units.participants().main().orElseThrow(), work);
+        }
+        WritingUnit writing = writingUnit(action, units.active());
+        Object result = work.apply(writing);
+        for (UnitOfWork other : units.all()) {
+            if (other != writing.unit) {
+                other.access()
+                        .sealSavepoints("a rollback to a savepoint cannot undo the action \"" + action
+                                + "\", which was recorded in the database of \"" + writing.participant()
+                                + "\". Run the action outside that database's methods");
+            }
+        }
+        return result;
+    }
+
+    /**
+     * Runs the work once for each participant that may have changed data in this transaction, or for the main
+     * participant if none has. Unlike {@link #inWritingUnit}, this also works in a request outside {@code @Branch}.
+     */
+    public void inEachChangedBranch(String action, Function<WritingUnit, @Nullable Object> work) {
+        if (units.isIndependent()) {
+            for (WritingUnit unit : reachableUnits()) {
+                Object unused = work.apply(unit);
+            }
+            return;
+        }
+        TransactionContext context = requireWritingContext(action);
+        List<BranchWork> all = units.participants().all();
+        List<BranchWork> changed = all.stream()
+                .filter(participant -> participant.hasChanges(context))
+                .toList();
+        Scope entered = units.enterMethod(context);
+        try {
+            for (BranchWork participant : changed.isEmpty() ? all.subList(0, 1) : changed) {
+                Optional<UnitOfWork> open = units.activeUnitOf(participant);
+                Object unused =
+                        open.isPresent() ? work.apply(writingUnit(action, open)) : inNewUnit(action, participant, work);
+            }
+        } finally {
+            entered.close();
+        }
+    }
+
+    /** Returns whether this thread's changes may belong to a distributed transaction. */
+    public boolean isInDistributedTransaction() {
+        return TransactionContext.current() != null
+                && (!units.isIndependent() || !reachableUnits().isEmpty());
+    }
+
+    /** Spring suspends only the manager that independent work names, so that work can still change other branches. */
+    private List<WritingUnit> reachableUnits() {
+        return units.all().stream()
+                .filter(unit -> unit.access().isUsedByCurrentTransaction()
+                        && unit.owner().hasChanges(unit.context()))
+                .map(WritingUnit::new)
+                .toList();
+    }
+
+    private TransactionContext requireWritingContext(String action) {
+        TransactionContext context = TransactionContext.current();
+        if (context == null) {
+            throw rejection(
+                    action,
+                    "outside a distributed transaction",
+                    "Run it in a @DistributedTransactional method, or in a @Branch method that one calls.");
+        }
+        if (!units.mayWork(context)) {
+            throw rejection(
+                    action,
+                    "on a thread that has no access to the branch",
+                    "Run it on the thread that handles the request.");
+        }
+        units.endCompletedUnit();
+        if (units.isIndependent()) {
+            throw rejection(
+                    action,
+                    "in work that is independent of the distributed transaction",
+                    "Remove REQUIRES_NEW or NOT_SUPPORTED from its callers, or run it before or after that work.");
+        }
+        if (TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
+            throw rejection(action, "in a read-only transaction", "Remove readOnly = true from its callers.");
+        }
+        return context;
+    }
+
+    private WritingUnit writingUnit(String action, Optional<UnitOfWork> candidate) {
+        return candidate
+                .filter(unit -> unit.hasStarted() && !unit.isCompleted())
+                .filter(unit -> unit.branch().work().filter(Work::writing).isPresent())
+                .map(WritingUnit::new)
+                .orElseThrow(
+                        () -> rejection(action, "outside the branch", "Annotate the calling method with @Branch."));
+    }
+
+    /** The unit commits even if the work throws, so that the caller decides whether that aborts the transaction. */
+    private @Nullable Object inNewUnit(
+            String action, BranchWork participant, Function<WritingUnit, @Nullable Object> work) {
+        PlatformTransactionManager manager = participant
+                .manager()
+                .orElseThrow(() -> rejection(
+                        action,
+                        "without a default transaction manager",
+                        "Run it in a @Transactional method that names the manager of the participant's database."));
+        Scope suspended = RequestResources.suspend(manager, orm);
+        try {
+            TransactionStatus status = manager.getTransaction(TransactionDefinition.withDefaults());
+            try {
+                return work.apply(writingUnit(action, units.active()));
+            } finally {
+                manager.commit(status);
+            }
+        } finally {
+            suspended.close();
+        }
+    }
+
+    private static IllegalTransactionStateException rejection(String action, String circumstance, String remedy) {
+        return OutsideWorkErrors.illegalState(
+                "The action \"" + action + "\" cannot run " + circumstance + ". " + remedy);
+    }
+}

@@ -1,0 +1,84 @@
+package io.assent.participant.internal.xa.spring;
+
+import io.assent.protocol.TransactionId;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.springframework.transaction.annotation.Isolation;
+
+/**
+ * Gives one unit of work access to the resource of its branch. Confined to the unit's thread, except for cancellation.
+ */
+public interface BranchAccess {
+
+    /** Returns the first error of the resource, which may have undone work of the branch (rule P10), or null. */
+    @Nullable
+    String error();
+
+    /** Returns why the work must not commit although its method returned, or null. */
+    @Nullable
+    String violation();
+
+    /** Records that the work must not commit. */
+    void recordViolation(String reason);
+
+    /** Returns whether the current Spring transaction uses this access. */
+    boolean isUsedByCurrentTransaction();
+
+    /**
+     * Checks the isolation level of the branch.
+     *
+     * @throws org.springframework.transaction.InvalidIsolationLevelException if it is weaker than this level
+     */
+    void requireIsolation(int level);
+
+    /** Returns whether all reads of the branch use one snapshot, as they do at REPEATABLE READ and above. */
+    boolean readsFromSnapshot();
+
+    /**
+     * Announces that the transaction manager is about to commit. Any earlier commit is the application's.
+     *
+     * @param action runs when the manager commits the resource, which is after a persistence context has been flushed
+     */
+    void expectCommit(Runnable action);
+
+    /** Runs the action once the transaction manager has released its connection. */
+    void whenReleased(Runnable action);
+
+    /** Makes a rollback to any existing savepoint a {@linkplain #violation violation}, with the given reason. */
+    void sealSavepoints(String reason);
+
+    /** Marks the point to which {@link #undoAttempt} returns. */
+    void beginAttempt();
+
+    /** Undoes the work since {@link #beginAttempt}, and returns whether that succeeded. */
+    boolean undoAttempt();
+
+    /** Makes a change a {@linkplain #violation violation}. The branch itself may have to accept other units' changes. */
+    void declareReadOnly();
+
+    /**
+     * Watches for an update that could overwrite a concurrent change.
+     *
+     * @param action receives an isolation level that prevents this, if the branch has a weaker one
+     */
+    void onReadModifyWrite(Consumer<Isolation> action);
+
+    /**
+     * Includes a wait for a lock of the SDK in deadlock detection. A victim's access is {@linkplain #cancel cancelled}.
+     *
+     * @param acquire polls for the lock, and passes each holder that it finds to its argument
+     */
+    void awaitLock(Consumer<Consumer<TransactionId>> acquire);
+
+    /** Returns whether a cancellation may have kept the application from resetting the state of the resource. */
+    boolean mayHaveLeftState();
+
+    /** Returns whether the unit has selected a schema, a role or the like, as an application with tenants does. */
+    boolean hasSelectedData();
+
+    /** Cancels the running statement and rejects further ones. */
+    void cancel();
+
+    /** Ends the access. */
+    void end();
+}

@@ -1,0 +1,174 @@
+package io.assent.participant.internal.xa.spring;
+
+import io.assent.participant.BranchOutside;
+import io.assent.participant.BranchRefusedException;
+import io.assent.participant.TransactionContext;
+import io.assent.participant.WorkOutsideBranchException;
+import io.assent.participant.internal.advice.MethodCache;
+import io.assent.participant.internal.advice.SpringTransactions;
+import io.assent.participant.internal.jdbc.OrmSupport;
+import io.assent.participant.internal.xa.branch.Rejections;
+import io.assent.protocol.api.Headers;
+import io.assent.protocol.api.ProblemType;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.aopalliance.intercept.MethodInvocation;
+import org.jspecify.annotations.Nullable;
+import org.springframework.transaction.annotation.Isolation;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.web.context.request.RequestContextHolder;
+import org.springframework.web.context.request.ServletRequestAttributes;
+
+/**
+ * Runs a {@code @Branch} method as a unit of work in the branch. The unit is a Spring transaction of the application's
+ * own transaction manager on the branch's connection, and the coordinator decides whether it commits.
+ */
+public final class BranchInterceptor implements MethodInterceptor {
+
+    private final @Nullable UnitOfWorkTracker units;
+    private final Supplier<OrmSupport> orm;
+    private final MethodCache<BranchMethod> methods;
+
+    /**
+     * Creates the advice.
+     *
+     * @param units the units of work, or null if the SDK is disabled and every method is a local transaction
+     */
+    public BranchInterceptor(@Nullable UnitOfWorkTracker units, SpringTransactions spring, Supplier<OrmSupport> orm) {
+        this.units = units;
+        this.methods = new MethodCache<>(invocation -> BranchMethod.of(invocation, spring));
+        this.orm = orm;
+    }
+
+    @Override
+    public @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
+        BranchMethod method = methods.get(invocation);
+        if (units == null) {
+            return method.invokeLocally(invocation);
+        }
+        TransactionContext context = TransactionContext.current();
+        if (context == null) {
+            requireLocal(method);
+            return method.invokeLocally(invocation);
+        }
+        BranchWork branchWork = units.participants()
+                .of(method.manager())
+                .orElseThrow(() -> new WorkOutsideBranchException(
+                        method.name() + " is annotated with @Branch, but this service has no participant ID. Set"
+                                + " assent.participant.id."));
+        units.endCompletedUnit();
+        if (units.activeUnitOf(branchWork).isPresent()) {
+            return method.invoke(invocation, () -> {});
+        }
+        checkCallSite(units, context, method, branchWork);
+
+        TransactionContext.Scope shared = RequestResources.share(method.manager(), orm.get());
+        try {
+            return invokeInUnit(invocation, method, context, branchWork);
+        } finally {
+            shared.close();
+        }
+    }
+
+    private static void requireLocal(BranchMethod method) {
+        if (method.annotation().outside() != BranchOutside.LOCAL) {
+            throw new BranchRefusedException(
+                    ProblemType.TRANSACTION_REQUIRED,
+                    null,
+                    method.name() + " requires a distributed transaction, but " + explainMissingTransaction());
+        }
+        if (!method.readOnly()
+                && RequestContextHolder.getRequestAttributes() instanceof ServletRequestAttributes current
+                && current.getRequest().getHeader(Headers.UNPROPAGATED) != null) {
+            throw new BranchRefusedException(
+                    ProblemType.TRANSACTION_REQUIRED,
+                    null,
+                    method.name()
+                            + " would commit regardless of its caller's distributed transaction, which did not reach"
+                            + " the thread that sent this request. Send it on the transaction's thread, or wrap the"
+                            + " executor for Micrometer's context propagation. For independent work, call"
+                            + " TransactionContext.suspend() in the task.");
+        }
+    }
+
+    private static String explainMissingTransaction() {
+        return RequestContextHolder.getRequestAttributes() instanceof ServletRequestAttributes current
+                        && current.getRequest().getHeader(Headers.TRANSACTION) == null
+                ? "the request has no Assent-Transaction header. Send it from a @DistributedTransactional method, with"
+                        + " an HTTP client that the SDK has configured."
+                : "this thread has none. Call it on the thread of the request or the @DistributedTransactional method,"
+                        + " not in an executor or on a coroutine dispatcher.";
+    }
+
+    private static void checkCallSite(
+            UnitOfWorkTracker units, TransactionContext context, BranchMethod method, BranchWork branchWork) {
+        if (!units.mayWork(context)) {
+            throw new WorkOutsideBranchException(method.name()
+                    + " was called on another thread. The transaction is propagated to other threads, but its"
+                    + " branch is not. Call the method on the thread that handles the request, and in a coroutine"
+                    + " before it first suspends or changes its dispatcher.");
+        }
+        boolean inOtherBranch = units.isInUnit() && units.unitOf(branchWork).isEmpty();
+        if (!inOtherBranch
+                && (units.current().isPresent() || TransactionSynchronizationManager.isActualTransactionActive())) {
+            throw OutsideWorkErrors.illegalState(method.name()
+                    + " is annotated with @Branch and was called inside a local transaction, whose changes"
+                    + " would commit outside the branch. Remove @Transactional from its callers.");
+        }
+    }
+
+    private @Nullable Object invokeInUnit(
+            MethodInvocation invocation, BranchMethod method, TransactionContext context, BranchWork branchWork)
+            throws Throwable {
+        // In an initiator, a failed method marks the whole transaction rollback-only, as it does in Spring.
+        boolean retried = method.retried() && !context.isInitiated();
+        Optional<FailedAttempt> previous = branchWork.takeRetriedAttempt(context, invocation);
+        UnitOfWork unit = branchWork.begin(
+                context,
+                method.manager(),
+                method.readOnly(),
+                method.callerLock().isolation(method.isolation()));
+        unit.markAdvised();
+        if (method.readOnly()) {
+            unit.access().declareReadOnly();
+        }
+        boolean alive;
+        Object result;
+        try {
+            if (!method.readOnly() && method.isolation() == Isolation.DEFAULT) {
+                method.callerLock().watch(unit);
+            }
+            if (retried) {
+                previous.ifPresent(unit::prepareRetry);
+                unit.access().beginAttempt();
+            }
+            result = method.invoke(invocation, () -> {
+                branchWork.requireBranchConnection(unit);
+                unit.access().requireIsolation(method.isolation().value());
+            });
+        } catch (Throwable failure) {
+            unit.failed(failure);
+            if (retried && unit.undo()) {
+                branchWork.attemptFailed(context, FailedAttempt.of(invocation, failure));
+            }
+            throw failure;
+        } finally {
+            try {
+                RequestResources.release(method.manager(), orm.get());
+            } finally {
+                alive = branchWork.end(unit);
+            }
+        }
+        // A method that has set rollback-only returns normally, as it does in Spring. The transaction aborts.
+        if (!alive && unit.isLocallyCommitted()) {
+            throw Rejections.transactionOver(
+                    unit.branch().transaction(),
+                    "The branch was rolled back while the method was running"
+                            + context.rollbackOnlyReason()
+                                    .map(why -> " (" + why.message() + ")")
+                                    .orElse(""));
+        }
+        return result;
+    }
+}

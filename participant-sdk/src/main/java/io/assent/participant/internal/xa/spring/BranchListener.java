@@ -1,0 +1,312 @@
+package io.assent.participant.internal.xa.spring;
+
+import io.assent.participant.TransactionContext;
+import io.assent.participant.TransactionContext.Scope;
+import io.assent.participant.WorkOutsideBranchException;
+import io.assent.participant.internal.advice.SpringTransactions;
+import org.jspecify.annotations.Nullable;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.TransactionExecution;
+import org.springframework.transaction.TransactionExecutionListener;
+import org.springframework.transaction.TransactionStatus;
+import org.springframework.transaction.annotation.Isolation;
+import org.springframework.transaction.support.AbstractPlatformTransactionManager;
+import org.springframework.transaction.support.AbstractTransactionStatus;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/**
+ * Listens to the Spring transactions of one transaction manager and ties them to the branch.
+ *
+ * <p>Inside an initiating method, each transaction becomes a unit of work in the service's branch. A unit's
+ * after-commit callbacks are deferred until the outcome is known. Any other read-write transaction inside a distributed
+ * transaction may only read, because it commits regardless of the outcome.
+ */
+public final class BranchListener implements TransactionExecutionListener {
+
+    private final String name;
+    private final PlatformTransactionManager manager;
+    private final UnitOfWorkTracker units;
+
+    /**
+     * Creates a listener for the given transaction manager.
+     *
+     * @param name the bean name of the transaction manager
+     */
+    public BranchListener(String name, PlatformTransactionManager manager, UnitOfWorkTracker units) {
+        this.name = name;
+        this.manager = manager;
+        this.units = units;
+    }
+
+    @Override
+    public void beforeBegin(TransactionExecution transaction) {
+        if (!beforeDefinitionIsKnown(transaction)) {
+            return;
+        }
+        if (units.current().isPresent() && !transaction.isReadOnly()) {
+            throw new WorkOutsideBranchException("The transaction manager \"" + name
+                    + "\" is final or a proxy, so the SDK cannot determine whether its transaction is meant to join the"
+                    + " enclosing branch of another database. Annotate the method with @Branch(\"" + name + "\").");
+        }
+        beginUnit(transaction);
+    }
+
+    /**
+     * Handles a transaction whose propagation and isolation level do not affect the branch.
+     *
+     * @return true if the transaction needs {@link #beginUnit} instead
+     */
+    boolean beforeDefinitionIsKnown(TransactionExecution transaction) {
+        if (transaction.isNested() || units.isInIndependentScope()) {
+            return false; // A savepoint in an existing transaction, or deliberately independent work.
+        }
+        units.endCompletedUnit();
+        UnitOfWork unit = units.current().orElse(null);
+        if (unit != null && !isDirectlyInsideOtherParticipant()) {
+            beforeBeginWith(unit, transaction);
+            return false;
+        }
+        return needsDefinition();
+    }
+
+    /** Returns whether a transaction that begins now becomes a unit, is independent or is rejected. */
+    boolean needsDefinition() {
+        return TransactionContext.current() != null
+                && !units.isInIndependentScope()
+                && (units.current().isEmpty() || isDirectlyInsideOtherParticipant());
+    }
+
+    /** Returns whether the innermost unit belongs to another participant and still has its connection on this thread. */
+    boolean isDirectlyInsideOtherParticipant() {
+        UnitOfWork outer = units.current().orElse(null);
+        return outer != null
+                && units.participants()
+                        .of(manager)
+                        .filter(own -> own != outer.owner())
+                        .isPresent()
+                && outer.access().isUsedByCurrentTransaction();
+    }
+
+    /** Begins a unit for a transaction inside a distributed transaction, if that transaction belongs to the branch. */
+    void beginUnit(TransactionExecution transaction) {
+        TransactionContext context = TransactionContext.current();
+        if (context == null) {
+            return;
+        }
+        boolean nested = units.current().isPresent();
+        BranchWork participant = units.participants().of(manager).orElse(null);
+        if (participant == null || !(nested || units.isImplicit(context))) {
+            rejectIfUnobservable(transaction.isReadOnly());
+            return;
+        }
+        boolean suspended = units.unitOf(participant).isPresent();
+        boolean hasWorkToRead = !suspended && participant.workIn(context).isPresent();
+        if (transaction.isReadOnly() && !hasWorkToRead) {
+            if (nested) {
+                context.idIfBegun().ifPresent(id -> participant.rejectIfHeldElsewhere(context, id));
+            }
+            return;
+        }
+        if (suspended) {
+            throw foreignTransaction();
+        }
+        requireSynchronization();
+        Isolation isolation = units.requestedIsolation();
+        boolean lazy = context.isInitiated()
+                && !hasWorkToRead
+                && isolation == Isolation.DEFAULT
+                && SpringTransactions.isOfInitiatingMethod(transaction.getTransactionName());
+        UnitOfWork unit = lazy
+                ? participant.beginLazily(context, manager)
+                : participant.begin(context, manager, transaction.isReadOnly(), isolation);
+        unit.startAs(transaction, name);
+    }
+
+    /**
+     * Marks the thread's work as independent until the scope is closed. The request's persistence context gives its
+     * connection back at both ends, because it must change between the branch's connection and the pool's.
+     */
+    Scope beginIndependentWork() {
+        Runnable release = () -> units.participants()
+                .of(manager)
+                .ifPresent(participant -> participant.releaseRequestConnection(manager));
+        release.run();
+        Scope independent = units.enterIndependentScope();
+        return () -> {
+            independent.close();
+            release.run();
+        };
+    }
+
+    /** Rejects an independent transaction that would also commit the entities of Open Session in View. */
+    void rejectSharedChanges() {
+        if (units.isInIndependentScope()
+                && units.current().isEmpty()
+                && units.participants()
+                        .of(manager)
+                        .filter(own -> own.hasUnflushedEntities(manager))
+                        .isPresent()) {
+            throw new WorkOutsideBranchException("An independent transaction of \"" + name + "\" would also commit the"
+                    + " entities that this request has modified. Modify them in a @Branch method.");
+        }
+    }
+
+    /** Rejects a transaction outside the branch that may write and cannot be an {@link UnjoinedTransaction}. */
+    void rejectIfUnobservable(boolean readOnly) {
+        boolean synchronizes = manager instanceof AbstractPlatformTransactionManager settings
+                && settings.getTransactionSynchronization() != AbstractPlatformTransactionManager.SYNCHRONIZATION_NEVER;
+        if (!readOnly && !synchronizes && !BeanCreation.isInProgress()) {
+            throw UnjoinedTransaction.unobservable(name);
+        }
+    }
+
+    private void beforeBeginWith(UnitOfWork unit, TransactionExecution transaction) {
+        boolean independent = unit.isSuspendedByPropagation()
+                && units.participants().of(manager).orElse(null) == unit.owner();
+        if (unit.manager() != manager && !transaction.isReadOnly() && !independent) {
+            throw foreignTransaction();
+        }
+        if (!unit.hasStarted()) {
+            requireSynchronization();
+            unit.startAs(transaction, name);
+        }
+    }
+
+    private WorkOutsideBranchException foreignTransaction() {
+        return new WorkOutsideBranchException("A transaction of \"" + name
+                + "\" inside a branch would commit independently, because the branch uses another transaction"
+                + " manager. Declare its database in assent.participant.databases, or call it from a method with"
+                + " @Transactional(propagation = NOT_SUPPORTED).");
+    }
+
+    private void requireSynchronization() {
+        if (manager instanceof AbstractPlatformTransactionManager settings
+                && settings.getTransactionSynchronization()
+                        == AbstractPlatformTransactionManager.SYNCHRONIZATION_NEVER) {
+            throw new IllegalStateException("The transaction manager \"" + name
+                    + "\" has transaction synchronization disabled. Enable it, because branches require it.");
+        }
+    }
+
+    @Override
+    public void afterBegin(TransactionExecution transaction, @Nullable Throwable failure) {
+        if (failure == null && !transaction.isNested() && transaction instanceof TransactionStatus status) {
+            units.track(manager, status);
+            if (!transaction.isReadOnly() && units.isOutsideUnits() && !BeanCreation.isInProgress()) {
+                TransactionSynchronizationManager.registerSynchronization(
+                        new UnjoinedTransaction(name, manager, transaction));
+            }
+        }
+        UnitOfWork unit = unitOf(transaction);
+        if (unit == null) {
+            return;
+        }
+        if (failure == null) {
+            unit.recordBoundResource();
+            TransactionSynchronizationManager.registerSynchronization(new UnitSynchronization(unit));
+            if (!unit.isAdvised()) {
+                fetchConnection(unit);
+            }
+        } else if (!unit.isAdvised()) {
+            unit.owner().end(unit);
+        }
+    }
+
+    /**
+     * Makes a lazy proxy fetch its connection now, so that the unit's first one is the manager's.
+     *
+     * <p>This method must not throw. Spring does not clean up after a failed {@code afterBegin}, so the transaction would
+     * stay bound to the thread, and later requests would join it and never commit. The proxy tries again at the first
+     * statement or at the commit, where Spring handles the failure.
+     */
+    private static void fetchConnection(UnitOfWork unit) {
+        try {
+            boolean unused = unit.access().isUsedByCurrentTransaction();
+        } catch (RuntimeException | Error failure) {
+            unit.access().recordViolation("the local transaction could not obtain its connection: " + failure);
+        }
+    }
+
+    /** Called by Spring after all before-completion callbacks, just before the commit, which is a no-op in a unit. */
+    @Override
+    public void beforeCommit(TransactionExecution transaction) {
+        UnitOfWork unit = unitOf(transaction);
+        if (unit == null || transaction.isNested()) {
+            return;
+        }
+        Runnable defer = () -> {
+            deferCallbacks(unit);
+            unit.prepareCallbacks(units.contextCarrier());
+        };
+        defer.run();
+        unit.access().expectCommit(defer); // An entity listener can register callbacks during the last flush.
+    }
+
+    /** An initiating method that has marked its own local transaction rollback-only expects the abort. */
+    @Override
+    public void beforeRollback(TransactionExecution transaction) {
+        TransactionContext context = TransactionContext.current();
+        if (context != null
+                && transaction instanceof AbstractTransactionStatus status
+                && status.isLocalRollbackOnly()
+                && SpringTransactions.isOfInitiatingMethod(transaction.getTransactionName())) {
+            context.setRollbackOnly(transaction.getTransactionName() + " marked the transaction rollback-only");
+        }
+    }
+
+    /** Takes the application's callbacks away from Spring. They run once the outcome of the unit's work is known. */
+    private static void deferCallbacks(UnitOfWork unit) {
+        unit.addCallbacks(Synchronizations.remove(each -> !(each instanceof UnitSynchronization)));
+    }
+
+    private @Nullable UnitOfWork unitOf(TransactionExecution transaction) {
+        return units.current().filter(unit -> unit.runsAs(transaction)).orElse(null);
+    }
+
+    /** Tracks the life cycle of the unit's own Spring transaction. */
+    private final class UnitSynchronization implements TransactionSynchronization {
+
+        private final UnitOfWork unit;
+
+        UnitSynchronization(UnitOfWork unit) {
+            this.unit = unit;
+        }
+
+        @Override
+        public void suspend() {
+            unit.suspend();
+        }
+
+        @Override
+        public void resume() {
+            units.current()
+                    .filter(inner -> inner != unit && inner.isCompleted())
+                    .ifPresent(inner -> inner.owner().releaseRequestConnection(inner.manager()));
+            units.endCompletedUnit();
+            unit.resume();
+        }
+
+        @Override
+        public void beforeCommit(boolean readOnly) {
+            ForeignResources.rejectIfPresent(unit.manager(), unit.enclosingResources());
+            if (!unit.isAdvised()) {
+                unit.owner().requireBranchConnection(unit);
+            }
+        }
+
+        @Override
+        public void beforeCompletion() {
+            deferCallbacks(unit);
+        }
+
+        @Override
+        public void afterCompletion(int status) {
+            unit.complete(status == STATUS_COMMITTED);
+            if (!unit.isAdvised()) {
+                // Wrappers may still run statements while the connection is closed.
+                unit.access().whenReleased(units::endCompletedUnit);
+            }
+        }
+    }
+}

@@ -1,0 +1,85 @@
+package io.assent.participant.internal.xa.spring;
+
+import io.assent.participant.CompletionCallbacks;
+import io.assent.participant.ContextState;
+import io.assent.participant.TransactionContext;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/**
+ * Brings the callbacks of an initiator's units back to the initiating thread, where Spring would run them. They can then
+ * release that thread's locks and clear its state. If a branch completes late, its own thread runs them instead.
+ */
+final class InitiatorCallbacks implements TransactionSynchronization {
+
+    /** How long the initiator waits for its branches once it knows the outcome. They have normally completed by then. */
+    private static final long MAX_WAIT_SECONDS = 5;
+
+    private final TransactionContext context;
+    private final List<Relay> relays = new ArrayList<>();
+
+    private record Relay(UnitCallbacks callbacks, CompletableFuture<Integer> status)
+            implements TransactionSynchronization {
+
+        @Override
+        public void afterCompletion(int outcome) {
+            status.complete(outcome);
+        }
+    }
+
+    private InitiatorCallbacks(TransactionContext context) {
+        this.context = context;
+    }
+
+    /** Returns the callback that the branch runs in place of the given ones. */
+    static TransactionSynchronization relay(TransactionContext context, UnitCallbacks callbacks) {
+        Relay relay = new Relay(callbacks, new CompletableFuture<>());
+        of(context).relays.add(relay);
+        return relay;
+    }
+
+    private static InitiatorCallbacks of(TransactionContext context) {
+        for (TransactionSynchronization registered : ContextState.of(context).synchronizations()) {
+            if (registered instanceof InitiatorCallbacks existing) {
+                return existing;
+            }
+        }
+        InitiatorCallbacks created = new InitiatorCallbacks(context);
+        context.registerSynchronization(created);
+        return created;
+    }
+
+    @Override
+    public void afterCompletion(int outcome) {
+        if (outcome != STATUS_UNKNOWN) {
+            CompletableFuture.allOf(relays.stream().map(Relay::status).toArray(CompletableFuture<?>[]::new))
+                    .completeOnTimeout(null, MAX_WAIT_SECONDS, TimeUnit.SECONDS)
+                    .join();
+        }
+        for (Relay relay : relays) {
+            // A branch that has only read ends without learning the outcome.
+            var unused = relay.status()
+                    .thenAccept(status -> run(relay.callbacks(), status == STATUS_UNKNOWN ? outcome : status));
+        }
+    }
+
+    /** The work of the callbacks must not join a distributed or read-only transaction of the initiator's caller. */
+    private void run(UnitCallbacks callbacks, int status) {
+        if (TransactionSynchronizationManager.isActualTransactionActive()) {
+            CompletableFuture.runAsync(() -> run(callbacks, status), Thread::startVirtualThread)
+                    .join();
+            return;
+        }
+        TransactionContext.Scope suspended = TransactionContext.suspend();
+        try {
+            CompletionCallbacks.run(
+                    List.of(callbacks), status, context.idIfBegun().orElse(null));
+        } finally {
+            suspended.close();
+        }
+    }
+}

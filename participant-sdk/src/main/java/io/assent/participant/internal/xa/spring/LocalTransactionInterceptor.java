@@ -1,0 +1,93 @@
+package io.assent.participant.internal.xa.spring;
+
+import io.assent.participant.TransactionContext;
+import io.assent.participant.internal.advice.AnnotationPointcuts;
+import io.assent.participant.internal.advice.SpringTransactions;
+import io.assent.participant.internal.jdbc.OrmSupport;
+import java.lang.reflect.Method;
+import java.util.function.Supplier;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.aopalliance.intercept.MethodInvocation;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.support.StaticMethodMatcherPointcut;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.annotation.AnnotationTransactionAttributeSource;
+import org.springframework.transaction.interceptor.TransactionAttribute;
+import org.springframework.transaction.interceptor.TransactionAttributeSource;
+
+/**
+ * Runs before {@code @Transactional} and reports the attributes that Spring's transaction listeners do not see.
+ *
+ * <ul>
+ *   <li>{@code NOT_SUPPORTED} marks work as independent of the distributed transaction.
+ *   <li>{@code REQUIRES_NEW} does the same outside a unit of work, where Spring finds no transaction to suspend. A
+ *       read-only method keeps the persistence context of a received request, so that a view can load lazily.
+ *   <li>An isolation level must be known before the branch is opened.
+ * </ul>
+ */
+public final class LocalTransactionInterceptor extends StaticMethodMatcherPointcut implements MethodInterceptor {
+
+    // Spring's own source is not used: pointcuts are matched while that bean is still being created.
+    private final TransactionAttributeSource attributes = new AnnotationTransactionAttributeSource(false);
+
+    private final UnitOfWorkTracker units;
+    private final ObjectProvider<PlatformTransactionManager> manager;
+    private final Supplier<OrmSupport> orm;
+
+    /** Creates the advice, which is also its own pointcut. */
+    public LocalTransactionInterceptor(
+            UnitOfWorkTracker units, ObjectProvider<PlatformTransactionManager> manager, Supplier<OrmSupport> orm) {
+        this.units = units;
+        this.manager = manager;
+        this.orm = orm;
+        setClassFilter(attributes::isCandidateClass);
+    }
+
+    @Override
+    public boolean matches(Method method, Class<?> targetClass) {
+        TransactionAttribute attribute = attributes.getTransactionAttribute(method, targetClass);
+        return attribute != null
+                && (attribute.getPropagationBehavior() == TransactionDefinition.PROPAGATION_NOT_SUPPORTED
+                        || attribute.getPropagationBehavior() == TransactionDefinition.PROPAGATION_REQUIRES_NEW
+                        || attribute.getIsolationLevel() != TransactionDefinition.ISOLATION_DEFAULT);
+    }
+
+    @Override
+    public @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
+        Class<?> type = SpringTransactions.targetClass(invocation);
+        TransactionAttribute attribute = attributes.getTransactionAttribute(invocation.getMethod(), type);
+        if (attribute == null || TransactionContext.current() == null) {
+            return invocation.proceed();
+        }
+        TransactionContext.Scope scope = isIndependent(attribute, invocation.getMethod(), type)
+                ? enterIndependentScope()
+                : units.requestIsolation(SpringTransactions.isolationOf(attribute));
+        try {
+            return invocation.proceed();
+        } finally {
+            scope.close();
+        }
+    }
+
+    private boolean isIndependent(TransactionAttribute attribute, Method method, Class<?> type) {
+        return switch (attribute.getPropagationBehavior()) {
+            case TransactionDefinition.PROPAGATION_NOT_SUPPORTED -> true;
+            // On the initiating method itself, it describes the transaction that does the method's work.
+            case TransactionDefinition.PROPAGATION_REQUIRES_NEW ->
+                (attribute.isReadOnly() ? units.isBetweenUnits() : units.isOutsideUnits())
+                        && !AnnotationPointcuts.isDistributed(method, type);
+            default -> false;
+        };
+    }
+
+    private TransactionContext.Scope enterIndependentScope() {
+        TransactionContext.Scope suspended = RequestResources.suspend(manager.getIfUnique(), orm.get());
+        TransactionContext.Scope independent = units.enterIndependentScope();
+        return () -> {
+            independent.close();
+            suspended.close();
+        };
+    }
+}

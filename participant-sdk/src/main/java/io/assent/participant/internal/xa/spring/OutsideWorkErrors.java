@@ -1,0 +1,125 @@
+package io.assent.participant.internal.xa.spring;
+
+import io.assent.participant.TransactionContext;
+import io.assent.participant.WorkOutsideBranchException;
+import org.jspecify.annotations.Nullable;
+import org.springframework.transaction.IllegalTransactionStateException;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/** Creates the errors, with remedies, for work that would commit independently inside a distributed transaction. */
+public final class OutsideWorkErrors {
+
+    /** The maximum number of characters of a statement that an error message quotes. */
+    private static final int MAX_SQL_LENGTH = 80;
+
+    static final String INDEPENDENT_WORK_HINT =
+            ". If it must commit regardless of the outcome, as an access log must, run it in another bean's method with"
+                    + " @Transactional(propagation = REQUIRES_NEW).";
+
+    private static final String ROUTING_HINT =
+            "make the router choose the primary database while TransactionContext.current() is not null.";
+
+    private final UnitOfWorkTracker units;
+
+    /** Creates the errors for one application. */
+    public OutsideWorkErrors(UnitOfWorkTracker units) {
+        this.units = units;
+    }
+
+    /** Returns the error for using a data source other than the participant's inside a branch. */
+    public WorkOutsideBranchException ofOtherDatabase(String dataSource) {
+        return new WorkOutsideBranchException("The data source \"" + dataSource
+                + "\" does not belong to this service's participant, so its changes would not be part of the"
+                + " transaction. Declare it in assent.participant.databases, or use it in"
+                + " a method with @Transactional(propagation = NOT_SUPPORTED). If it is a read replica, "
+                + ROUTING_HINT);
+    }
+
+    /** Returns the error for a query that a router has sent to a replica, which lacks the branch's changes. */
+    public WorkOutsideBranchException ofReplica(String router) {
+        return new WorkOutsideBranchException("The data source \"" + router + "\" chose a replica, which cannot see"
+                + " the changes of this distributed transaction. To read them, " + ROUTING_HINT);
+    }
+
+    /** Returns the error for a query on a connection that is older than the branch. */
+    public WorkOutsideBranchException ofStaleRead(String sql) {
+        return new WorkOutsideBranchException(
+                "\"" + abbreviate(sql) + "\" would not see the changes of this distributed"
+                        + " transaction, because a method with propagation SUPPORTS opened its connection before them. Add"
+                        + " @Transactional to the initiating method, or @Branch to the method that handles the request.");
+    }
+
+    /** Returns the error for using one participant's data source in the unit of another. */
+    public WorkOutsideBranchException ofOtherParticipant(String dataSource, String participant) {
+        return new WorkOutsideBranchException("The data source \"" + dataSource + "\" of participant \"" + participant
+                + "\" was used in the branch of another database. Move that work to a method of another bean, and"
+                + " name the data source's own transaction manager in its @Transactional annotation.");
+    }
+
+    /**
+     * Returns the error for a statement that would commit by itself.
+     *
+     * @param dataSource the name of the data source that would run it
+     * @param participantDataSource whether that is the participant's data source
+     */
+    public WorkOutsideBranchException ofStatement(String dataSource, boolean participantDataSource, String sql) {
+        return new WorkOutsideBranchException("\"" + abbreviate(sql)
+                + "\" would commit independently of the distributed transaction: "
+                + remedy(TransactionContext.current(), dataSource, participantDataSource)
+                + INDEPENDENT_WORK_HINT);
+    }
+
+    /** Returns the error for another misuse of the thread's transaction. */
+    static IllegalTransactionStateException illegalState(String message) {
+        return new IllegalTransactionStateException(withId(message));
+    }
+
+    /** Appends the ID of the thread's transaction, if that has begun. */
+    public static String withId(String message) {
+        TransactionContext context = TransactionContext.current();
+        return context == null
+                ? message
+                : message
+                        + context.idIfBegun()
+                                .map(id -> " (transaction " + id + ")")
+                                .orElse("");
+    }
+
+    /** Returns the beginning of a statement on one line. */
+    public static String abbreviate(String sql) {
+        String line = sql.strip().replaceAll("\\s+", " ");
+        return line.length() > MAX_SQL_LENGTH ? line.substring(0, MAX_SQL_LENGTH) + "..." : line;
+    }
+
+    private String remedy(@Nullable TransactionContext context, String dataSource, boolean participantDataSource) {
+        if (units.participants().main().isEmpty()) {
+            return "this service has no participant ID. Set assent.participant.id, and annotate the method with"
+                    + " @Transactional, or with @Branch if another service began the transaction";
+        }
+        if (!participantDataSource) {
+            return "the data source \"" + dataSource + "\" does not belong to this service's participant. Declare"
+                    + " it in assent.participant.databases";
+        }
+        if (TransactionSynchronizationManager.isActualTransactionActive()
+                && TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
+            return "the enclosing local transaction is declared read-only. Remove readOnly = true";
+        }
+        if (context == null || !units.mayWork(context)) {
+            return "it runs on another thread. Run it on the thread that entered the transaction, because only that"
+                    + " thread can use the branch";
+        }
+        if (UnjoinedTransaction.isCurrent()) {
+            return "its local transaction is outside the branch, because another service began the distributed one."
+                    + " Replace the outermost @Transactional with @Branch";
+        }
+        if (TransactionSynchronizationManager.isActualTransactionActive()) {
+            return "the SDK did not see its local transaction begin, usually because the transaction manager is not a"
+                    + " bean. Pass the application's transaction manager to that code, or run it inside a method with "
+                    + (units.isImplicit(context) ? "@Transactional" : "@Branch");
+        }
+        return (units.isImplicit(context)
+                        ? "annotate the method with @Transactional"
+                        : "annotate the method with @Branch, because another service began the transaction")
+                + ". Spring applies the annotation only if the method is called from another bean";
+    }
+}

@@ -1,0 +1,133 @@
+package io.assent.participant.internal.xa.spring;
+
+import io.assent.participant.BranchMember;
+import io.assent.participant.ContextState;
+import io.assent.participant.LocalBranches;
+import io.assent.participant.TransactionContext;
+import io.assent.participant.TransactionContext.Scope;
+import io.assent.participant.internal.jdbc.OrmSupport;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.transaction.PlatformTransactionManager;
+
+/** The {@link LocalBranches} of a service that is a participant. */
+public final class OwnBranches implements LocalBranches {
+
+    private static final Logger LOG = LoggerFactory.getLogger(OwnBranches.class);
+
+    private final UnitOfWorkTracker units;
+    private final ObjectProvider<PlatformTransactionManager> manager;
+    private final OrmSupport orm;
+    private final Function<Duration, Scope> admission;
+
+    /**
+     * Creates an instance for the service's participants.
+     *
+     * @param manager provides the transaction manager whose request-scoped resources are suspended
+     * @param admission implements {@link #admitInitiator}
+     */
+    public OwnBranches(
+            UnitOfWorkTracker units,
+            ObjectProvider<PlatformTransactionManager> manager,
+            OrmSupport orm,
+            Function<Duration, Scope> admission) {
+        this.admission = admission;
+        this.orm = orm;
+        this.units = units;
+        this.manager = manager;
+    }
+
+    @Override
+    public Optional<Scope> acceptCall(TransactionContext context) {
+        List<BranchWork> all = units.participants().all();
+        boolean holdsBranch =
+                all.stream().anyMatch(participant -> participant.workIn(context).isPresent());
+        if (!holdsBranch) {
+            all.forEach(participant -> participant.rejectIfHeldElsewhere(context, context.id()));
+        }
+        boolean serving = true;
+        for (BranchWork participant : all) {
+            serving &= participant.drain().accept(context);
+        }
+        Scope accepted = () -> all.forEach(participant -> participant.drain().release(context));
+        if (serving || holdsBranch) {
+            return Optional.of(accepted);
+        }
+        accepted.close();
+        return Optional.empty();
+    }
+
+    @Override
+    public Scope admitInitiator(Duration timeout) {
+        return admission.apply(timeout);
+    }
+
+    @Override
+    public Scope enterRequest(TransactionContext context, BooleanSupplier responseCommitted) {
+        return units.enterRequest(context, responseCommitted)::close;
+    }
+
+    @Override
+    public Scope join(TransactionContext context) {
+        return units.mayWork(context) ? enter(context) : () -> {};
+    }
+
+    @Override
+    public Scope enter(TransactionContext context) {
+        boolean outermost = !units.isImplicit(context) && units.current().isEmpty();
+        PlatformTransactionManager primary = manager.getIfUnique();
+        TransactionContext.Scope entered = units.enterMethod(context);
+        try {
+            if (outermost) {
+                // Callbacks enter again after the method, which has dealt with the request's entities.
+                Object request =
+                        ContextState.of(context).synchronizations().isEmpty() ? RequestResources.find(primary) : null;
+                entered = closingBoth(orm.watchEntities(context, request), entered);
+            }
+            // The request's resource returns last, when a transaction that was left open has released its place.
+            return closingBoth(entered, RequestResources.suspend(primary, orm));
+        } catch (RuntimeException | Error failure) {
+            entered.close();
+            throw failure;
+        }
+    }
+
+    private static Scope closingBoth(TransactionContext.Scope first, TransactionContext.Scope second) {
+        return () -> {
+            try {
+                first.close();
+            } finally {
+                second.close();
+            }
+        };
+    }
+
+    @Override
+    public List<BranchMember> prepare(TransactionContext context) {
+        return units.participants().all().stream()
+                .flatMap(participant -> participant.prepareOwn(context).stream())
+                .toList();
+    }
+
+    /** A failure must neither keep the other databases locked nor hide the reason for the rollback from the caller. */
+    @Override
+    public void rollBack(TransactionContext context) {
+        for (BranchWork participant : units.participants().all()) {
+            try {
+                participant.rollBackOwn(context);
+            } catch (RuntimeException e) {
+                LOG.warn(
+                        "Failed to roll back the service's own branch: transaction={} participant={}",
+                        context.idIfBegun().orElse(null),
+                        participant.participant(),
+                        e);
+            }
+        }
+    }
+}

@@ -1,0 +1,42 @@
+package io.assent.participant.internal.xa.spring;
+
+import java.util.List;
+import java.util.Optional;
+import org.springframework.transaction.PlatformTransactionManager;
+
+/**
+ * The participants of this service, one for each of its databases. The main participant comes first. A service without
+ * a participant ID has none.
+ *
+ * @param all the component that begins and ends the units of work of each participant
+ */
+public record OwnParticipants(List<BranchWork> all) {
+
+    /** The participants of a service that has no participant ID. */
+    public static final OwnParticipants NONE = new OwnParticipants(List.of());
+
+    /** Returns the participant that {@code assent.participant.id} names. */
+    Optional<BranchWork> main() {
+        return all.stream().findFirst();
+    }
+
+    /** Returns the participant for which the manager is configured, or else the main one. */
+    Optional<BranchWork> of(PlatformTransactionManager manager) {
+        for (int i = 1; i < all.size(); i++) {
+            if (all.get(i).isManagedBy(manager)) {
+                return Optional.of(all.get(i));
+            }
+        }
+        return main();
+    }
+
+    /** Returns the participant with this ID. */
+    Optional<BranchWork> named(String participant) {
+        for (BranchWork work : all) {
+            if (work.participant().equals(participant)) {
+                return Optional.of(work);
+            }
+        }
+        return Optional.empty();
+    }
+}

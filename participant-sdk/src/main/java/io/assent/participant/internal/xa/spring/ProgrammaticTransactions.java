@@ -1,0 +1,186 @@
+package io.assent.participant.internal.xa.spring;
+
+import io.assent.participant.TransactionContext;
+import io.assent.participant.TransactionContext.Scope;
+import io.assent.participant.internal.advice.SpringTransactions;
+import io.assent.participant.internal.advice.ThrowingCall;
+import java.lang.reflect.Method;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.cglib.proxy.MethodInterceptor;
+import org.springframework.cglib.proxy.MethodProxy;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.TransactionExecution;
+import org.springframework.transaction.TransactionExecutionListener;
+import org.springframework.transaction.support.AbstractPlatformTransactionManager;
+import org.springframework.transaction.support.DefaultTransactionStatus;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/**
+ * Applies the propagation and isolation level of a local transaction that begins inside a distributed transaction but
+ * outside a unit of work, however it was declared. Spring finds no transaction to suspend there, so {@code REQUIRES_NEW}
+ * and {@code NOT_SUPPORTED} would otherwise have no effect. {@link LocalTransactionInterceptor} covers annotated methods
+ * even if their manager cannot be intercepted.
+ */
+public final class ProgrammaticTransactions implements TransactionExecutionListener, MethodInterceptor {
+
+    private static final Logger LOG = LoggerFactory.getLogger(ProgrammaticTransactions.class);
+
+    private final BranchListener listener;
+    private final UnitOfWorkTracker units;
+
+    /** Has one entry for each open independent transaction, keyed by the manager's transaction object. */
+    private final Map<Object, Scope> independent = new ConcurrentHashMap<>();
+
+    private ProgrammaticTransactions(BranchListener listener, UnitOfWorkTracker units) {
+        this.listener = listener;
+        this.units = units;
+    }
+
+    /** Ties the manager's transactions to the branch, and returns the object that replaces the bean. */
+    public static AbstractPlatformTransactionManager observe(
+            String name, AbstractPlatformTransactionManager manager, UnitOfWorkTracker units) {
+        if (!ManagerSubclass.supports(manager)) {
+            LOG.warn(
+                    "The transaction manager \"{}\" is final or a proxy, so the SDK cannot see the propagation of a"
+                            + " TransactionTemplate. In a @DistributedTransactional method, REQUIRES_NEW on a template"
+                            + " joins the branch. Use @Transactional(propagation = REQUIRES_NEW) there instead.",
+                    name);
+            manager.addListener(new BranchListener(name, manager, units));
+            return manager;
+        }
+        AbstractPlatformTransactionManager copy = ManagerSubclass.copy(manager);
+        BranchListener listener = new BranchListener(name, copy, units);
+        ProgrammaticTransactions transactions = new ProgrammaticTransactions(listener, units);
+        ManagerSubclass.intercept(copy, transactions);
+        copy.addListener(transactions);
+        manager.addListener(listener); // The application may have kept a reference to the original.
+        return copy;
+    }
+
+    @Override
+    public void beforeBegin(TransactionExecution transaction) {
+        if (listener.beforeDefinitionIsKnown(transaction)) {
+            units.setBeginning(transaction);
+        }
+    }
+
+    @Override
+    public void afterBegin(TransactionExecution transaction, @Nullable Throwable failure) {
+        listener.afterBegin(transaction, failure);
+    }
+
+    @Override
+    public void beforeCommit(TransactionExecution transaction) {
+        listener.beforeCommit(transaction);
+    }
+
+    @Override
+    public void beforeRollback(TransactionExecution transaction) {
+        listener.beforeRollback(transaction);
+    }
+
+    @Override
+    public @Nullable Object intercept(Object manager, Method method, Object[] arguments, MethodProxy original)
+            throws Throwable {
+        ThrowingCall call = () -> original.invokeSuper(manager, arguments);
+        switch (method.getName()) {
+            case ManagerSubclass.BEGIN -> begin(arguments[0], (TransactionDefinition) arguments[1], call);
+            case ManagerSubclass.SYNCHRONIZE ->
+                synchronize((DefaultTransactionStatus) arguments[0], (TransactionDefinition) arguments[1], call);
+            default -> cleanUp(arguments[0], call);
+        }
+        return null;
+    }
+
+    private void begin(Object transaction, TransactionDefinition definition, ThrowingCall doBegin) throws Throwable {
+        if (listener.needsDefinition()) {
+            boolean nested = units.current().isPresent();
+            if (isIndependent(definition, nested)) {
+                independent.put(transaction, listener.beginIndependentWork());
+            } else {
+                beginUnit(definition, nested);
+            }
+        }
+        try {
+            if (!definition.isReadOnly()) {
+                listener.rejectSharedChanges();
+            }
+            doBegin.run();
+        } catch (Throwable failure) {
+            endIndependence(transaction);
+            throw failure;
+        }
+    }
+
+    /** On the initiating method itself, {@code REQUIRES_NEW} describes the transaction that does the method's work. */
+    private static boolean isIndependent(TransactionDefinition definition, boolean nested) {
+        if (definition.getPropagationBehavior() != TransactionDefinition.PROPAGATION_REQUIRES_NEW) {
+            return false;
+        }
+        return nested || !SpringTransactions.isOfInitiatingMethod(definition.getName());
+    }
+
+    /** A nested unit does not inherit the isolation level that the enclosing method requested for its own database. */
+    private void beginUnit(TransactionDefinition definition, boolean nested) {
+        Scope isolation = !nested && definition.getIsolationLevel() == TransactionDefinition.ISOLATION_DEFAULT
+                ? () -> {}
+                : units.requestIsolation(SpringTransactions.isolationOf(definition));
+        try {
+            units.beginning()
+                    .ifPresentOrElse(listener::beginUnit, () -> listener.rejectIfUnobservable(definition.isReadOnly()));
+        } finally {
+            isolation.close();
+        }
+    }
+
+    private void synchronize(DefaultTransactionStatus status, TransactionDefinition definition, ThrowingCall prepare)
+            throws Throwable {
+        prepare.run();
+        boolean notSupported = definition.getPropagationBehavior() == TransactionDefinition.PROPAGATION_NOT_SUPPORTED
+                && TransactionContext.current() != null
+                && !SpringTransactions.isOfInitiatingMethod(definition.getName());
+        if (!notSupported || !(units.isOutsideUnits() || hasNoUnitToSuspend())) {
+            return;
+        }
+        if (!status.isNewSynchronization()) {
+            if (definition.isReadOnly() || !hasNoUnitToSuspend()) {
+                return; // Its queries see the branch, and the connection rejects its writes.
+            }
+            throw OutsideWorkErrors.illegalState("A template or rule with NOT_SUPPORTED cannot suspend the"
+                    + " distributed transaction here, because Spring would not report when it ends. Move the work to a"
+                    + " method with @Transactional(propagation = NOT_SUPPORTED).");
+        }
+        Scope scope = listener.beginIndependentWork();
+        TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+            @Override
+            public void afterCompletion(int outcome) {
+                scope.close();
+            }
+        });
+    }
+
+    /** Returns whether work belongs to the distributed transaction although this manager has no unit running. */
+    private boolean hasNoUnitToSuspend() {
+        return units.isBetweenUnits() || (units.isInUnit() && listener.isDirectlyInsideOtherParticipant());
+    }
+
+    private void cleanUp(Object transaction, ThrowingCall doCleanUp) throws Throwable {
+        try {
+            doCleanUp.run();
+        } finally {
+            endIndependence(transaction);
+        }
+    }
+
+    private void endIndependence(Object transaction) {
+        Scope scope = independent.isEmpty() ? null : independent.remove(transaction);
+        if (scope != null) {
+            scope.close();
+        }
+    }
+}

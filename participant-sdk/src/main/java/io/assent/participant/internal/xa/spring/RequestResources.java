@@ -1,0 +1,108 @@
+package io.assent.participant.internal.xa.spring;
+
+import io.assent.participant.TransactionContext;
+import io.assent.participant.internal.jdbc.OrmSupport;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.support.ResourceHolderSupport;
+import org.springframework.transaction.support.ResourceTransactionManager;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.transaction.support.TransactionSynchronizationUtils;
+
+/**
+ * Finds and suspends the transaction manager's resource that is bound to a request's thread, such as the {@code
+ * EntityManager} of Open Session in View. That resource may hold a connection of the application's pool, and work on
+ * that connection would commit outside the branch.
+ */
+final class RequestResources {
+
+    private static final TransactionContext.Scope NO_OP = () -> {};
+
+    private static final List<String> DATA_ACCESS_PACKAGES =
+            List.of("org.springframework.jdbc.", "org.springframework.orm.", "org.mybatis.");
+
+    private RequestResources() {}
+
+    /** Returns the resource that the manager would find, or null if there is none or a transaction is using it. */
+    static @Nullable Object find(@Nullable PlatformTransactionManager manager) {
+        Object resource = boundTo(manager);
+        return isInTransaction(resource) && TransactionSynchronizationManager.isActualTransactionActive()
+                ? null
+                : resource;
+    }
+
+    /** Returns whether the resource takes part in a transaction. The thread's transaction may be another manager's. */
+    static boolean isInTransaction(@Nullable Object resource) {
+        return resource instanceof ResourceHolderSupport holder && holder.isSynchronizedWithTransaction();
+    }
+
+    /** Returns the resource that the manager would find, or null if there is none. */
+    static @Nullable Object boundTo(@Nullable PlatformTransactionManager manager) {
+        return manager instanceof ResourceTransactionManager resources
+                ? TransactionSynchronizationManager.getResource(resources.getResourceFactory())
+                : null;
+    }
+
+    /** Unbinds the resource, and those of an enclosing method without a transaction, until the scope is closed. */
+    static TransactionContext.Scope suspend(@Nullable PlatformTransactionManager manager, OrmSupport orm) {
+        if (!TransactionSynchronizationManager.isSynchronizationActive()
+                || TransactionSynchronizationManager.isActualTransactionActive()) {
+            return unbind(manager, orm);
+        }
+        // A SUPPORTS or NOT_SUPPORTED method keeps its connections and sessions until it returns, and Spring does not
+        // suspend them. The inner work needs its own, because only one of the two may use the branch.
+        List<TransactionSynchronization> outer = removeSessions();
+        outer.forEach(TransactionSynchronization::suspend);
+        TransactionContext.Scope resource = unbind(manager, orm);
+        return () -> {
+            try (resource) {
+                List<TransactionSynchronization> inner = removeSessions();
+                inner.forEach(TransactionSynchronization::beforeCompletion);
+                TransactionSynchronizationUtils.invokeAfterCompletion(inner, TransactionSynchronization.STATUS_UNKNOWN);
+            } finally {
+                outer.forEach(TransactionSynchronizationManager::registerSynchronization);
+                outer.forEach(TransactionSynchronization::resume);
+            }
+        };
+    }
+
+    /** Removes and returns the synchronizations that hold connections. The application's callbacks stay registered. */
+    private static List<TransactionSynchronization> removeSessions() {
+        return Synchronizations.remove(
+                each -> DATA_ACCESS_PACKAGES.stream().anyMatch(each.getClass().getName()::startsWith));
+    }
+
+    private static TransactionContext.Scope unbind(@Nullable PlatformTransactionManager manager, OrmSupport orm) {
+        Object resource = find(manager);
+        if (resource == null || !(manager instanceof ResourceTransactionManager resources)) {
+            return NO_OP;
+        }
+        orm.releaseConnection(resource);
+        Object key = resources.getResourceFactory();
+        TransactionSynchronizationManager.unbindResource(key);
+        TransactionContext.Scope filters = orm.inheritFilters(resource);
+        return () -> {
+            filters.close();
+            TransactionSynchronizationManager.bindResource(key, resource);
+        };
+    }
+
+    /**
+     * Lets a unit of work use the request's persistence context, as a local transaction would. A resource that cannot
+     * change its connection is set aside instead.
+     */
+    static TransactionContext.Scope share(PlatformTransactionManager manager, OrmSupport orm) {
+        Object resource = find(manager);
+        return resource == null || orm.releaseConnection(resource) ? NO_OP : suspend(manager, orm);
+    }
+
+    /** Makes a shared persistence context give its connection back. */
+    static void release(PlatformTransactionManager manager, OrmSupport orm) {
+        Object resource = find(manager);
+        if (resource != null) {
+            orm.releaseConnection(resource);
+        }
+    }
+}

@@ -1,0 +1,21 @@
+package io.assent.participant.internal.xa.spring;
+
+import java.util.List;
+import java.util.function.Predicate;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/** Removes synchronizations from the current thread, for which Spring has no method. */
+final class Synchronizations {
+
+    private Synchronizations() {}
+
+    /** Removes and returns the matching synchronizations. Synchronization must be active, and stays so. */
+    static List<TransactionSynchronization> remove(Predicate<TransactionSynchronization> matching) {
+        List<TransactionSynchronization> all = TransactionSynchronizationManager.getSynchronizations();
+        TransactionSynchronizationManager.clearSynchronization();
+        TransactionSynchronizationManager.initSynchronization();
+        all.stream().filter(matching.negate()).forEach(TransactionSynchronizationManager::registerSynchronization);
+        return all.stream().filter(matching).toList();
+    }
+}

@@ -1,0 +1,100 @@
+package io.assent.participant.internal.xa.spring;
+
+import io.assent.participant.ContextState;
+import io.assent.participant.TransactionContext;
+import java.lang.reflect.Method;
+import java.util.List;
+import org.springframework.context.ApplicationEvent;
+import org.springframework.context.ApplicationListener;
+import org.springframework.transaction.annotation.RestrictedTransactionalEventListenerFactory;
+import org.springframework.transaction.event.TransactionalApplicationListenerMethodAdapter;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/**
+ * Creates the listeners for {@code @TransactionalEventListener} methods. Spring drops an event that is published
+ * outside a local transaction. If a {@code @DistributedTransactional} method publishes it, these listeners receive it
+ * at the corresponding phase of the distributed transaction instead.
+ */
+public final class TransactionalEvents extends RestrictedTransactionalEventListenerFactory {
+
+    private final UnitOfWorkTracker units;
+
+    /** Creates a factory that takes precedence over Spring's own. */
+    public TransactionalEvents(UnitOfWorkTracker units) {
+        this.units = units;
+        setOrder(getOrder() - 1);
+    }
+
+    @Override
+    public ApplicationListener<?> createApplicationListener(String beanName, Class<?> type, Method method) {
+        ApplicationListener<?> unused = super.createApplicationListener(beanName, type, method); // Validates it.
+        return new Listener(beanName, type, method, units);
+    }
+
+    static class Listener extends TransactionalApplicationListenerMethodAdapter {
+
+        private final UnitOfWorkTracker units;
+
+        Listener(String beanName, Class<?> type, Method method, UnitOfWorkTracker units) {
+            super(beanName, type, method);
+            this.units = units;
+        }
+
+        @Override
+        public void onApplicationEvent(ApplicationEvent event) {
+            TransactionContext context = TransactionContext.current();
+            if (context == null
+                    || TransactionSynchronizationManager.isActualTransactionActive()
+                    || units.isIndependent()) {
+                super.onApplicationEvent(event);
+            } else if (context.isInitiated() && ContextState.of(context).isActiveOnThisThread()) {
+                synchronizationsFor(event).forEach(context::registerSynchronization);
+            } else if ((units.isBetweenUnits() || ContextState.of(context).isJoinedOnThisThread())
+                    && !isDefaultExecution()) {
+                throw OutsideWorkErrors.illegalState(
+                        "The event for " + getListenerId() + " would be dropped, because " + explainDrop(context));
+            } else {
+                super.onApplicationEvent(event);
+            }
+        }
+
+        private String explainDrop(TransactionContext context) {
+            if (context.isInitiated()) {
+                return "this thread does not complete the transaction. Publish it on the thread that began the"
+                        + " transaction, before the initiating method returns.";
+            }
+            return "another service decides this transaction and no local transaction is active. "
+                    + (units.participants().main().isPresent()
+                            ? "Publish it in a method with @Transactional or @Branch."
+                            : "A service without assent.participant.id never learns the outcome. Publish the event in"
+                                    + " the initiating service, or set the ID and publish it in a method with @Branch.");
+        }
+
+        /** Returns what Spring would register for the event in a local transaction. */
+        private List<TransactionSynchronization> synchronizationsFor(ApplicationEvent event) {
+            boolean active = TransactionSynchronizationManager.isSynchronizationActive();
+            List<TransactionSynchronization> before =
+                    active ? TransactionSynchronizationManager.getSynchronizations() : List.of();
+            reset(true, List.of());
+            TransactionSynchronizationManager.setActualTransactionActive(true);
+            try {
+                super.onApplicationEvent(event);
+                return TransactionSynchronizationManager.getSynchronizations();
+            } finally {
+                TransactionSynchronizationManager.setActualTransactionActive(false);
+                reset(active, before);
+            }
+        }
+
+        private static void reset(boolean active, List<TransactionSynchronization> synchronizations) {
+            if (TransactionSynchronizationManager.isSynchronizationActive()) {
+                TransactionSynchronizationManager.clearSynchronization();
+            }
+            if (active) {
+                TransactionSynchronizationManager.initSynchronization();
+                synchronizations.forEach(TransactionSynchronizationManager::registerSynchronization);
+            }
+        }
+    }
+}

@@ -1,0 +1,132 @@
+package io.assent.participant.internal.xa.spring;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.transaction.support.TransactionSynchronizationUtils;
+
+/**
+ * The application's callbacks of one unit of work, with the resources that it has bound to that transaction.
+ *
+ * <p>Such a resource is usually unbound in {@code afterCompletion}, which runs only once the outcome is known. It is
+ * therefore taken off the unit's thread, where later transactions would find it, and is bound again for the callbacks.
+ */
+final class UnitCallbacks implements TransactionSynchronization {
+
+    private static final Pattern LIBRARIES =
+            Pattern.compile("org\\.(springframework|mybatis)\\.|io\\.assent\\.participant\\.internal\\.");
+
+    private static final Logger LOG = LoggerFactory.getLogger(UnitCallbacks.class);
+    private static final AtomicBoolean WARNED = new AtomicBoolean();
+
+    private final List<TransactionSynchronization> callbacks = new ArrayList<>();
+    private final Map<Object, Object> resources = new HashMap<>();
+    private Set<Object> earlierKeys = Set.of();
+    private final Thread origin = Thread.currentThread();
+
+    /** Runs a callback with the values of the unit's thread. */
+    private Executor withThreadValues = Runnable::run;
+
+    /** Whether the unit seems to have a tenant that nothing carries to another thread. */
+    private boolean mayLoseTenant;
+
+    void addAll(List<TransactionSynchronization> synchronizations) {
+        callbacks.addAll(synchronizations);
+    }
+
+    boolean isEmpty() {
+        return callbacks.isEmpty();
+    }
+
+    /** Captures this thread's values, if the application has declared how to carry them. */
+    void carryThreadValues(Optional<Supplier<Executor>> carrier, boolean selectedData) {
+        mayLoseTenant = selectedData && carrier.isEmpty();
+        if (!callbacks.isEmpty() && carrier.isPresent()) {
+            withThreadValues = carrier.get().get();
+        }
+    }
+
+    /** Returns whether a callback may need the tenant, or cleans up, as {@code afterCompletion} usually does. */
+    boolean mayNeedThisThread() {
+        return mayLoseTenant
+                || callbacks.stream()
+                        .filter(callback -> !LIBRARIES
+                                .matcher(callback.getClass().getName())
+                                .lookingAt())
+                        .anyMatch(ThreadAffinity::mayCleanUp);
+    }
+
+    /** Rejects callbacks that work only on this thread. */
+    void requireAnyThread() {
+        callbacks.forEach(ThreadAffinity::reject);
+    }
+
+    /** Called when the manager has begun the transaction and bound its own resources. */
+    void transactionBegan() {
+        earlierKeys =
+                Set.copyOf(TransactionSynchronizationManager.getResourceMap().keySet());
+    }
+
+    /** Unbinds the resources that were bound during the transaction. */
+    void takeResources() {
+        if (!callbacks.isEmpty()) {
+            resources.putAll(TransactionSynchronizationManager.getResourceMap());
+            resources.keySet().removeAll(earlierKeys);
+            resources.keySet().forEach(TransactionSynchronizationManager::unbindResourceIfPossible);
+        }
+    }
+
+    @Override
+    public void afterCommit() {
+        withResources(() -> TransactionSynchronizationUtils.invokeAfterCommit(callbacks));
+    }
+
+    @Override
+    public void afterCompletion(int status) {
+        withResources(() -> TransactionSynchronizationUtils.invokeAfterCompletion(callbacks, status));
+    }
+
+    private void withResources(Runnable action) {
+        List<Object> keys = List.copyOf(resources.keySet());
+        swap(keys);
+        try {
+            if (Thread.currentThread() == origin) {
+                action.run();
+            } else {
+                warnIfTenantIsLost();
+                withThreadValues.execute(action);
+            }
+        } finally {
+            swap(keys);
+        }
+    }
+
+    private void warnIfTenantIsLost() {
+        if (mayLoseTenant && !WARNED.getAndSet(true)) {
+            LOG.warn("A transaction has selected a schema or role, but its after-commit callbacks run on a thread"
+                    + " without the caller's tenant. Declare an ActionContext bean for the tenant.");
+        }
+    }
+
+    /** Exchanges the retained resources with those that the thread has for the same keys. */
+    private void swap(List<Object> keys) {
+        for (Object key : keys) {
+            Object bound = TransactionSynchronizationManager.unbindResourceIfPossible(key);
+            Object retained = bound == null ? resources.remove(key) : resources.put(key, bound);
+            if (retained != null) {
+                TransactionSynchronizationManager.bindResource(key, retained);
+            }
+        }
+    }
+}

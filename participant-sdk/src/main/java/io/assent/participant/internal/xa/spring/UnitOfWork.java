@@ -1,0 +1,333 @@
+package io.assent.participant.internal.xa.spring;
+
+import io.assent.participant.ContextState;
+import io.assent.participant.ResourceBranch;
+import io.assent.participant.TransactionContext;
+import io.assent.participant.internal.xa.branch.CacheChanges;
+import io.assent.participant.internal.xa.branch.LiveBranch;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.springframework.transaction.IllegalTransactionStateException;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.TransactionExecution;
+import org.springframework.transaction.support.TransactionSynchronization;
+
+/**
+ * One Spring transaction that works in a branch. It belongs to a {@code @Branch} method, or to any transactional method
+ * inside {@code @DistributedTransactional}.
+ *
+ * <p>A unit normally enters its branch when it begins. The unit of an initiating method itself does so on first use,
+ * so that a method that only calls other services holds no connection and adds no branch to the transaction.
+ *
+ * <p>An instance is confined to its thread, except for {@link #cancel}.
+ */
+final class UnitOfWork implements LiveBranch.Unit {
+
+    /** The maximum length of a failure description, since one message may contain many of them. */
+    private static final int MAX_REASON_LENGTH = 500;
+
+    /** The state of the unit's Spring transaction. */
+    private enum State {
+        /** Spring has not begun it yet. */
+        NEW,
+        ACTIVE,
+        /** Spring runs another transaction, or work without one, and then returns to {@link #ACTIVE}. */
+        SUSPENDED,
+        /** Its work is in the branch, and commits if the distributed transaction does. */
+        COMMITTED,
+        /** The whole branch must roll back, unless the work can be {@link #UNDONE}. */
+        ROLLED_BACK,
+        /** Its work has been rolled back to a savepoint, so that its method can be retried. */
+        UNDONE
+    }
+
+    private record Entered(LiveBranch branch, ResourceBranch resource) {}
+
+    private final BranchWork owner;
+    private final TransactionContext context;
+    private final PlatformTransactionManager manager;
+    private final BranchAccess access;
+    private final TransactionContext.Scope watchingCalls;
+    private final CacheChanges cacheChanges = new CacheChanges();
+    private UnitCallbacks callbacks = new UnitCallbacks();
+    private List<Object> enclosingResources = List.of();
+    private @Nullable TransactionExecution execution;
+    private String managerName = "";
+    private State state = State.NEW;
+    private @Nullable Entered entered;
+
+    /** The connection or persistence context that the manager has bound to the thread for this unit. */
+    private @Nullable Object boundResource;
+
+    private boolean advised;
+    private boolean overlapped;
+
+    /** The host of a call whose changes a rollback of this unit's work would not undo. */
+    private volatile @Nullable String calledHost;
+
+    private @Nullable String failure;
+
+    UnitOfWork(
+            BranchWork owner, TransactionContext context, PlatformTransactionManager manager, ResourceBinding binding) {
+        this.owner = owner;
+        this.context = context;
+        this.manager = manager;
+        this.access = binding.access().apply(() -> enter().resource());
+        this.watchingCalls = ContextState.of(context).onWritingCall(this::recordWritingCall);
+    }
+
+    private void recordWritingCall(String host) {
+        calledHost = host;
+        access.sealSavepoints("a rollback to a savepoint cannot undo the call to " + host
+                + ". Make the call before the savepoint or nested transaction, or after its end");
+    }
+
+    /** Records the branch that has admitted this unit, and returns the unit. */
+    UnitOfWork admittedTo(LiveBranch branch, ResourceBranch resource) {
+        entered = new Entered(branch, resource);
+        return this;
+    }
+
+    boolean hasEnteredBranch() {
+        return entered != null;
+    }
+
+    private Entered enter() {
+        if (entered == null) {
+            owner.enterOnFirstUse(this);
+        }
+        return Objects.requireNonNull(entered);
+    }
+
+    /** Returns the participant in whose branch the unit works. */
+    BranchWork owner() {
+        return owner;
+    }
+
+    TransactionContext context() {
+        return context;
+    }
+
+    /** Returns the branch, after entering it if necessary. */
+    LiveBranch branch() {
+        return enter().branch();
+    }
+
+    /** Returns the transaction manager that runs the unit's Spring transaction. */
+    PlatformTransactionManager manager() {
+        return manager;
+    }
+
+    BranchAccess access() {
+        return access;
+    }
+
+    CacheChanges cacheChanges() {
+        return cacheChanges;
+    }
+
+    /** Returns the resources of other participants whose transactions were already open when this unit began. */
+    List<Object> enclosingResources() {
+        return enclosingResources;
+    }
+
+    void setEnclosingResources(List<Object> resources) {
+        enclosingResources = resources;
+    }
+
+    /** Returns whether Spring has suspended the unit, so that the current work is not part of the branch. */
+    boolean isSuspended() {
+        return state == State.SUSPENDED;
+    }
+
+    void suspend() {
+        state = State.SUSPENDED;
+    }
+
+    void resume() {
+        state = State.ACTIVE;
+    }
+
+    /** Records the manager's resource, once Spring has begun the transaction. */
+    void recordBoundResource() {
+        boundResource = RequestResources.boundTo(manager);
+        callbacks.transactionBegan();
+    }
+
+    /**
+     * Returns whether {@code REQUIRES_NEW} or {@code NOT_SUPPORTED} has suspended the unit. Any transaction of another
+     * resource suspends it too, but leaves its resource bound.
+     */
+    boolean isSuspendedByPropagation() {
+        return isSuspended()
+                && (boundResource == null
+                        ? !access.isUsedByCurrentTransaction()
+                        : boundResource != RequestResources.boundTo(manager));
+    }
+
+    /**
+     * Associates the unit with its Spring transaction.
+     *
+     * @param name the bean name of the transaction manager
+     */
+    void startAs(TransactionExecution transaction, String name) {
+        execution = transaction;
+        managerName = name;
+        state = State.ACTIVE;
+    }
+
+    /** Returns the bean name of the transaction manager, which is set once the Spring transaction has begun. */
+    String managerName() {
+        return managerName;
+    }
+
+    /** Returns whether the given Spring transaction is the unit's own, rather than one inside it. */
+    boolean runsAs(TransactionExecution transaction) {
+        return execution == transaction;
+    }
+
+    /** Returns whether the Spring transaction has begun. */
+    boolean hasStarted() {
+        return state != State.NEW;
+    }
+
+    /**
+     * Marks the unit as owned by a {@code @Branch} method, whose advice ends it.
+     */
+    void markAdvised() {
+        advised = true;
+    }
+
+    /**
+     * Returns whether a {@code @Branch} method ends the unit. Otherwise it ends with its Spring transaction.
+     */
+    boolean isAdvised() {
+        return advised;
+    }
+
+    /** Records that the Spring transaction has ended, and whether it committed. */
+    void complete(boolean committed) {
+        state = committed ? State.COMMITTED : State.ROLLED_BACK;
+        callbacks.takeResources();
+    }
+
+    /** Returns whether the Spring transaction has ended. */
+    boolean isCompleted() {
+        return state == State.COMMITTED || state == State.ROLLED_BACK || state == State.UNDONE;
+    }
+
+    /** Records that the unit's method can change another participant's branch, which its savepoint cannot undo. */
+    void overlapsOtherUnit() {
+        overlapped = true;
+    }
+
+    /** Undoes the work of a failed attempt, and returns whether the branch can take another one. */
+    boolean undo() {
+        if (calledHost != null) {
+            failure = "the method cannot be retried, because it has called " + calledHost + ", whose changes would be"
+                    + " made twice. Retry the whole distributed transaction. The method failed with " + failure;
+        } else if (state != State.COMMITTED && !overlapped && access.undoAttempt()) {
+            state = State.UNDONE;
+        }
+        return state == State.UNDONE;
+    }
+
+    /**
+     * Lets a retry see what other transactions have committed since the failed attempt. A rollback to a savepoint keeps
+     * the snapshot, so a branch that has one is restarted, unless that would lose earlier work.
+     *
+     * @throws IllegalTransactionStateException if the retry would fail for the same reason as the attempt
+     */
+    void prepareRetry(FailedAttempt failed) {
+        if (!access.readsFromSnapshot()
+                || (!branch().hasCompletedWork() && enter().resource().restart(context.deadline()))) {
+            return;
+        }
+        if (failed.needsNewSnapshot()) {
+            throw OutsideWorkErrors.illegalState("A retry of " + failed.method().getName()
+                    + " would read the same snapshot, and the branch cannot restart because it has earlier work."
+                    + " Retry the whole distributed transaction, or open the branch with READ_COMMITTED."
+                    + " The attempt failed with " + failed.failure());
+        }
+    }
+
+    /** Returns whether the Spring transaction has completed successfully, so that its work may commit. */
+    boolean isLocallyCommitted() {
+        return state == State.COMMITTED;
+    }
+
+    /** Records the exception that the unit's method threw. */
+    void failed(Throwable thrown) {
+        failure = thrown.toString();
+    }
+
+    /** Keeps callbacks until the outcome is known. */
+    void addCallbacks(List<TransactionSynchronization> synchronizations) {
+        callbacks.addAll(synchronizations);
+    }
+
+    /** Ensures that the callbacks can run after the outcome. Only a branch learns it if a response is lost. */
+    void prepareCallbacks(Optional<Supplier<Executor>> carrier) {
+        callbacks.carryThreadValues(carrier, access.hasSelectedData());
+        if (!context.isInitiated()) {
+            callbacks.requireAnyThread();
+        } else if (!callbacks.isEmpty()) {
+            enter();
+        }
+    }
+
+    /**
+     * Ends the unit. If all of its work is in the branch, the branch takes over its callbacks.
+     *
+     * @return whether the branch can still commit
+     */
+    boolean end() {
+        watchingCalls.close();
+        access.end();
+        if (entered == null) {
+            cacheChanges.complete(context.idIfBegun().orElse(null));
+            return isLocallyCommitted() && access.violation() == null;
+        }
+        if (access.mayHaveLeftState()) {
+            entered.resource().preventReuse();
+        }
+        LiveBranch branch = entered.branch();
+        boolean undone = state == State.UNDONE;
+        if (!undone) {
+            branch.recordCompletedWork();
+        }
+        boolean intact = (isLocallyCommitted() || undone)
+                && access.violation() == null
+                && (access.error() == null || entered.resource().isIntact());
+        if (!intact || undone || callbacks.isEmpty()) {
+            return branch.end(intact ? null : failureReason(), List.of(), cacheChanges);
+        }
+        UnitCallbacks own = drainCallbacks();
+        TransactionSynchronization deferred =
+                context.isInitiated() && own.mayNeedThisThread() ? InitiatorCallbacks.relay(context, own) : own;
+        return branch.end(null, List.of(deferred), cacheChanges);
+    }
+
+    private String failureReason() {
+        String violation = isLocallyCommitted() ? access.violation() : null;
+        String cause = violation != null ? violation : failure != null ? failure : access.error();
+        String reason = cause != null ? cause : "the local Spring transaction was rolled back";
+        return reason.length() > MAX_REASON_LENGTH ? reason.substring(0, MAX_REASON_LENGTH) + "..." : reason;
+    }
+
+    /** Removes and returns the retained callbacks, so that each runs only once. */
+    UnitCallbacks drainCallbacks() {
+        UnitCallbacks drained = callbacks;
+        callbacks = new UnitCallbacks();
+        return drained;
+    }
+
+    @Override
+    public void cancel() {
+        access.cancel();
+    }
+}

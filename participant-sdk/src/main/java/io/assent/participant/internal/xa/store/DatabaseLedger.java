@@ -1,0 +1,219 @@
+package io.assent.participant.internal.xa.store;
+
+import io.assent.participant.Ledger;
+import io.assent.participant.StartupRefusedException;
+import io.assent.participant.facts.Dialect;
+import io.assent.participant.internal.jdbc.LocalTransactions;
+import io.assent.participant.internal.jdbc.dialect.DatabaseTraits;
+import io.assent.participant.internal.jdbc.sql.Sql;
+import io.assent.protocol.TransactionId;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Savepoint;
+import java.sql.Statement;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import javax.sql.DataSource;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A {@link Ledger} that is stored in the table {@code assent_meta} and cached in memory.
+ *
+ * <p>The table holds the participant id to which the database is bound, the group incarnations that the participant's
+ * own coordinators have confirmed, and the horizons up to which transactions are forgotten. This class is thread-safe.
+ */
+public final class DatabaseLedger implements Ledger {
+
+    private static final String PARTICIPANT = "participant";
+
+    /** The SQL states for a lost connection, a conflict, a lack of resources, a cancellation and a timeout. */
+    private static final Pattern TRANSIENT_STATES = Pattern.compile("08|25|40|5[3578]|70|HYT");
+
+    private static final String INCARNATION = "incarnation:";
+    private static final String HORIZON = "horizon:";
+    private static final Pattern ID_TEXT = Pattern.compile("[0-9a-v]{" + TransactionId.TEXT_LENGTH + "}");
+
+    private static final Logger LOG = LoggerFactory.getLogger(DatabaseLedger.class);
+
+    private final String participant;
+    private final LocalTransactions transactions;
+    private final Dialect dialect;
+    private final String table;
+    private final String select;
+    private final Set<String> incarnations = ConcurrentHashMap.newKeySet();
+    private final Map<String, String> horizons = new ConcurrentHashMap<>();
+    private volatile String databaseId = "";
+
+    /** Creates a ledger that is empty until {@link #open} is called. */
+    public DatabaseLedger(String participant, DataSource dataSource, Dialect dialect, DatabaseTraits traits) {
+        this.table = traits.tablePrefix() + "assent_meta";
+        this.select = "SELECT meta_value FROM " + table + " WHERE meta_key = ?";
+        this.participant = participant;
+        this.transactions = new LocalTransactions(dataSource, dialect);
+        this.dialect = dialect;
+    }
+
+    /** Returns the participant to which the database of the connection is bound, if it has the table. */
+    public static Optional<String> participantOf(Connection connection) throws SQLException {
+        // On PostgreSQL, a missing table would end the connection's transaction.
+        Savepoint before =
+                connection.getAutoCommit() || !connection.getMetaData().supportsSavepoints()
+                        ? null
+                        : connection.setSavepoint();
+        try (Statement statement = connection.createStatement();
+                ResultSet row = statement.executeQuery(
+                        "SELECT meta_value FROM assent_meta WHERE meta_key = '" + PARTICIPANT + "'")) {
+            return row.next() ? Optional.of(row.getString(1)) : Optional.empty();
+        } catch (SQLException e) {
+            if (before != null) {
+                connection.rollback(before);
+            }
+            // Engines disagree on the state for a missing table, but these failures say nothing about the table.
+            if (e.getSQLState() != null
+                    && TRANSIENT_STATES.matcher(e.getSQLState()).lookingAt()) {
+                throw e;
+            }
+            return Optional.empty();
+        }
+    }
+
+    /**
+     * Loads the stored state, and binds the database to the participant if it is not yet bound.
+     *
+     * @throws StartupRefusedException if the database belongs to another participant
+     */
+    public void open() throws SQLException {
+        incarnations.addAll(readAll(INCARNATION));
+        readAll(HORIZON).forEach(horizon -> horizons.put(incarnationOf(horizon), horizon));
+        String bound = computeIfAbsent(PARTICIPANT, () -> participant);
+        if (!participant.equals(bound)) {
+            throw new StartupRefusedException(
+                    "The database belongs to participant \"" + bound + "\", not to \"" + participant
+                            + "\". A participant ID cannot be changed after the first start.",
+                    "Set assent.participant.id=" + bound + ", or use another database.");
+        }
+        databaseId = computeIfAbsent(
+                "database-id", () -> UUID.randomUUID().toString().substring(0, 8));
+    }
+
+    @Override
+    public String databaseId() {
+        return databaseId;
+    }
+
+    /** Returns the value of an entry, after inserting the initial one unless another instance is faster. */
+    public String computeIfAbsent(String key, Supplier<String> initial) throws SQLException {
+        Optional<String> stored = get(key);
+        if (stored.isPresent()) {
+            return stored.get();
+        }
+        String value = initial.get();
+        return insert(key, value) ? value : get(key).orElse("");
+    }
+
+    private Optional<String> get(String key) throws SQLException {
+        return transactions.run(connection -> Sql.text(connection, select, key));
+    }
+
+    private List<String> readAll(String kind) throws SQLException {
+        String query = "SELECT meta_value FROM " + table + " WHERE meta_key LIKE ?";
+        return transactions.run(connection -> Sql.column(connection, 0, query, kind + "%"));
+    }
+
+    /**
+     * Returns whether the transaction is at or below a horizon that is visible to the connection, whichever instance
+     * stored it. A horizon is always stored before the rows at or below it are deleted.
+     */
+    static boolean isBelowHorizon(Connection connection, DatabaseTraits traits, TransactionId transaction)
+            throws SQLException {
+        Sql.Bound query = horizonQuery(traits, transaction);
+        return Sql.text(connection, query.text(), query.valueArray()).isPresent();
+    }
+
+    /** Returns the query that finds a row if the transaction is at or below a stored horizon. */
+    static Sql.Bound horizonQuery(DatabaseTraits traits, TransactionId transaction) {
+        return new Sql.Bound(
+                "SELECT meta_value FROM " + traits.tablePrefix() + "assent_meta WHERE meta_key = ? AND meta_value >= ?",
+                List.of(HORIZON + transaction.incarnationText(), transaction.toString()));
+    }
+
+    @Override
+    public boolean knows(TransactionId transaction) {
+        return incarnations.contains(transaction.incarnationText());
+    }
+
+    @Override
+    public boolean learn(String incarnation) {
+        if (incarnations.contains(incarnation)) {
+            return true;
+        }
+        try {
+            computeIfAbsent(INCARNATION + incarnation, () -> incarnation);
+            incarnations.add(incarnation);
+            return true;
+        } catch (SQLException e) {
+            LOG.warn("Failed to persist an incarnation: incarnation={}", incarnation, e);
+            return false;
+        }
+    }
+
+    @Override
+    public boolean isForgotten(TransactionId transaction) {
+        String horizon = horizons.get(transaction.incarnationText());
+        return horizon != null && transaction.toString().compareTo(horizon) <= 0;
+    }
+
+    @Override
+    public boolean advance(String horizon) {
+        if (!ID_TEXT.matcher(horizon).matches()) {
+            return false;
+        }
+        String incarnation = incarnationOf(horizon);
+        String before = horizons.get(incarnation);
+        if (before != null && before.compareTo(horizon) >= 0) {
+            return false;
+        }
+        try {
+            String key = HORIZON + incarnation;
+            computeIfAbsent(key, () -> horizon);
+            raise(key, horizon);
+        } catch (SQLException e) {
+            LOG.warn("Failed to persist a horizon: horizon={}", horizon, e);
+            return false;
+        }
+        horizons.merge(incarnation, horizon, (one, other) -> one.compareTo(other) >= 0 ? one : other);
+        return true;
+    }
+
+    /** Replaces the value of an existing entry if the given one sorts after it. */
+    public void raise(String key, String value) throws SQLException {
+        String update = "UPDATE " + table + " SET meta_value = ? WHERE meta_key = ? AND meta_value < ?";
+        transactions.run(connection -> Sql.execute(connection, update, value, key, value));
+    }
+
+    private static String incarnationOf(String id) {
+        return id.substring(0, TransactionId.INCARNATION_TEXT_LENGTH);
+    }
+
+    /** Inserts the entry, or returns false if the key already exists. */
+    private boolean insert(String key, String value) throws SQLException {
+        try {
+            transactions.run(connection -> Sql.execute(
+                    connection, "INSERT INTO " + table + " (meta_key, meta_value) VALUES (?, ?)", key, value));
+            return true;
+        } catch (SQLException e) {
+            if (!dialect.isDuplicateKey(e)) {
+                throw e;
+            }
+            return false;
+        }
+    }
+}

@@ -1,0 +1,212 @@
+package io.assent.participant.internal.propagation;
+
+import static io.assent.participant.internal.http.StubCoordinator.TRANSACTION;
+import static io.assent.participant.internal.http.StubCoordinator.problem;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.github.tomakehurst.wiremock.client.WireMock;
+import com.github.tomakehurst.wiremock.http.Fault;
+import io.assent.participant.BranchField;
+import io.assent.participant.BranchMember;
+import io.assent.participant.ContextState;
+import io.assent.protocol.AbortReason;
+import io.assent.protocol.Vote;
+import io.assent.protocol.api.ProblemType;
+import jakarta.servlet.http.HttpServletResponse;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.http.HttpResponse;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.http.HttpStatus;
+import org.springframework.web.server.ResponseStatusException;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * Tests that a called service enlists its branches before it sends a response that might not deliver the
+ * {@code Assent-Branch} header. A commit therefore cannot miss those branches.
+ */
+class EnlistBeforeResponseTest extends MiddleServiceFixture {
+
+    private static final String[] PROVEN = {"Assent-Path", "proven"};
+
+    private static List<String> enlisted() {
+        return COORDINATOR.enlisted().stream()
+                .map(body -> body.path("participant").asString())
+                .sorted()
+                .toList();
+    }
+
+    private static String branchHeader(HttpResponse<?> answer) {
+        return String.join(", ", answer.headers().allValues("Assent-Branch"));
+    }
+
+    private static void setStatus(HttpServletResponse response, int status) {
+        response.setStatus(status);
+    }
+
+    @Test
+    void enlistsLocalAndDownstreamBranchesUnlessTheCallerMarksThePathProven() throws Exception {
+        behaviour.work = response -> ContextState.of(current()).reportOwn(LOCAL_BRANCH);
+
+        HttpResponse<String> answer = inTransaction("/behind");
+
+        assertThat(enlisted()).containsExactly("bank-b", "middle");
+        JsonNode own = COORDINATOR.enlisted().stream()
+                .filter(body -> body.path("participant").asString().equals("middle"))
+                .findFirst()
+                .orElseThrow();
+        assertThat(own.path("token").asString()).isEqualTo("m1");
+        assertThat(own.path("calls").asInt(-1)).as("responses received (L8)").isZero();
+        assertThat(branchHeader(answer))
+                .as("the header for a caller that does not support the end marker")
+                .doesNotContain("end,")
+                .doesNotEndWith("end");
+    }
+
+    @Test
+    void successResponseOnAProvenPathSendsNoCoordinatorRequest() throws Exception {
+        behaviour.work = response -> ContextState.of(current()).reportOwn(LOCAL_BRANCH);
+
+        HttpResponse<String> answer = inTransaction("/behind", PROVEN);
+
+        assertThat(coordinatorRequests()).isEmpty();
+        assertThat(members(answer)).extracting(BranchMember::participant).containsExactlyInAnyOrder("bank-b", "middle");
+        assertThat(branchHeader(answer)).endsWith(", end");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"proven", "unproven"})
+    void requestWithAPathHeaderGetsABranchHeaderEvenWithoutBranches(String path) throws Exception {
+        behaviour.work = response -> {};
+
+        assertThat(branchHeader(inTransaction("/work", "Assent-Path", path))).isEqualTo("end");
+        assertThat(coordinatorRequests()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {303, 422, 503})
+    void non2xxResponseEnlistsTheBranchEvenOnAProvenPath(int status) throws Exception {
+        behaviour.work = response -> {
+            ContextState.of(current()).reportOwn(LOCAL_BRANCH);
+            setStatus(response, status);
+        };
+
+        HttpResponse<String> answer = inTransaction("/work", PROVEN);
+
+        assertThat(answer.statusCode()).isEqualTo(status);
+        assertThat(enlisted()).containsExactly("middle");
+    }
+
+    @Test
+    void sendRedirectEnlistsAndReportsTheBranch() throws Exception {
+        behaviour.work = response -> {
+            ContextState.of(current()).reportOwn(LOCAL_BRANCH);
+            try {
+                response.sendRedirect("/elsewhere");
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        };
+
+        HttpResponse<String> answer = inTransaction("/work", PROVEN);
+
+        assertThat(answer.statusCode()).isEqualTo(302);
+        assertThat(members(answer)).containsExactly(LOCAL_BRANCH);
+        assertThat(coordinatorRequests()).containsExactly("branches");
+    }
+
+    @Test
+    void branchIsNotEnlistedIfTheCallerAlreadyHasItsToken_L8() throws Exception {
+        behaviour.work = response -> ContextState.of(current()).reportOwn(LOCAL_BRANCH);
+
+        inTransaction("/work", "Assent-Branches", "\"middle\";token=\"m1\"");
+        assertThat(coordinatorRequests()).isEmpty();
+
+        inTransaction("/work", "Assent-Branches", "\"middle\";token=\"another\"");
+        assertThat(enlisted()).containsExactly("middle");
+    }
+
+    @Test
+    void rolledBackBranchSendsAnAbortThatListsAllKnownBranches() throws Exception {
+        behaviour.work = response -> {
+            ContextState.of(current()).answered("http://behind", BranchField.read(List.of(B + ";calls=1")));
+            ContextState.of(current()).reportOwn(LOCAL_BRANCH.withVote(Vote.NO));
+            ContextState.of(current()).setRollbackOnly(new AbortReason(AbortReason.Code.VOTE_NO, "middle", "no money"));
+            throw new ResponseStatusException(HttpStatus.UNPROCESSABLE_CONTENT);
+        };
+
+        HttpResponse<String> answer = inTransaction("/work", PROVEN);
+
+        assertThat(answer.statusCode()).isEqualTo(422);
+        assertThat(coordinatorRequests()).containsExactly("abort");
+        assertThat(COORDINATOR.abortBody().path("message").asString()).isEqualTo("middle: no money");
+        assertThat(COORDINATOR.abortBody().path("branches")).hasSize(2);
+    }
+
+    @ParameterizedTest
+    @EnumSource(
+            value = ProblemType.class,
+            names = {"NOT_ACTIVE", "NOT_FOUND", "EXPIRED"})
+    void rollsBackAndRespondsWith409IfTheTransactionHasEnded(ProblemType refusal) throws Exception {
+        assertRolledBackWithProblem(refusal, ProblemType.TRANSACTION_OVER);
+    }
+
+    @Test
+    void rollsBackAndRespondsWith409IfTheProtocolIsUnsupported() throws Exception {
+        assertRolledBackWithProblem(ProblemType.UNSUPPORTED_PROTOCOL, ProblemType.UNSUPPORTED_PROTOCOL);
+    }
+
+    private void assertRolledBackWithProblem(ProblemType refusal, ProblemType expected) throws Exception {
+        COORDINATOR.onEnlist(problem(refusal));
+        behaviour.work = response -> {
+            ContextState.of(current()).reportOwn(LOCAL_BRANCH);
+            response.setHeader("Location", "/elsewhere");
+        };
+
+        HttpResponse<String> answer = inTransaction("/work");
+
+        assertThat(answer.statusCode()).isEqualTo(expected.status());
+        assertThat(answer.headers().firstValue("Content-Type")).hasValue("application/problem+json");
+        assertThat(answer.headers().firstValue("Location")).isEmpty();
+        assertThat(answer.body())
+                .startsWith("{")
+                .endsWith("}")
+                .contains(expected.urn(), "do this next", "were rolled back", TRANSACTION.toString());
+        assertThat(members(answer)).containsExactly(LOCAL_BRANCH.withVote(Vote.NO));
+        assertThat(rolledBack.contexts).hasSize(1);
+    }
+
+    @Test
+    void rollsBackAndRespondsWith503IfNoCoordinatorResponds() throws Exception {
+        COORDINATOR.onEnlist(WireMock.aResponse().withFault(Fault.EMPTY_RESPONSE));
+        behaviour.work = response -> ContextState.of(current()).reportOwn(LOCAL_BRANCH);
+
+        HttpResponse<String> answer =
+                post("/work", "", "Assent-Transaction", TRANSACTION.toString(), "Assent-Timeout", "PT0.3S");
+
+        assertThat(answer.statusCode()).isEqualTo(ProblemType.NOT_READY.status());
+        assertThat(answer.body())
+                .contains(ProblemType.NOT_READY.urn(), "middle", "No coordinator could enlist a branch in time");
+        assertThat(rolledBack.contexts).hasSize(1);
+    }
+
+    @Test
+    void failedEnlistmentRollsBackButKeepsTheApplicationsErrorResponse() throws Exception {
+        COORDINATOR.onEnlist(problem(ProblemType.NOT_ACTIVE));
+        behaviour.work = response -> {
+            ContextState.of(current()).reportOwn(LOCAL_BRANCH);
+            setStatus(response, 418);
+        };
+
+        HttpResponse<String> answer = inTransaction("/work");
+
+        assertThat(answer.statusCode()).isEqualTo(418);
+        assertThat(answer.body()).isEqualTo("worked");
+        assertThat(members(answer)).containsExactly(LOCAL_BRANCH.withVote(Vote.NO));
+        assertThat(rolledBack.contexts).hasSize(1);
+    }
+}

@@ -1,0 +1,176 @@
+package io.assent.participant.internal.propagation;
+
+import static com.github.tomakehurst.wiremock.client.WireMock.aResponse;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.assent.participant.TransactionAbortedException;
+import io.assent.participant.internal.http.StubCoordinator;
+import io.assent.participant.internal.http.StubService;
+import io.assent.participant.internal.http.coordinator.InitiatorFixture;
+import io.assent.protocol.api.ProblemType;
+import io.assent.protocol.api.ReasonView;
+import java.net.URI;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.web.client.HttpClientErrorException;
+
+/**
+ * Tests the {@code Assent-Path} request header. A path is proven once a response on it has delivered a complete
+ * {@code Assent-Branch} header in a committed transaction, which shows that no gateway drops that header.
+ */
+class ProvenPathTest extends InitiatorFixture {
+
+    private static final String ENDED = A + ";token=\"t\";calls=1, end";
+
+    private List<String> sentPathHeaders() {
+        return bankA.calls().stream().map(call -> call.getHeader("Assent-Path")).toList();
+    }
+
+    private void transfer() {
+        template().execute(transaction -> call(bankA));
+    }
+
+    @Test
+    void pathBecomesProvenAfterItsBranchHeaderArrivesAndTheTransactionCommits() {
+        bankA.respondWithBranches(ENDED, A + ";token=\"t\";calls=2, end", ENDED);
+
+        template().execute(transaction -> call(bankA) + call(bankA));
+        transfer();
+
+        assertThat(sentPathHeaders()).containsExactly("unproven", "unproven", "proven");
+    }
+
+    @Test
+    void pathStaysUnprovenAfterAnAbortedTransaction() {
+        bankA.respondWithBranches(ENDED);
+
+        assertThatThrownBy(() -> template().execute(transaction -> {
+                    call(bankA);
+                    throw new IllegalStateException("changed its mind");
+                }))
+                .hasMessage("changed its mind");
+        transfer();
+
+        assertThat(sentPathHeaders()).containsExactly("unproven", "unproven");
+    }
+
+    @Test
+    void pathStaysUnprovenIfTheBranchHeaderLacksTheEndMarker() {
+        bankA.respondWithBranches(A + ";token=\"t\";calls=1");
+
+        transfer();
+        transfer();
+
+        assertThat(sentPathHeaders()).containsExactly("unproven", "unproven");
+    }
+
+    @Test
+    void branchHeaderWithoutEndMarkerIsAcceptedButResetsThePathToUnproven() {
+        bankA.respondWithBranches(ENDED, A + ";token=\"t\";calls=1", ENDED);
+
+        transfer();
+        transfer();
+        transfer();
+
+        assertThat(sentPathHeaders()).containsExactly("unproven", "proven", "unproven");
+        assertThat(coordinator.commitBody().path("branches")).hasSize(1);
+    }
+
+    @Test
+    void successResponseWithoutBranchHeaderOnAProvenPathAborts() {
+        bankA.respond(StubService.ok(ENDED), aResponse().withStatus(204), StubService.ok(ENDED));
+
+        transfer();
+        assertThatThrownBy(this::transfer)
+                .isInstanceOf(TransactionAbortedException.class)
+                .hasMessageContaining("lacks the header Assent-Branch");
+        transfer();
+        transfer();
+
+        assertThat(sentPathHeaders()).containsExactly("unproven", "proven", "unproven", "unproven");
+    }
+
+    @Test
+    void errorResponseWithoutBranchHeaderNeitherAbortsNorResetsThePath() {
+        bankA.respond(StubService.ok(ENDED), aResponse().withStatus(401), StubService.ok(ENDED));
+        transfer();
+
+        template().execute(transaction -> {
+            assertThatThrownBy(() -> call(bankA)).isInstanceOf(HttpClientErrorException.Unauthorized.class);
+            return call(bankA);
+        });
+
+        assertThat(sentPathHeaders()).containsExactly("unproven", "proven", "proven");
+    }
+
+    @Test
+    void branchHeaderWithOnlyTheEndMarkerProvesThePath() {
+        bankA.respondWithBranches("end");
+
+        transfer();
+        transfer();
+
+        assertThat(sentPathHeaders()).containsExactly("unproven", "proven");
+        assertThat(coordinator.commitBody().path("branches")).isEmpty();
+    }
+
+    @Test
+    void abortExceptionReportsBothCountsIfAServiceRanMoreCallsThanResponsesArrived() {
+        bankA.respondWithBranches(A + ";token=\"t\";calls=2, end");
+        coordinator.onCommit(StubCoordinator.problem(
+                ProblemType.TRANSACTION_ABORTED, new ReasonView("VOTE_NO", "bank-a", "other work"), null));
+
+        assertThatThrownBy(this::transfer)
+                .isInstanceOf(TransactionAbortedException.class)
+                .hasMessageContaining(
+                        "other work. bank-a executed 2 calls, but the initiator received responses to only 1");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "/accounts/17/debit, , POST http://bank/accounts/*/debit",
+        "/v2/accounts/3f2b-77/debit, , POST http://bank/v2/accounts/*/debit",
+        "/accounts/alice/debit, , POST http://bank/accounts/alice/debit",
+        "/accounts/alice/debit, /accounts/{id}/debit?dry={dry}, POST http://bank/accounts/*/debit",
+        "/base/accounts/alice/debit, accounts/{id}/debit, POST http://bank/base/accounts/*/debit",
+        "/accounts, http://{host}/accounts, POST http://bank/accounts",
+        "'', , POST http://bank"
+    })
+    void idsAndTemplateVariablesInAPathAreNormalizedToWildcards(String path, String template, String name) {
+        assertThat(CallPath.of("POST", URI.create("http://bank" + path), template))
+                .isEqualTo(name);
+    }
+
+    @Test
+    void callsWithTheSameUriTemplateShareAProvenPath() {
+        bankA.respondWithBranches(ENDED);
+
+        for (String account : List.of("alice", "bob")) {
+            template()
+                    .execute(transaction -> http.post()
+                            .uri(bankA.url() + "/accounts/{id}", account)
+                            .retrieve()
+                            .body(String.class));
+        }
+
+        assertThat(sentPathHeaders()).containsExactly("unproven", "proven");
+    }
+
+    @Test
+    void provenPathsExpireAndAreEvictedAtTheSizeLimit() {
+        ProvenPaths forgetful = new ProvenPaths(Duration.ZERO);
+        forgetful.add("a");
+        assertThat(forgetful.contains("a")).isFalse();
+
+        ProvenPaths paths = new ProvenPaths();
+        for (int i = 0; i <= ProvenPaths.LIMIT; i++) {
+            paths.add("path " + i);
+        }
+        assertThat(paths.contains("path 0")).isFalse();
+        assertThat(paths.contains("path 1")).isTrue();
+    }
+}

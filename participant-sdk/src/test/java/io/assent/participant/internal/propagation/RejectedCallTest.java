@@ -1,0 +1,197 @@
+package io.assent.participant.internal.propagation;
+
+import static com.github.tomakehurst.wiremock.client.WireMock.aResponse;
+import static io.assent.participant.internal.http.StubService.ok;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.github.tomakehurst.wiremock.client.ResponseDefinitionBuilder;
+import io.assent.participant.TransactionAbortedException;
+import io.assent.participant.internal.http.StubCoordinator;
+import io.assent.participant.internal.http.coordinator.InitiatorFixture;
+import java.net.ConnectException;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.http.HttpStatus;
+import org.springframework.web.client.HttpClientErrorException;
+import org.springframework.web.client.RestClient;
+
+/** Tests when an initiator sends a rejected call again, and when the rejection aborts its transaction. */
+@Tag("L8")
+class RejectedCallTest extends InitiatorFixture {
+
+    @Test
+    void misroutedCallIsRetriedAtTheInstanceThatHoldsTheBranch() {
+        bankA.respond(elsewhere(bankB.url() + "/"));
+        bankB.respondWithBranches(A + ";token=\"k3\";calls=2");
+
+        template().execute(transaction -> call(bankA));
+
+        assertThat(bankB.calls().getFirst().getUrl()).isEqualTo("/accounts/1/debit?dry=no");
+        assertThat(bankB.calls().getFirst().getBodyAsString()).isEqualTo("5.00");
+        assertThat(bankB.calls().getFirst().getHeader("Assent-Transaction"))
+                .isEqualTo(StubCoordinator.TRANSACTION.toString());
+        assertThat(coordinator
+                        .commitBody()
+                        .path("branches")
+                        .path(0)
+                        .path("calls")
+                        .asInt())
+                .isEqualTo(1);
+    }
+
+    @Test
+    void callThatHasWorkedInAnotherBranchIsNotSentAgain() {
+        bankA.respond(elsewhere(bankB.url()).withHeader("Assent-Branch", B + ";token=\"k4\";calls=1"));
+        bankB.respondWithoutBranches();
+
+        assertThatThrownBy(() -> template().execute(transaction -> call(bankA)))
+                .isInstanceOf(HttpClientErrorException.Conflict.class);
+
+        assertThat(bankB.calls()).isEmpty();
+    }
+
+    @Test
+    void callGoesToTheFallbackOfAnInstanceThatKeepsTurningItAway() {
+        bankA.respond(problem("not-ready", ",\"instanceUrl\":\"" + bankB.url() + "\"")
+                .withStatus(503)
+                .withHeader("Assent-Resend", "?1"));
+        bankB.respondWithBranches(A + ";token=\"k3\";calls=1");
+
+        template().execute(transaction -> call(bankA));
+
+        assertThat(bankA.calls()).hasSize(3);
+        assertThat(bankB.calls()).hasSize(1);
+    }
+
+    @Test
+    void callGoesToTheFallbackOfAnInstanceThatTurnedItAwayAndThenExited() {
+        bankA.respond(problem("not-ready", ",\"instanceUrl\":\"" + bankB.url() + "\"")
+                .withStatus(503)
+                .withHeader("Assent-Resend", "?1"));
+        bankB.respondWithBranches(A + ";token=\"k3\";calls=1");
+        RestClient exitsAfterOneCall = http.mutate()
+                .requestInterceptor((request, body, execution) -> {
+                    if (request.getURI().toString().startsWith(bankA.url() + "/")
+                            && !bankA.calls().isEmpty()) {
+                        throw new ConnectException("Connection refused");
+                    }
+                    return execution.execute(request, body);
+                })
+                .build();
+
+        template()
+                .execute(transaction -> exitsAfterOneCall
+                        .post()
+                        .uri(bankA.url() + "/accounts/1/debit")
+                        .retrieve()
+                        .toBodilessEntity());
+
+        assertThat(bankA.calls()).hasSize(1);
+        assertThat(bankB.calls()).hasSize(1);
+        assertThat(coordinator.requests()).containsExactly("begin", "commit");
+    }
+
+    @Test
+    void branchFromARetryByAnEarlierInterceptorIsCommitted() {
+        bankA.respondWithoutBranches();
+        RestClient retrying = http.mutate()
+                .requestInterceptors(all -> all.addFirst((request, body, execution) -> {
+                    execution.execute(request, body).close();
+                    bankA.respondWithBranches(A + ";token=\"k3\";calls=1");
+                    return execution.execute(request, body);
+                }))
+                .build();
+
+        template()
+                .execute(transaction -> retrying.post()
+                        .uri(bankA.url() + "/accounts/1/debit")
+                        .retrieve()
+                        .toBodilessEntity());
+
+        assertThat(coordinator.commitBody().path("branches").size()).isEqualTo(1);
+    }
+
+    @Test
+    void secondBranchElsewhereResponseIsThrownWithoutAnotherRetry() {
+        bankA.respond(elsewhere(bankB.url()));
+        bankB.respond(elsewhere(bankA.url()));
+
+        assertThatThrownBy(() -> template().execute(transaction -> call(bankA)))
+                .isInstanceOfSatisfying(
+                        HttpClientErrorException.class,
+                        refused -> assertThat(refused.getResponseBodyAsString()).contains("branch-elsewhere"));
+
+        assertThat(bankA.calls()).hasSize(1);
+        assertThat(bankB.calls()).hasSize(1);
+    }
+
+    @Test
+    void branchLostResponseAbortsEvenIfTheApplicationCatchesTheError_L8() {
+        bankA.respond(ok(A + ";token=\"k3\";calls=1"), problem("branch-lost", ""));
+
+        assertThatThrownBy(() -> template().execute(transaction -> {
+                    call(bankA);
+                    assertThatThrownBy(() -> call(bankA))
+                            .isInstanceOfSatisfying(
+                                    HttpClientErrorException.class,
+                                    refused -> assertThat(refused.getResponseBodyAsString())
+                                            .contains("branch-lost"));
+                    return "swallowed";
+                }))
+                .isInstanceOf(TransactionAbortedException.class)
+                .hasMessageContaining("has lost its branch");
+
+        assertThat(coordinator.requests()).containsExactly("begin", "abort");
+    }
+
+    @Test
+    void branchLostResponseToAReroutedCallAbortsTheTransaction_L8() {
+        bankA.respond(elsewhere(bankB.url()));
+        bankB.respond(problem("branch-lost", ""));
+
+        assertThatThrownBy(() -> template().execute(transaction -> {
+                    assertThatThrownBy(() -> call(bankA)).isInstanceOf(HttpClientErrorException.class);
+                    return "swallowed";
+                }))
+                .isInstanceOf(TransactionAbortedException.class);
+    }
+
+    @Test
+    void caught409OfAnotherProblemTypeDoesNotAbortTheTransaction() {
+        bankA.respond(ok(A + ";calls=1"), problem("transaction-over", ""));
+
+        template().execute(transaction -> {
+            call(bankA);
+            assertThatThrownBy(() -> call(bankA)).isInstanceOf(HttpClientErrorException.class);
+            return "swallowed";
+        });
+
+        assertThat(coordinator.requests()).containsExactly("begin", "commit");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "not a url", "ftp://127.0.0.1/", "http://user@127.0.0.1:1/", "http://127.0.0.1:1/?a"})
+    void callIsNotReroutedToAnInvalidInstanceUrl(String url) {
+        bankA.respond(elsewhere(url));
+
+        assertThatThrownBy(() -> template().execute(transaction -> call(bankA)))
+                .isInstanceOfSatisfying(HttpClientErrorException.class, refused -> {
+                    assertThat(refused.getStatusCode()).isEqualTo(HttpStatus.CONFLICT);
+                    assertThat(refused.getResponseBodyAsString()).contains("branch-elsewhere");
+                });
+    }
+
+    private ResponseDefinitionBuilder elsewhere(String holder) {
+        return problem("branch-elsewhere", ",\"instanceUrl\":\"" + holder + "\"");
+    }
+
+    private ResponseDefinitionBuilder problem(String type, String more) {
+        return aResponse()
+                .withStatus(409)
+                .withHeader("Content-Type", "application/problem+json")
+                .withBody("{\"type\":\"urn:assent:problem:" + type + "\",\"status\":409" + more + "}");
+    }
+}

@@ -1,0 +1,80 @@
+package io.assent.participant.internal.xa.resource;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.assent.participant.ResourceBranch;
+import io.assent.protocol.participant.BranchEvent.PrepareResult;
+import java.io.FilterOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.sql.SQLException;
+import javax.net.SocketFactory;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A socket factory for the PostgreSQL and MariaDB drivers that counts the writes of each thread. They buffer their
+ * messages and write them once for each round trip.
+ */
+public final class CountingSockets extends SocketFactory {
+
+    private static final ThreadLocal<Integer> WRITES = ThreadLocal.withInitial(() -> 0);
+
+    /**
+     * Returns the number of round trips with which an empty branch begins, prepares and commits. It is the minimum of
+     * several branches, because the pool adds round trips for a connection that is new or has been idle.
+     *
+     * @param isolation the name of the pool's isolation level, or null for the database's default
+     */
+    static int roundTripsOfABranch(String url, @Nullable String isolation) throws SQLException {
+        try (Engine counted = new Engine(url + "?socketFactory=" + CountingSockets.class.getName(), 8, isolation)) {
+            int fewest = Integer.MAX_VALUE;
+            for (int i = 0; i < 20; i++) {
+                int before = WRITES.get();
+                ResourceBranch branch = counted.database().branch(BranchContract.transaction());
+                assertThat(branch.begin(BranchContract.writing())).isEmpty();
+                assertThat(branch.prepare()).isEqualTo(PrepareResult.PREPARED);
+                assertThat(branch.commitPrepared()).isTrue();
+                fewest = Math.min(fewest, WRITES.get() - before);
+            }
+            return fewest;
+        }
+    }
+
+    @Override
+    public Socket createSocket() {
+        return new Socket() {
+            @Override
+            public OutputStream getOutputStream() throws IOException {
+                return new FilterOutputStream(super.getOutputStream()) {
+                    @Override
+                    public void write(byte[] bytes, int offset, int length) throws IOException {
+                        WRITES.set(WRITES.get() + 1);
+                        out.write(bytes, offset, length);
+                    }
+                };
+            }
+        };
+    }
+
+    @Override
+    public Socket createSocket(String host, int port) {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public Socket createSocket(String host, int port, InetAddress localAddress, int localPort) {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public Socket createSocket(InetAddress address, int port) {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public Socket createSocket(InetAddress address, int port, InetAddress localAddress, int localPort) {
+        throw new UnsupportedOperationException();
+    }
+}
