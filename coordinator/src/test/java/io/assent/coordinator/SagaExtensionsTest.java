@@ -3,20 +3,25 @@ package io.assent.coordinator;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.assent.coordinator.leader.AdjustableClock;
+import io.assent.coordinator.leader.SteadyClock;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.boot.test.web.server.LocalServerPort;
 import org.springframework.test.annotation.DirtiesContext;
 import org.springframework.test.context.DynamicPropertyRegistry;
 import org.springframework.test.context.DynamicPropertySource;
 import org.springframework.test.context.TestConstructor;
+import org.springframework.test.context.bean.override.convention.TestBean;
 
-/** Tests Assent's extensions of the LRA protocol on one real node. */
+/** Tests Assent's extensions of the LRA protocol on one real node with an adjustable clock. */
 @SpringBootTest(
         classes = CoordinatorApplication.class,
         webEnvironment = SpringBootTest.WebEnvironment.RANDOM_PORT,
@@ -30,8 +35,15 @@ import org.springframework.test.context.TestConstructor;
 @DirtiesContext
 class SagaExtensionsTest {
 
+    private static final AdjustableClock TIME = new AdjustableClock();
+    private static final String ROW = "0f".repeat(32);
+    private static final String SDK_STEP = "assent/v1/sagas/shop/room/" + ROW;
+
     @TempDir
     private static Path directory;
+
+    @TestBean
+    SteadyClock steadyClock;
 
     private final Api api;
     private final Lra lra;
@@ -42,6 +54,10 @@ class SagaExtensionsTest {
     SagaExtensionsTest(@LocalServerPort int port) {
         this.api = new Api(port);
         this.lra = new Lra(api);
+    }
+
+    static SteadyClock steadyClock() {
+        return TIME.steadyClock();
     }
 
     @DynamicPropertySource
@@ -93,6 +109,38 @@ class SagaExtensionsTest {
                         .response()
                         .body())
                 .startsWith("Cancel");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {409, 500})
+    void settledSdkStepIsAskedToForget(int status) {
+        shop.respond("/" + SDK_STEP + "/compensate", status, "");
+        String saga = cancelAndSettleSdkStep();
+
+        lra.awaitFinished(saga, "Cancelled");
+        assertThat(shop.lines()).contains("DELETE /" + SDK_STEP + "/forget");
+    }
+
+    @Test
+    void settledSdkStepThatNeverForgetsLetsItsSagaFinish() {
+        shop.respond("/" + SDK_STEP + "/compensate", 503, "");
+        shop.respond("/" + SDK_STEP + "/forget", 503, "");
+        String saga = cancelAndSettleSdkStep();
+        lra.awaitView(saga, "/steps/0/callback", "FORGET");
+
+        TIME.advance(Duration.ofMinutes(2));
+
+        lra.awaitFinished(saga, "Cancelled");
+        assertThat(lra.view(saga).text("/steps/0/lastError")).contains("forget link returned HTTP 503");
+    }
+
+    private String cancelAndSettleSdkStep() {
+        String saga = lra.start("");
+        lra.join(saga, shop.links(SDK_STEP, "compensate", "complete", "forget")).expect(200);
+        lra.put(saga, "cancel").expect(200);
+        api.post(Lra.viewPathOf(saga) + "/settle", "{'step':1,'by':'anna','reason':'Refunded'}")
+                .expect(200);
+        return saga;
     }
 
     @Test

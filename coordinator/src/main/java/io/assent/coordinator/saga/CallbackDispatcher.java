@@ -7,6 +7,7 @@ import io.assent.protocol.saga.CallbackResult;
 import io.assent.protocol.saga.Callbacks;
 import io.assent.protocol.saga.Participant;
 import io.assent.protocol.saga.Progress;
+import io.assent.protocol.saga.Relation;
 import io.assent.protocol.saga.Saga;
 import io.assent.protocol.saga.SagaChange;
 import io.assent.protocol.saga.SagaEvent;
@@ -266,15 +267,12 @@ final class CallbackDispatcher {
         Retry next = earlier.next(attempts, reply.arrived(), clock.millis());
         // Remembered first, so that the delay also holds if the response cannot be logged.
         remember(recipient, next);
+        SagaEvent.Responded event =
+                new SagaEvent.Responded(earlier.callback(), reply.result(), reply.statusUrl(), attempts);
         if (reply.result() == CallbackResult.UNKNOWN) {
-            LOG.debug(
-                    "A callback will be retried: saga={} step={} error=\"{}\"",
-                    recipient.id(),
-                    recipient.participant(),
-                    reply.error());
+            onUnsuccessful(recipient, event);
             return;
         }
-        SagaEvent event = new SagaEvent.Responded(earlier.callback(), reply.result(), reply.statusUrl(), attempts);
         boolean recorded = log.update(recipient.id(), saga -> Optional.of(event))
                 .filter(SagaChange::isChanged)
                 .isPresent();
@@ -289,6 +287,31 @@ final class CallbackDispatcher {
                     recipient.id(),
                     recipient.participant(),
                     reply.error());
+        }
+    }
+
+    /** Lets the saga decide whether to retry a request to forget. Every other callback is retried (S8, S11). */
+    private void onUnsuccessful(Recipient recipient, SagaEvent.Responded event) {
+        Callback callback = event.callback();
+        String error = event.attempts().lastError();
+        boolean abandoned = callback.relation() == Relation.FORGET
+                && log.update(recipient.id(), saga -> Optional.of(event))
+                        .filter(change -> Callbacks.due(change.before()).contains(callback))
+                        .filter(change -> !Callbacks.due(change.after()).contains(callback))
+                        .isPresent();
+        if (abandoned) {
+            LOG.warn(
+                    "A settled step has not confirmed the deletion of its row. Delete it from assent_saga_step:"
+                            + " saga={} step={} error=\"{}\"",
+                    recipient.id(),
+                    recipient.participant(),
+                    error);
+        } else {
+            LOG.debug(
+                    "A callback will be retried: saga={} step={} error=\"{}\"",
+                    recipient.id(),
+                    recipient.participant(),
+                    error);
         }
     }
 

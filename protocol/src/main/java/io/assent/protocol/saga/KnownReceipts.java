@@ -21,8 +21,8 @@ public record KnownReceipts(String initiator, Set<String> receipts) {
     /**
      * Returns a participant that closing the active scope would keep without a known receipt.
      *
-     * @param strict whether every join that can be compensated needs a receipt (S15), and not only the last join of each
-     *     of this initiator's steps (S14)
+     * @param strict whether every join that can be compensated needs a receipt (S15), and not only the last join of
+     *     each of this initiator's steps (S14)
      */
     Optional<Participant> firstUnknown(Saga saga, int scope, boolean strict) {
         if (!saga.scope(scope).isActive()) {

@@ -1,5 +1,7 @@
 package io.assent.protocol.saga;
 
+import java.time.Duration;
+
 /** The limits of one top-level saga together with its nested ones. They ensure that it fits into one log entry. */
 public final class SagaLimits {
 
@@ -32,6 +34,9 @@ public final class SagaLimits {
 
     /** The maximum length of a stored error, and of an operator's reason. */
     public static final int NOTE = 200;
+
+    /** The time after its settlement from which a step of the SDK gets no further retry of {@code forget}. */
+    public static final Duration FORGET_AFTER_SETTLEMENT = Duration.ofMinutes(2);
 
     private SagaLimits() {}
 }

@@ -245,12 +245,24 @@ public final class SagaTransition {
                                         ? Progress.Result.FAILED_TO_COMPENSATE
                                         : Progress.Result.FAILED_TO_COMPLETE);
             case IN_PROGRESS -> progress.with(Progress.Forget.OWED);
-            case NOT_RECEIVED, UNKNOWN -> progress;
+            case NOT_RECEIVED -> progress;
+            case UNKNOWN -> callback.relation() == Relation.FORGET ? afterUnsuccessfulForget(participant) : progress;
         };
         Links links = withStatusUrl(participant.links(), responded.statusUrl());
         if (!next.equals(progress) || !links.equals(participant.links())) {
             saga = saga.with(participant.with(links, participant.data()).with(next.plus(responded.attempts())));
         }
+    }
+
+    /** Abandons a settled step of the SDK in the end, because its service may be gone for good (S11). */
+    private Progress afterUnsuccessfulForget(Participant participant) {
+        Progress progress = participant.progress();
+        Progress.Settlement settlement = progress.settlement();
+        return settlement != null
+                        && participant.links().isOfSdk()
+                        && now - settlement.action().at() >= SagaLimits.FORGET_AFTER_SETTLEMENT.toMillis()
+                ? progress.withSettlement(new Progress.Settlement(settlement.action(), true))
+                : progress;
     }
 
     private Links withStatusUrl(Links links, @Nullable String url) {
@@ -332,8 +344,11 @@ public final class SagaTransition {
         }
         // A completion that failed before its scope was cancelled is settled as compensated, like any other step.
         Progress.Result result = settle.compensated() ? Progress.Result.COMPENSATED : Progress.Result.COMPLETED;
-        saga = saga.with(participant.with(
-                progress.with(result).withSettlement(new Progress.Settlement(settle.action(), !failed))));
+        // The SDK keeps the record of an unfinished step until it receives forget.
+        boolean hasRecord = participant.links().isOfSdk() && saga.awaitedFrom(participant) != null;
+        saga = saga.with(participant.with(progress.with(result)
+                .with(hasRecord ? Progress.Forget.OWED : progress.forget())
+                .withSettlement(new Progress.Settlement(settle.action(), !failed && !hasRecord))));
         return null;
     }
 

@@ -342,6 +342,23 @@ class SagaTransitionTest {
         assertThat(withReceipts(0, "me", query).rejection()).isNull();
     }
 
+    @ParameterizedTest
+    @Tag("S11")
+    @CsvSource({"FINISHED, 0, FINISHED", "UNKNOWN, 119999, ENDING", "UNKNOWN, 120000, FINISHED"})
+    void settledSdkStepIsAskedToForgetForALimitedTime(CallbackResult result, long elapsed, SagaPhase phase) {
+        Links links = links("assent/v1/sagas/shop", Relation.COMPENSATE, Relation.FORGET);
+        Callback forget = new Callback(1, Relation.FORGET, null);
+        on(new SagaEvent.Join(0, links, "", Scope.NO_DEADLINE));
+        on(new SagaEvent.End(0, true));
+        on(new SagaEvent.Settle(1, true, ACTION));
+        assertThat(Callbacks.due(saga())).containsExactly(forget);
+
+        now = ACTION.at() + elapsed;
+        on(new SagaEvent.Responded(forget, result, null, Progress.Attempts.NONE));
+
+        assertThat(saga().phase()).isEqualTo(phase);
+    }
+
     /** A larger record would be rejected by the log for ever. Each of these characters takes six bytes. */
     @Test
     void largestSagaFitsIntoOneLogEntry() {

@@ -129,7 +129,13 @@ final class SagaHistory {
     private void onSettled(SagaEvent.Settle settle, Participant participant) {
         Step step = simulation.step(participant.links().identity());
         step.settled.add(settle.compensated() ? Relation.COMPENSATE : Relation.COMPLETE);
-        if (Objects.requireNonNull(participant.progress().settlement()).abandoned()) {
+        // A step of the SDK is excused from forget only by a further settlement.
+        boolean keepsRecord = step.links.isOfSdk()
+                && last.participant(participant.number()).map(last::awaitedFrom).isPresent();
+        step.mustForget |= keepsRecord;
+        if (keepsRecord) {
+            simulation.reach("an unfinished step of the SDK was settled");
+        } else if (Objects.requireNonNull(participant.progress().settlement()).abandoned()) {
             simulation.reach("an unresponsive step was settled");
             step.settled.addAll(List.of(Relation.FORGET, Relation.AFTER));
         } else {
@@ -337,7 +343,8 @@ final class SagaHistory {
                 () -> step + " does not reflect the outcome");
         boolean notified = step.notified.contains(cancelled ? SagaStatus.CANCELLED : SagaStatus.CLOSED);
         check(notified || step.reflects(Relation.AFTER), "I30", () -> step + " was told only " + step.notified);
-        boolean remembers = step.links.isOfSdk() && step.scope != Scope.ROOT
+        boolean remembers = step.mustForget
+                || step.links.isOfSdk() && step.scope != Scope.ROOT
                 || last.participant(step.number)
                         .filter(participant -> participant.progress().forget() == Progress.Forget.OWED)
                         .isPresent();

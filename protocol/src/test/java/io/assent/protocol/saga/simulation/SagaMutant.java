@@ -35,16 +35,16 @@ enum SagaMutant {
     NONE("none", 1),
 
     /** Drops S1: the leader responds before the record has been applied. */
-    RESPONSE_BEFORE_LOG("I30", 48),
+    RESPONSE_BEFORE_LOG("I30", 51),
 
     /** Drops S1: the leader sends callbacks before the record has been applied. */
     CALLBACK_BEFORE_LOG("I33", 5),
 
     /** Drops S1: a deposed leader responds from its own state. */
-    NO_READ_BARRIER("I29", 4),
+    NO_READ_BARRIER("I29", 5),
 
     /** Drops S2: a repeated record overwrites later ones. */
-    UNGUARDED_RECORD("I37", 3),
+    UNGUARDED_RECORD("I37", 4),
 
     /** Drops S3: a cancellation overrides the closing of a top-level saga. */
     CANCEL_AFTER_CLOSE("I28", 20),
@@ -53,31 +53,31 @@ enum SagaMutant {
     LATE_JOIN("I31", 3),
 
     /** Drops S5: a join replaces the deadline. */
-    LATEST_LIMIT_WINS("I34", 5),
+    LATEST_LIMIT_WINS("I34", 9),
 
     /** Drops S5: a renewal outlasts the time limit of a participant. */
-    UNLIMITED_RENEWAL("I34", 18),
+    UNLIMITED_RENEWAL("I34", 67),
 
     /** Drops S5: only the timer enforces a deadline. */
-    CLOSE_AFTER_DEADLINE("I34", 55),
+    CLOSE_AFTER_DEADLINE("I34", 72),
 
     /** Drops S6: a cancellation leaves the nested sagas that have closed. */
-    CLOSED_CHILD_KEPT("I31", 11),
+    CLOSED_CHILD_KEPT("I31", 26),
 
     /** Drops S7: all compensations are due at once. */
     PARALLEL_COMPENSATION("I32", 2),
 
     /** Drops S8: a permanent failure counts as success. */
-    FAILURE_AS_SUCCESS("I31", 3),
+    FAILURE_AS_SUCCESS("I31", 4),
 
     /** Drops S8: a 202 counts as success. */
-    ACCEPTED_AS_SUCCESS("I31", 9),
+    ACCEPTED_AS_SUCCESS("I31", 10),
 
     /** Drops S8: the response to a completion counts for the compensation that has replaced it. */
-    OUTDATED_RESPONSE("I31", 97),
+    OUTDATED_RESPONSE("I31", 142),
 
     /** Drops S8: a 410 from a status link counts as success although the callback may never have arrived. */
-    UNKNOWN_STATUS_AS_SUCCESS("I31", 29),
+    UNKNOWN_STATUS_AS_SUCCESS("I31", 35),
 
     /** Drops S9: a participant of a closed nested saga forgets it while the parent is active. */
     FORGET_WHILE_CANCELLABLE("I33", 1),
@@ -86,34 +86,37 @@ enum SagaMutant {
     EARLY_NOTIFICATION("I31", 3),
 
     /** Drops S11: an operator retries a participant that has forgotten its failure. */
-    RETRY_AFTER_FORGET("I31", 3),
+    RETRY_AFTER_FORGET("I31", 9),
 
     /** Drops S11: the settlement of a completion also covers the compensation. */
-    SETTLEMENT_KEPT("I31", 355),
+    SETTLEMENT_KEPT("I31", 466),
+
+    /** Drops S11: a settled step of the SDK receives no request to forget, and keeps its record. */
+    SETTLED_RECORD_KEPT("I30", 5),
 
     /** Drops S12: a restored saga continues without an operator. */
-    RESTORED_SAGA_CONTINUES("I35", 16),
+    RESTORED_SAGA_CONTINUES("I35", 46),
 
     /** Drops S13: a failed saga is deleted after the retention period. */
-    FAILED_SAGA_EXPIRES("I30", 2),
+    FAILED_SAGA_EXPIRES("I30", 4),
 
     /** Drops S14: a saga closes whichever receipts its initiator presents. */
-    UNCHECKED_RECEIPTS("I38", 10),
+    UNCHECKED_RECEIPTS("I38", 23),
 
     /** Drops S15: a strict close checks no more than any other. */
-    LENIENT_STRICT_CLOSE("I39", 1),
+    LENIENT_STRICT_CLOSE("I39", 10),
 
     /** Weakens S15: the token of another initiator is accepted. */
-    ANY_TOKEN("I39", 1),
+    ANY_TOKEN("I39", 11),
 
     /** Weakens S15: the participants of nested sagas need no token. */
-    NESTED_WITHOUT_TOKEN("I39", 1),
+    NESTED_WITHOUT_TOKEN("I39", 63),
 
     /** Weakens S15: only the last join of a step needs a receipt. */
-    LAST_JOIN_ONLY("I39", 1),
+    LAST_JOIN_ONLY("I39", 39),
 
     /** Exceeds S15: a strict close is rejected if the saga has any step. */
-    RECEIPTS_IGNORED("I40", 1);
+    RECEIPTS_IGNORED("I40", 3);
 
     final String invariant;
 
@@ -168,15 +171,24 @@ enum SagaMutant {
                             scope.end()));
         }
         if (this == RETRY_AFTER_FORGET && event instanceof SagaEvent.Retry retry) {
-            return mapParticipants(saga, participant -> {
-                Map<Relation, String> urls = new EnumMap<>(participant.links().urls());
-                if (participant.number() == retry.participant()) {
-                    urls.remove(Relation.FORGET);
-                }
-                return with(participant, Links.of(urls), participant.progress());
-            });
+            return withoutForgetLink(saga, retry.participant());
+        }
+        if (this == SETTLED_RECORD_KEPT
+                && event instanceof SagaEvent.Settle settle
+                && saga.participant(settle.participant()).map(saga::awaitedFrom).isPresent()) {
+            return withoutForgetLink(saga, settle.participant());
         }
         return saga;
+    }
+
+    private static Saga withoutForgetLink(Saga saga, int number) {
+        return mapParticipants(saga, participant -> {
+            Map<Relation, String> urls = new EnumMap<>(participant.links().urls());
+            if (participant.number() == number) {
+                urls.remove(Relation.FORGET);
+            }
+            return with(participant, Links.of(urls), participant.progress());
+        });
     }
 
     /** Returns the event that the production code sees. */

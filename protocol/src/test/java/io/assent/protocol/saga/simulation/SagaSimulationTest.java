@@ -87,6 +87,7 @@ class SagaSimulationTest {
             "a strict close was rejected",
             "a timer cancelled a saga",
             "an operator repeated a decision that a restore had lost",
+            "an unfinished step of the SDK was settled",
             "an unresponsive step was settled");
 
     @Test

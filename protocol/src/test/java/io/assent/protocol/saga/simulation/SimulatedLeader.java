@@ -210,7 +210,7 @@ final class SimulatedLeader {
         Participant participant = saga.participant(callback.participant()).orElseThrow();
         Consumer<CallbackResult> record = result -> {
             calling.remove(recipient);
-            if (result != CallbackResult.UNKNOWN) {
+            if (result != CallbackResult.UNKNOWN || callback.relation() == Relation.FORGET) {
                 SagaEvent event = new SagaEvent.Responded(callback, result, null, new Progress.Attempts(1, null));
                 update(saga.id(), Scope.ROOT, now -> event, change -> {});
             }

@@ -67,6 +67,7 @@ final class Step {
     boolean mayHaveLeft;
     boolean mayHaveMoved;
     boolean hasFailed;
+    boolean mustForget;
 
     /** Whether a call of a {@link SagaInitiator} has committed the step's work. */
     boolean committed;
