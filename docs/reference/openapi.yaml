@@ -3745,6 +3745,11 @@ paths:
         description: The exact name of the saga
         schema:
           type: string
+      - name: key
+        in: query
+        description: The exact business key of the saga
+        schema:
+          type: string
       - name: olderThan
         in: query
         description: "The minimum time in the current phase, such as 30s or PT30S"
@@ -5554,6 +5559,24 @@ components:
           type: integer
           format: int32
           description: "the number of participants, including those of nested sagas"
+        key:
+          type:
+          - string
+          - "null"
+          description: "the Key of the start request, such as an order number, or\
+            \ null"
+        cancelCause:
+          type:
+          - string
+          - "null"
+          description: "EXCEPTION, ERROR_RESPONSE, HIDDEN_STEP, REQUESTED, TIMEOUT\
+            \ or OPERATOR, or null unless the saga is cancelled"
+        cancelReason:
+          type:
+          - string
+          - "null"
+          description: "the words with which the application or the operator has cancelled\
+            \ the saga, or null"
       required:
       - createdAt
       - id
@@ -6991,6 +7014,12 @@ components:
           - $ref: "#/components/schemas/SagaIntervention"
           - type: "null"
           description: "the operator's settlement, or null"
+        rowId:
+          type:
+          - string
+          - "null"
+          description: "the step_id of the step's row in assent_saga_step, or null\
+            \ unless the step belongs to Assent's SDK"
       required:
       - actions
       - attempts

@@ -215,6 +215,7 @@ GET /v1/sagas:
       description: The reason why a saga needs an operator
       schema: {type: string, enum: [ANY, FAILED, HELD, STUCK]}
     - {name: name, in: query, description: The exact name of the saga}
+    - {name: key, in: query, description: The exact business key of the saga}
     - {name: olderThan, in: query, description: "The minimum time in the current phase, such as 30s or PT30S"}
     - name: limit
       in: query

@@ -12,6 +12,20 @@ const ATTENTION_TITLES = {
   HELD: "Held after a restore",
 };
 
+const CANCEL_CAUSES = {
+  EXCEPTION: "an exception",
+  ERROR_RESPONSE: "an error response",
+  HIDDEN_STEP: "a step whose result its caller has not seen",
+  REQUESTED: "a request of the application",
+  TIMEOUT: "its time limit",
+  OPERATOR: "an operator",
+};
+
+/** Returns what has caused a cancellation. A code from a later version is its own description. */
+export function formatCancelCause(code) {
+  return CANCEL_CAUSES[code] ?? code;
+}
+
 /** Returns the title of a reason for attention. A code from a later version is its own title. */
 export function formatSagaAttention(code) {
   return ATTENTION_TITLES[code] ?? code;
@@ -25,8 +39,8 @@ export function renderSagaState(state) {
   return renderBadge(state, state === "CLOSED" || state === "COMPLETED" ? "good" : "neutral");
 }
 
-export function formatSagaName({ name }) {
-  return name || "Saga";
+export function formatSagaName({ name, key }) {
+  return `${name || "Saga"}${key ? ` · ${key}` : ""}`;
 }
 
 /** Names a step by its participant and its name if it belongs to the SDK, and otherwise by its host and path. */

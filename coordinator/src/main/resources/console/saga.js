@@ -4,6 +4,7 @@ import { request } from "./api.js";
 import { renderCauseAndRemedy, renderProperties } from "./components.js";
 import { h } from "./dom.js";
 import {
+  formatCancelCause,
   formatSagaAttention,
   formatSagaName,
   formatStepName,
@@ -47,6 +48,7 @@ export function render(view) {
   return [
     h("h1", { tabindex: -1 }, getTitle(view), " ", renderSagaState(saga.state)),
     h("p", { class: "id" }, saga.id),
+    saga.cancelCause && renderCancellation(saga),
     saga.attention && renderAttention(saga),
     saga.state === "ACTIVE" && renderButtons(saga),
     h("h2", {}, "Steps"),
@@ -58,6 +60,17 @@ export function render(view) {
     ],
     renderDetails(view),
   ];
+}
+
+function renderCancellation({ cancelCause, cancelReason }) {
+  return h(
+    "section",
+    { class: "card", "data-key": "cancellation", "aria-label": "Cancellation" },
+    renderProperties([
+      ["Cancelled because of", formatCancelCause(cancelCause)],
+      ["Reason", cancelReason],
+    ]),
+  );
 }
 
 function renderAttention({ attention }) {
@@ -102,6 +115,7 @@ function renderStep(step, nestedSagas) {
       ["Next retry", nextAttemptAt && renderNextRetry(nextAttemptAt)],
       ["Settled by", renderIntervention(settlement)],
       ["Link", h("span", { class: "id" }, step.url)],
+      ["Row ID", step.rowId && h("span", { class: "id" }, step.rowId)],
     ]),
     actions.length > 0 &&
       h(

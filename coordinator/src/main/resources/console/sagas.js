@@ -3,7 +3,7 @@
 import { request } from "./api.js";
 import { renderBadge, renderMissingData, renderRecordLink, renderTable } from "./components.js";
 import { h } from "./dom.js";
-import { formatSagaAttention, formatSagaName, renderSagaState } from "./saga-components.js";
+import { formatCancelCause, formatSagaAttention, formatSagaName, renderSagaState } from "./saga-components.js";
 import {
   readFilters,
   renderAgeSelect,
@@ -55,6 +55,7 @@ export function render({ sagas, next, missingGroups }, cluster, { query }) {
       renderSelect(query, "attention", "Needs attention", ATTENTION_CODES),
       renderSelect(query, "phase", "Phase", PHASES),
       renderInput(query, "name", "Name", "trip"),
+      renderInput(query, "key", "Key", "ORDER-1001"),
       renderAgeSelect(query, "In its phase for over"),
     ),
     renderMissingData({ missing }),
@@ -65,8 +66,12 @@ export function render({ sagas, next, missingGroups }, cluster, { query }) {
   ];
 }
 
-function renderState({ state, attention }) {
-  return [renderSagaState(state), attention && h("div", {}, renderBadge(formatSagaAttention(attention), "bad"))];
+function renderState({ state, attention, cancelCause }) {
+  return [
+    renderSagaState(state),
+    cancelCause && h("div", { class: "secondary" }, `because of ${formatCancelCause(cancelCause)}`),
+    attention && h("div", {}, renderBadge(formatSagaAttention(attention), "bad")),
+  ];
 }
 
 /**

@@ -26,7 +26,20 @@ class SagasTest {
 
     private static SagaView.Summary summary(String phase, String attention) {
         return new SagaView.Summary(
-                ID, "trip\n%s", "CANCELLING", phase, attention, NOON, NOON, null, NOON, "CLIENT", 2);
+                ID,
+                "trip\n%s",
+                "CANCELLING",
+                phase,
+                attention,
+                NOON,
+                NOON,
+                null,
+                NOON,
+                "CLIENT",
+                2,
+                "ORDER\n17",
+                "EXCEPTION",
+                "Sold\nout");
     }
 
     private static SagaView saga(String phase, String attention) {
@@ -37,7 +50,18 @@ class SagasTest {
                 List.of(new SagaView.Nested(1, 0, "extras", "CANCELLED", NOON, null, "PARENT")),
                 List.of(
                         new SagaView.Step(
-                                1, 0, sdkLink, "COMPENSATING", NOON, "COMPENSATE", 7, "a\nb", NOON, List.of(), null),
+                                1,
+                                0,
+                                sdkLink,
+                                "COMPENSATING",
+                                NOON,
+                                "COMPENSATE",
+                                7,
+                                "a\nb",
+                                NOON,
+                                List.of(),
+                                null,
+                                "f".repeat(64)),
                         new SagaView.Step(
                                 2,
                                 1,
@@ -67,6 +91,20 @@ class SagasTest {
                 .containsPattern("1 +- +CANCELLED +- +PARENT +extras")
                 .contains("step 2 by anna at " + NOON + ": refunded", "STUCK: A callback");
         assertThat(node.run("saga show -o json", ID).json("/steps/0/lastError")).isEqualTo("a\nb");
+    }
+
+    @Test
+    void showsTheKeyTheReasonAndTheRowOfEachStepAsText() {
+        node.respond("GET " + PATH, 200, saga("FINISHED", null));
+        node.respond(LIST + "&key=a%26b", 200, new SagasView(List.of(summary("FINISHED", null)), null, List.of()));
+
+        assertThat(node.run("sagas show", ID).expect(ExitCode.OK).out())
+                .containsPattern("Key +ORDER\\\\u000a17")
+                .containsPattern("Cause +EXCEPTION\\s+Reason +Sold\\\\u000aout")
+                .containsPattern("Row of step 1 +f{64}")
+                .doesNotContain("Row of step 2");
+        assertThat(node.run("sagas list --key a&b").expect(ExitCode.OK).out())
+                .containsPattern("ORDER\\\\u000a17 +EXCEPTION");
     }
 
     @Test

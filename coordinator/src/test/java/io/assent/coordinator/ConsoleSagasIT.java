@@ -96,7 +96,7 @@ class ConsoleSagasIT {
     }
 
     private String startSaga(String name, String... steps) {
-        String saga = lra.start("ClientID=" + name);
+        String saga = lra.start("ClientID=" + name + "&Key=%3Cb%3E" + steps.length);
         for (String step : steps) {
             String links = shop.links(step, "compensate", "complete");
             lra.api().put(Lra.pathOf(saga), links, AS_BEN).expect(200);
@@ -133,6 +133,7 @@ class ConsoleSagasIT {
         browser.type(SECRET_OF_ANNA);
         browser.press("Enter");
         browser.awaitText("<i>tour</i>");
+        assertThat(browser.textOf("tbody")).contains("trip · <b>2", "cruise · <b>1");
         browser.tabTo("name");
         browser.type("trip");
         browser.press("Enter");
@@ -147,6 +148,8 @@ class ConsoleSagasIT {
 
     private void assertStepsShowWhyTheSagaDoesNotFinish() throws IOException {
         browser.awaitText("The database is down");
+        assertThat(browser.textOf("[data-key=cancellation]")).contains("Cancelled because of", "an operator", "Reason");
+        assertThat(step(1)).contains("Row ID");
         assertThat(step(1)).contains("COMPENSATING", "none until later steps").doesNotContain("Retry", "Settle");
         assertThat(step(2)).containsPattern("Attempts\\s+[1-9]").contains("HTTP 503", "Next retry");
         assertThat(step(3)).contains("FAILED_TO_COMPENSATE", "The car has <b>left</b>", "Nested saga");

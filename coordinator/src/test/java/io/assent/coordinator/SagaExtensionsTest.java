@@ -5,13 +5,16 @@ import static org.awaitility.Awaitility.await;
 
 import io.assent.coordinator.leader.AdjustableClock;
 import io.assent.coordinator.leader.SteadyClock;
+import io.micrometer.core.instrument.MeterRegistry;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Locale;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.boot.test.web.server.LocalServerPort;
@@ -47,13 +50,15 @@ class SagaExtensionsTest {
 
     private final Api api;
     private final Lra lra;
+    private final MeterRegistry meters;
 
     @AutoClose
     private final LraParticipant shop = new LraParticipant();
 
-    SagaExtensionsTest(@LocalServerPort int port) {
+    SagaExtensionsTest(@LocalServerPort int port, MeterRegistry meters) {
         this.api = new Api(port);
         this.lra = new Lra(api);
+        this.meters = meters;
     }
 
     static SteadyClock steadyClock() {
@@ -132,6 +137,82 @@ class SagaExtensionsTest {
 
         lra.awaitFinished(saga, "Cancelled");
         assertThat(lra.view(saga).text("/steps/0/lastError")).contains("forget link returned HTTP 503");
+    }
+
+    @Test
+    void sagaIsFoundByItsKeyAndShowsTheRowsOfItsSdkSteps() {
+        String saga = lra.start("Key=ORDER+1%26%C3%A9");
+        lra.start("Key=ORDER+2");
+        lra.join(saga, shop.links(SDK_STEP, "compensate")).expect(200);
+        lra.join(saga, shop.links(ROW, "compensate")).expect(200);
+        lra.put(saga, "close").expect(200);
+        lra.awaitFinished(saga, "Closed");
+
+        assertThat(api.get("/v1/sagas?key=ORDER+1%26%C3%A9").expect(200).body().findValuesAsString("key"))
+                .containsExactly("ORDER 1&é");
+        assertThat(lra.view(saga).text("/steps/0/rowId")).isEqualTo(ROW);
+        assertThat(lra.view(saga).body().at("/steps/1/rowId").isString()).isFalse();
+        assertThat(lra.view(saga).body().at("/saga/cancelCause").isString()).isFalse();
+        api.post(Lra.BASE + "/start?Key=" + "x".repeat(129), "").expect(400);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "exception Sold%20out%3A%20%C3%A9, EXCEPTION, 'Sold out: é'",
+        "error-response HTTP+500, ERROR_RESPONSE, HTTP 500",
+        "hidden-step 100% sure, HIDDEN_STEP, 100% sure",
+        "timeout mine, REQUESTED, mine"
+    })
+    void firstReasonOfACancellationIsShownAndCounted(String header, String cause, String text) {
+        String saga = lra.start("");
+        double before = cancellations(cause);
+        cancel(lra.nest(saga), "exception nested");
+
+        cancel(saga, header);
+        cancel(saga, "exception second");
+
+        assertThat(lra.view(saga).text("/saga/cancelCause")).isEqualTo(cause);
+        assertThat(lra.view(saga).text("/saga/cancelReason")).isEqualTo(text);
+        assertThat(cancellations(cause)).isEqualTo(before + 1);
+    }
+
+    @Test
+    void longReasonIsCutBetweenCharacters() {
+        String saga = lra.start("");
+
+        cancel(saga, "exception x" + "%F0%9F%98%80".repeat(300));
+
+        assertThat(lra.view(saga).text("/saga/cancelReason")).isEqualTo("x" + "\uD83D\uDE00".repeat(255));
+    }
+
+    @Test
+    void coordinatorSuppliesTheCauseOfACancellationWithoutAReason() {
+        String plain = lra.start("");
+        String stopped = lra.start("");
+        String overdue = lra.start("TimeLimit=60000");
+
+        lra.put(plain, "cancel").expect(200);
+        api.post(Lra.viewPathOf(stopped) + "/cancel", "{'by':'anna','reason':'Lost'}")
+                .expect(200);
+        TIME.advance(Duration.ofMinutes(1));
+        cancel(overdue, "exception late");
+
+        assertThat(lra.view(plain).text("/saga/cancelCause")).isEqualTo("REQUESTED");
+        assertThat(lra.view(stopped).text("/saga/cancelCause")).isEqualTo("OPERATOR");
+        assertThat(lra.view(stopped).text("/saga/cancelReason")).isEqualTo("Lost");
+        assertThat(lra.view(overdue).text("/saga/cancelCause")).isEqualTo("TIMEOUT");
+        assertThat(cancellations("TIMEOUT")).isOne();
+    }
+
+    private void cancel(String saga, String reason) {
+        api.put(Lra.pathOf(saga) + "/cancel", "", "Assent-Reason", reason).expect(200);
+    }
+
+    private double cancellations(String cause) {
+        return meters.get("assent.sagas.cancellations")
+                .tag("cause", cause.toLowerCase(Locale.ROOT))
+                .counter()
+                .count();
     }
 
     private String cancelAndSettleSdkStep() {

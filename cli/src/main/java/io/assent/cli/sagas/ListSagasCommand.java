@@ -39,6 +39,10 @@ public final class ListSagasCommand implements Callable<Integer> {
     @Nullable
     String name;
 
+    @Option(names = "--key", description = "The complete business key of the saga, such as an order number.")
+    @Nullable
+    String key;
+
     @Option(
             names = "--older-than",
             paramLabel = "DURATION",
@@ -90,6 +94,7 @@ public final class ListSagasCommand implements Callable<Integer> {
                 .add("attention", attention)
                 .add("phase", phase)
                 .add("name", name)
+                .add("key", key)
                 .add("olderThan", olderThan)
                 .add("cursor", position);
         return options.client()
@@ -98,7 +103,7 @@ public final class ListSagasCommand implements Callable<Integer> {
     }
 
     private static List<String> lines(SagasView found) {
-        Table table = new Table("ID", "STATE", "PHASE", "SINCE", "ATTENTION", "STEPS", "NAME");
+        Table table = new Table("ID", "STATE", "PHASE", "SINCE", "ATTENTION", "STEPS", "NAME", "KEY", "CAUSE");
         for (SagaView.Summary each : found.sagas()) {
             table.row(
                     each.id(),
@@ -107,7 +112,9 @@ public final class ListSagasCommand implements Callable<Integer> {
                     each.since(),
                     each.attention(),
                     each.stepCount(),
-                    each.name());
+                    each.name(),
+                    each.key(),
+                    each.cancelCause());
         }
         List<String> lines = new ArrayList<>(table.lines());
         found.sagas().stream()

@@ -58,16 +58,24 @@ record SagaReport(SagaView view) {
         SagaView.Summary saga = view.saga();
         Table table = new Table("ID", saga.id())
                 .row("Name", saga.name())
+                .row("Key", saga.key())
                 .row("State", saga.state())
                 .row("Phase", saga.phase() + " since " + saga.since())
                 .row("Attention", saga.attention())
                 .row("Created", saga.createdAt())
                 .row("Deadline", saga.deadline())
                 .row("Decided", saga.decidedAt())
-                .row("Ended by", saga.endedBy());
+                .row("Ended by", saga.endedBy())
+                .row("Cause", saga.cancelCause())
+                .row("Reason", saga.cancelReason());
         SagaView.Intervention intervention = view.intervention();
         if (intervention != null) {
             table.row("OPERATOR".equals(saga.endedBy()) ? "Operator" : "Released", describe(intervention));
+        }
+        for (SagaView.Step step : view.steps()) {
+            if (step.rowId() != null) {
+                table.row("Row of step " + step.number(), step.rowId());
+            }
         }
         for (SagaView.Step step : view.steps()) {
             SagaView.Intervention settlement = step.settlement();

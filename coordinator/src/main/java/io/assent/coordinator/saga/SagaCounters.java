@@ -1,22 +1,25 @@
 package io.assent.coordinator.saga;
 
 import io.assent.protocol.saga.CallbackResult;
+import io.assent.protocol.saga.CancelReason;
 import io.assent.protocol.saga.Relation;
 import io.assent.protocol.saga.Saga;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
+import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import org.springframework.stereotype.Component;
 
-/** Counts the sagas that finish at this node, and the callbacks that it sends. */
+/** Counts the sagas that are cancelled or finish at this node, and the callbacks that it sends. */
 @Component
 final class SagaCounters {
 
     private final Counter closed;
     private final Counter cancelled;
+    private final Map<CancelReason.Cause, Counter> cancellations = new EnumMap<>(CancelReason.Cause.class);
     private final Map<Kind, Counter> callbacks = new HashMap<>();
 
     private record Kind(Relation relation, CallbackResult result) {}
@@ -24,6 +27,14 @@ final class SagaCounters {
     SagaCounters(MeterRegistry meters) {
         closed = finished("closed", meters);
         cancelled = finished("cancelled", meters);
+        for (CancelReason.Cause cause : CancelReason.Cause.values()) {
+            cancellations.put(
+                    cause,
+                    Counter.builder("assent.sagas.cancellations")
+                            .description("Decisions to cancel a top-level saga")
+                            .tag("cause", cause.name().toLowerCase(Locale.ROOT))
+                            .register(meters));
+        }
         for (Relation relation : Relation.values()) {
             for (CallbackResult result : CallbackResult.values()) {
                 callbacks.put(
@@ -46,6 +57,10 @@ final class SagaCounters {
 
     void recordFinished(Saga saga) {
         (saga.root().isCancelled() ? cancelled : closed).increment();
+    }
+
+    void recordCancellation(CancelReason reason) {
+        Objects.requireNonNull(cancellations.get(reason.cause())).increment();
     }
 
     void recordCallback(Relation relation, CallbackResult result) {

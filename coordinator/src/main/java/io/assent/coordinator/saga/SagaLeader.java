@@ -82,13 +82,13 @@ public final class SagaLeader {
     }
 
     /** Starts a top-level saga. */
-    public Saga start(String baseUrl, String name, long timeLimitMillis) {
+    public Saga start(String baseUrl, String name, String key, long timeLimitMillis) {
         long now = now();
         ByteBuffer random = ByteBuffer.allocate(3 * Long.BYTES);
         RANDOM.nextBytes(random.array());
         SagaId id = SagaId.of(group, incarnation(), now, random.getLong());
         String secret = HexFormat.of().formatHex(random.array(), Long.BYTES, random.capacity());
-        Saga saga = Saga.start(new Saga.Origin(id, secret, baseUrl), name, now, now + timeLimitMillis);
+        Saga saga = Saga.start(new Saga.Origin(id, secret, baseUrl, key), name, now, now + timeLimitMillis);
         log.create(saga);
         return saga;
     }
@@ -142,6 +142,9 @@ public final class SagaLeader {
     private void onChanged(@Nullable Saga before, Saga after) {
         if (before != null) {
             dispatcher.onChanged(before, after);
+            if (before.root().isActive()) {
+                after.cancelReason().ifPresent(context.counters()::recordCancellation);
+            }
         }
         if (after.phase() == SagaPhase.FINISHED) {
             context.counters().recordFinished(after);

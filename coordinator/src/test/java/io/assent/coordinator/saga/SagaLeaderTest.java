@@ -54,7 +54,7 @@ class SagaLeaderTest {
                 group(), TERM, new SagaLeader.Context(new SteadyClock(), mock(), counters, Runnable::run, day, day));
         leader.tick();
         response = LeaderAnswer.Plain.LEADER_CHANGED;
-        assertThatThrownBy(() -> leader.start("http://127.0.0.1/lra-coordinator", "trip", 0))
+        assertThatThrownBy(() -> leader.start("http://127.0.0.1/lra-coordinator", "trip", "", 0))
                 .isInstanceOf(NotLeaderException.class);
         assertThat(leader.rows().count(SagaPhase.ACTIVE)).isOne();
         response = new LeaderAnswer.Barrier(2, TERM);

@@ -27,6 +27,7 @@ public final class LraHeaders {
     /** Assent's extension for close, cancel and status requests: an initiator's token, and the receipts that it knows. */
     public static final String RECEIPTS = "Assent-Receipts";
 
+    /** Assent's extension for cancel requests: a cause, optionally followed by a space and percent-encoded text. */
     public static final String REASON = "Assent-Reason";
 
     private LraHeaders() {}

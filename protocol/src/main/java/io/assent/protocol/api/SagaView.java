@@ -28,6 +28,10 @@ public record SagaView(
      * @param deadline the time at which the saga is cancelled, or null if it has ended
      * @param endedBy CLIENT, TIMEOUT or OPERATOR, or null while the saga is active
      * @param stepCount the number of participants, including those of nested sagas
+     * @param key the Key of the start request, such as an order number, or null
+     * @param cancelCause EXCEPTION, ERROR_RESPONSE, HIDDEN_STEP, REQUESTED, TIMEOUT or OPERATOR, or null unless the
+     *     saga is cancelled
+     * @param cancelReason the words with which the application or the operator has cancelled the saga, or null
      */
     public record Summary(
             String id,
@@ -40,7 +44,30 @@ public record SagaView(
             @Nullable String deadline,
             @Nullable String decidedAt,
             @Nullable String endedBy,
-            int stepCount) {}
+            int stepCount,
+            @Nullable String key,
+            @Nullable String cancelCause,
+            @Nullable String cancelReason) {
+
+        /** Creates a summary without a key and a reason. */
+        // Justification for ParameterNumber: released programs call this constructor.
+        public Summary(
+                String id,
+                String name,
+                String state,
+                String phase,
+                @Nullable String attention,
+                String createdAt,
+                String since,
+                @Nullable String deadline,
+                @Nullable String decidedAt,
+                @Nullable String endedBy,
+                int stepCount) {
+            this(
+                    id, name, state, phase, attention, createdAt, since, deadline, decidedAt, endedBy, stepCount, null,
+                    null, null);
+        }
+    }
 
     /**
      * A nested saga.
@@ -72,6 +99,7 @@ public record SagaView(
      * @param nextAttemptAt the earliest time of the next attempt, or null if none is scheduled
      * @param actions what an operator can do now: RETRY, SETTLE, both or neither
      * @param settlement the operator's settlement, or null
+     * @param rowId the step_id of the step's row in assent_saga_step, or null unless the step belongs to Assent's SDK
      */
     public record Step(
             int number,
@@ -84,7 +112,38 @@ public record SagaView(
             @Nullable String lastError,
             @Nullable String nextAttemptAt,
             List<String> actions,
-            @Nullable Intervention settlement) {}
+            @Nullable Intervention settlement,
+            @Nullable String rowId) {
+
+        /** Creates a step without the ID of a row. */
+        // Justification for ParameterNumber: released programs call this constructor.
+        public Step(
+                int number,
+                int nested,
+                String url,
+                String state,
+                String joinedAt,
+                @Nullable String callback,
+                int attempts,
+                @Nullable String lastError,
+                @Nullable String nextAttemptAt,
+                List<String> actions,
+                @Nullable Intervention settlement) {
+            this(
+                    number,
+                    nested,
+                    url,
+                    state,
+                    joinedAt,
+                    callback,
+                    attempts,
+                    lastError,
+                    nextAttemptAt,
+                    actions,
+                    settlement,
+                    null);
+        }
+    }
 
     /** Who intervened, why and when. */
     public record Intervention(String by, String reason, String at) {}

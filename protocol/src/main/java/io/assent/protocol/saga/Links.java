@@ -3,14 +3,19 @@ package io.assent.protocol.saga;
 import java.util.Collections;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** The absolute ASCII URLs of a participant. They include one for {@code compensate} or {@code after}. */
 public record Links(SortedMap<Relation, String> urls) {
 
     /** Marks the path of a link to Assent's SDK. The participant ID follows it. */
     public static final String SDK_PATH = "/assent/v1/sagas/";
+
+    private static final Pattern SDK_ROW = Pattern.compile("/([0-9a-f]{64})/compensate$");
 
     public Links {
         urls = Collections.unmodifiableSortedMap(new TreeMap<>(urls));
@@ -51,6 +56,12 @@ public record Links(SortedMap<Relation, String> urls) {
     /** Returns whether the participant uses Assent's SDK. */
     public boolean isOfSdk() {
         return withoutQuery(identity()).contains(SDK_PATH);
+    }
+
+    /** Returns the ID of the row that the SDK keeps for this step, or empty for any other participant. */
+    public Optional<String> rowId() {
+        Matcher row = SDK_ROW.matcher(withoutQuery(identity()));
+        return isOfSdk() && row.find() ? Optional.of(row.group(1)) : Optional.empty();
     }
 
     int length() {

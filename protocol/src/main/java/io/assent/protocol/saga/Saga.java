@@ -30,8 +30,14 @@ public record Saga(
      *
      * @param secret 128 random bits as hexadecimal digits, which only the saga's URL reveals
      * @param baseUrl the URL of the coordinator; participants use the saga's URL as a key, so it never changes
+     * @param key the application's text by which operators recognize the saga, such as an order number; possibly empty
      */
-    public record Origin(SagaId id, String secret, String baseUrl) {
+    public record Origin(SagaId id, String secret, String baseUrl, String key) {
+
+        /** Creates the origin of a saga without a key. */
+        public Origin(SagaId id, String secret, String baseUrl) {
+            this(id, secret, baseUrl, "");
+        }
 
         @Override
         public String toString() {
@@ -99,6 +105,16 @@ public record Saga(
      */
     public boolean isHeld(long currentIncarnation) {
         return root().isActive() && incarnation != currentIncarnation;
+    }
+
+    /** Returns why the top-level saga was cancelled, or empty if it is active or has closed. */
+    public Optional<CancelReason> cancelReason() {
+        return Optional.ofNullable(root().end()).filter(Scope.End::cancel).map(end -> switch (end.cause()) {
+            case CLIENT, PARENT -> end.stated();
+            case TIMEOUT -> new CancelReason(CancelReason.Cause.TIMEOUT, "");
+            case OPERATOR ->
+                new CancelReason(CancelReason.Cause.OPERATOR, intervention == null ? "" : intervention.reason());
+        });
     }
 
     /** Returns the earliest deadline of the active scopes, or {@link Scope#NO_DEADLINE}. */
@@ -178,6 +194,19 @@ public record Saga(
         return withParticipants(participants.stream()
                 .map(participant -> participant.number() == changed.number() ? changed : participant)
                 .toList());
+    }
+
+    Saga withKey(String key) {
+        Origin next = new Origin(origin.id(), origin.secret(), origin.baseUrl(), key);
+        return new Saga(next, stamp, incarnation, scopes, participants, intervention);
+    }
+
+    /** Adds a client's reason to the cancellation of the top-level saga. Has no effect on any other saga. */
+    Saga withStatedReason(CancelReason reason) {
+        Scope.End end = root().end();
+        return end == null || !end.cancel()
+                ? this
+                : with(root().withEnd(new Scope.End(true, end.cause(), end.at(), end.provisional(), reason)));
     }
 
     Saga withIntervention(OperatorAction action, long currentIncarnation) {

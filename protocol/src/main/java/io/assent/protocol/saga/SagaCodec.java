@@ -51,10 +51,23 @@ final class SagaCodec {
         RecordFields.writeAll(out, saga.scopes(), SagaCodec::writeScope);
         RecordFields.writeAll(out, saga.participants(), SagaCodec::writeParticipant);
         writeNullable(out, saga.intervention(), SagaCodec::writeAction);
-        if (saga.scopes().stream().anyMatch(scope -> scope.joinDeadline() != Scope.NO_DEADLINE)) {
+        writeSuffixes(out, saga);
+    }
+
+    /** Writes the optional parts, which earlier versions ignore. Each part requires those before it. */
+    private static void writeSuffixes(DataOutput out, Saga saga) throws IOException {
+        Scope.End end = saga.root().end();
+        CancelReason reason = end == null ? CancelReason.NONE : end.stated();
+        boolean described = !saga.origin().key().isEmpty() || !reason.equals(CancelReason.NONE);
+        if (described || saga.scopes().stream().anyMatch(scope -> scope.joinDeadline() != Scope.NO_DEADLINE)) {
             for (Scope scope : saga.scopes()) {
                 out.writeLong(scope.joinDeadline());
             }
+        }
+        if (described) {
+            out.writeUTF(saga.origin().key());
+            out.writeUTF(reason.cause().name());
+            out.writeUTF(reason.text());
         }
     }
 
@@ -73,11 +86,14 @@ final class SagaCodec {
                 RecordFields.readAll(in, SagaCodec::readScope),
                 RecordFields.readAll(in, SagaCodec::readParticipant),
                 in.readBoolean() ? readAction(in) : null);
-        // The deadlines of joins are an optional suffix, which earlier versions ignore.
         if (in.available() > 0) {
             for (Scope scope : saga.scopes()) {
                 saga = saga.with(scope.limitedTo(in.readLong()));
             }
+        }
+        if (in.available() > 0) {
+            saga = saga.withKey(in.readUTF())
+                    .withStatedReason(new CancelReason(CancelReason.Cause.valueOf(in.readUTF()), in.readUTF()));
         }
         return saga;
     }

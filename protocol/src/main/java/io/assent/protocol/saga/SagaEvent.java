@@ -24,12 +24,14 @@ public sealed interface SagaEvent {
      * Closes or cancels a scope.
      *
      * @param identity the participant whose data is replaced, or null
+     * @param reason kept only if the request cancels the top-level saga
      */
-    record End(int scope, boolean cancel, @Nullable String identity, String data) implements OfClient {
+    record End(int scope, boolean cancel, @Nullable String identity, String data, CancelReason reason)
+            implements OfClient {
 
-        /** Creates a request that changes no participant's data. */
+        /** Creates a request that states no reason and changes no participant's data. */
         public End(int scope, boolean cancel) {
-            this(scope, cancel, null, "");
+            this(scope, cancel, null, "", CancelReason.NONE);
         }
     }
 

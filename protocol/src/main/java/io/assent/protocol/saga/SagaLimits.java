@@ -29,6 +29,12 @@ public final class SagaLimits {
     /** The maximum length of a saga's name. */
     public static final int NAME = 256;
 
+    /** The maximum length of a saga's business key. */
+    public static final int KEY = 128;
+
+    /** The length to which an application's reason for a cancellation is cut. */
+    public static final int REASON = 256;
+
     /** The maximum length of an operator's name. */
     public static final int OPERATOR = 64;
 

@@ -163,6 +163,7 @@ public final class SagaTransition {
             saga = saga.with(sender.with(sender.links(), end.data()));
         }
         decide(end.scope(), end.cancel(), Scope.Cause.CLIENT);
+        saga = saga.withStatedReason(end.reason());
         return null;
     }
 

@@ -42,8 +42,16 @@ public record Scope(
      *
      * @param cancel whether the scope is cancelled rather than closed
      * @param provisional whether the scope closed while the top-level saga was still active
+     * @param stated the reason with which a client has cancelled the top-level saga, and otherwise
+     *     {@link CancelReason#NONE}
      */
-    public record End(boolean cancel, Cause cause, long at, boolean provisional) {}
+    public record End(boolean cancel, Cause cause, long at, boolean provisional, CancelReason stated) {
+
+        /** Creates a decision without a stated reason. */
+        public End(boolean cancel, Cause cause, long at, boolean provisional) {
+            this(cancel, cause, at, provisional, CancelReason.NONE);
+        }
+    }
 
     /** Creates a scope that no participant has limited. */
     public Scope(int number, int parent, String name, long startedAt, long deadline, @Nullable End end) {

@@ -98,4 +98,17 @@ class SagaFormatTest {
         assertThat(SagaCodec.encode(limited)).isEqualTo(row);
         assertThat(SagaCodec.decode(ID, row)).isEqualTo(limited);
     }
+
+    @Test
+    void keyAndReasonFollowTheDeadlinesOfJoins() {
+        Saga cancelled = SAGA.with(SAGA.root().withEnd(new Scope.End(true, Scope.Cause.CLIENT, 6_000, false)));
+        Saga described =
+                cancelled.withKey("A-1").withStatedReason(new CancelReason(CancelReason.Cause.EXCEPTION, "No"));
+        Bytes earlierFormat = SagaCodec.encode(cancelled).concat(Bytes.parse("7fffffffffffffff".repeat(2)));
+        Bytes row = earlierFormat.concat(Bytes.parse("0003412d310009455843455054494f4e00024e6f"));
+
+        assertThat(SagaCodec.encode(described)).isEqualTo(row);
+        assertThat(SagaCodec.decode(ID, row)).isEqualTo(described);
+        assertThat(SagaCodec.decode(ID, earlierFormat)).isEqualTo(cancelled);
+    }
 }

@@ -100,8 +100,8 @@ class SagaRequestsTest {
     void onlyTheDecidingRequestReplacesTheDataOfItsSender() {
         join(links("room"), "joined");
 
-        on(new SagaEvent.End(Scope.ROOT, true, links("room").identity(), "first"));
-        on(new SagaEvent.End(Scope.ROOT, true, links("room").identity(), "second"));
+        on(new SagaEvent.End(Scope.ROOT, true, links("room").identity(), "first", CancelReason.NONE));
+        on(new SagaEvent.End(Scope.ROOT, true, links("room").identity(), "second", CancelReason.NONE));
 
         assertThat(first().data()).isEqualTo("first");
     }

@@ -380,8 +380,14 @@ class SagaTransitionTest {
                         .toList());
 
         LogRecord.RowsChanged record = SagaRows.change(saga(), largest);
+        Saga described = largest.with(largest.root().withEnd(new Scope.End(true, Scope.Cause.CLIENT, 0, false)))
+                .withKey("\uD83D\uDE00".repeat(SagaLimits.KEY))
+                .withStatedReason(
+                        new CancelReason(CancelReason.Cause.ERROR_RESPONSE, "\uD83D\uDE00".repeat(SagaLimits.REASON)));
+        int description =
+                SagaCodec.encode(described).length() - SagaCodec.encode(largest).length();
 
-        assertThat(record.size()).isBetween(LogRecordCodec.encode(List.of(record)).length, 500 * 1024);
+        assertThat(record.size()).isBetween(LogRecordCodec.encode(List.of(record)).length, 500 * 1024 - description);
     }
 
     @ParameterizedTest

@@ -8,6 +8,7 @@ import io.assent.coordinator.saga.SagaUrls;
 import io.assent.coordinator.security.Caller;
 import io.assent.coordinator.security.LraProperties;
 import io.assent.protocol.api.LraHeaders;
+import io.assent.protocol.saga.CancelReason;
 import io.assent.protocol.saga.Links;
 import io.assent.protocol.saga.Participant;
 import io.assent.protocol.saga.Saga;
@@ -81,8 +82,10 @@ final class LraController {
     @PostMapping("/start")
     ResponseEntity<?> start(HttpServletRequest request) {
         String name = Objects.requireNonNullElse(request.getParameter("ClientID"), "");
+        String key = Objects.requireNonNullElse(request.getParameter("Key"), "");
         FieldErrors errors = new FieldErrors();
         errors.requireLength(name, SagaLimits.NAME, "ClientID");
+        errors.requireLength(key, SagaLimits.KEY, "Key");
         errors.throwIfAny();
         long limit = timeLimitOf(request);
         String parent = request.getParameter(PARENT);
@@ -97,7 +100,7 @@ final class LraController {
         Caller.of(request).requireToStartSagas();
         admission.admit();
         return routing.forStart(
-                request, leader -> started(leader.start(baseUrl(), name, orDefault(limit)), Scope.ROOT, request));
+                request, leader -> started(leader.start(baseUrl(), name, key, orDefault(limit)), Scope.ROOT, request));
     }
 
     private String baseUrl() {
@@ -238,6 +241,7 @@ final class LraController {
         boolean cancel = ending == Ending.CANCEL;
         long waitUntil = System.nanoTime() + SagaRouting.CALLBACK_WAIT.toNanos();
         String data = LinkReader.dataOf(request);
+        CancelReason reason = CancelReason.parse(request.getHeader(LraHeaders.REASON));
         String sender = Optional.ofNullable(request.getHeader(LraHeaders.PARTICIPANT_LINK))
                 .flatMap(LinkReader::parse)
                 .map(Links::identity)
@@ -248,7 +252,7 @@ final class LraController {
                 SagaHandle.parse(id),
                 request,
                 ending == Ending.STRICT_CLOSE,
-                (saga, scope, now) -> new SagaEvent.End(scope, cancel, sender, data),
+                (saga, scope, now) -> new SagaEvent.End(scope, cancel, sender, data, reason),
                 (leader, change, scope) -> !cancel && change.rejection() == SagaRejection.WRONG_STATE
                         // Clients expect the response of Narayana, which forgets a cancelled saga.
                         ? LraResponses.text(

@@ -49,7 +49,8 @@ final class SagaRouting {
             LraHeaders.PARTICIPANT_DATA,
             LraHeaders.PARTICIPANT_LINK,
             LraHeaders.API_VERSION,
-            LraHeaders.RECEIPTS);
+            LraHeaders.RECEIPTS,
+            LraHeaders.REASON);
 
     private final LeaderRouting routing;
     private final ClusterLayout layout;

@@ -37,6 +37,7 @@ record SagaSearch(
         List<SagaPhase> phases,
         List<SagaAttention> attention,
         @Nullable String name,
+        @Nullable String key,
         Duration olderThan,
         int limit,
         Position after) {
@@ -47,8 +48,12 @@ record SagaSearch(
     /** The number of index rows of one phase and group that one request reads at most. */
     private static final int MAX_SCANNED = 100_000;
 
+    /** The number of sagas of one phase and group that one search by key reads at most. Keys have no index. */
+    private static final int MAX_READ = 10_000;
+
     private static final Pattern CURSOR = Pattern.compile("([0-9]{1,18})-(.*)");
-    private static final Set<String> PARAMETERS = Set.of("phase", "attention", "name", "olderThan", "limit", "cursor");
+    private static final Set<String> PARAMETERS =
+            Set.of("phase", "attention", "name", "key", "olderThan", "limit", "cursor");
 
     /**
      * Parses the parameters of a request.
@@ -80,6 +85,7 @@ record SagaSearch(
                 phase == null ? List.of(SagaPhase.values()) : List.of(phase),
                 attention,
                 request.getParameter("name"),
+                request.getParameter("key"),
                 olderThan,
                 Integer.parseInt(limit),
                 Objects.requireNonNull(after));
@@ -140,12 +146,14 @@ record SagaSearch(
         List<Position> candidates = new ArrayList<>();
         List<Position> end = new ArrayList<>();
         int[] scanned = {0};
+        // One more than the limit shows whether a further page exists. Only the saga itself has its key and its
+        // reasons.
+        int maxCandidates = key != null ? MAX_READ : (attention.isEmpty() ? limit : MAX_LIMIT) + 1;
         rows.scan(phase, start, 0, (position, sagaName) -> {
             if (name == null || name.equals(sagaName)) {
                 candidates.add(position);
             }
-            // One more than the limit shows whether a further page exists. A reason is known only from the saga itself.
-            if (++scanned[0] == MAX_SCANNED || candidates.size() > (attention.isEmpty() ? limit : MAX_LIMIT)) {
+            if (++scanned[0] == MAX_SCANNED || candidates.size() == maxCandidates) {
                 end.add(position);
             }
             return end.isEmpty();
@@ -153,6 +161,7 @@ record SagaSearch(
         List<SagaView.Summary> found = candidates.stream()
                 .flatMap(position -> Stream.ofNullable(rows.find(position.id())))
                 .filter(saga -> saga.phase() == phase)
+                .filter(saga -> key == null || key.equals(saga.origin().key()))
                 .filter(saga ->
                         attention.isEmpty() || attention.stream().anyMatch(reason -> reason.appliesTo(saga, leader)))
                 .limit(limit + 1L)

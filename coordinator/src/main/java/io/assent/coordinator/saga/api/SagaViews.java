@@ -5,6 +5,7 @@ import io.assent.coordinator.saga.SagaLeader;
 import io.assent.protocol.api.SagaView;
 import io.assent.protocol.saga.Callback;
 import io.assent.protocol.saga.Callbacks;
+import io.assent.protocol.saga.CancelReason;
 import io.assent.protocol.saga.Links;
 import io.assent.protocol.saga.OperatorAction;
 import io.assent.protocol.saga.Participant;
@@ -40,6 +41,7 @@ final class SagaViews {
     static SagaView.Summary summaryOf(Saga saga, SagaLeader leader) {
         Scope root = saga.root();
         Scope.End end = root.end();
+        Optional<CancelReason> reason = saga.cancelReason();
         return new SagaView.Summary(
                 saga.id().toString(),
                 root.name(),
@@ -51,7 +53,10 @@ final class SagaViews {
                 deadlineOf(root),
                 end == null ? null : instant(end.at()),
                 end == null ? null : end.cause().name(),
-                saga.participants().size());
+                saga.participants().size(),
+                saga.origin().key().isEmpty() ? null : saga.origin().key(),
+                reason.map(known -> known.cause().name()).orElse(null),
+                reason.map(CancelReason::text).filter(text -> !text.isEmpty()).orElse(null));
     }
 
     private static SagaView.Nested nested(Saga saga, Scope scope) {
@@ -83,7 +88,8 @@ final class SagaViews {
                 attempts.lastError(),
                 retry.map(known -> instant(known.dueAt())).orElse(null),
                 actionsOn(participant, due != null),
-                settlement == null ? null : viewOf(settlement.action()));
+                settlement == null ? null : viewOf(settlement.action()),
+                participant.links().rowId().orElse(null));
     }
 
     private static String stateOf(Saga saga, Participant participant) {
