@@ -85,6 +85,11 @@ class OrdinarySagaIT extends ShopFixture {
                     optional(() -> postThroughFailingGateway(depot("/pay/visa")));
                     post(depot("/pay/visa"));
                 }),
+                flow("retried step beside a failed mail", "tea", () -> {
+                    optional(() -> postThroughFailingGateway(depot("/book/tea")));
+                    book("tea");
+                    optional(() -> post(outside.url("/broken/mail")));
+                }),
                 flow("moved step", "tea", () -> post(depot("/moved/book/tea"))));
     }
 

@@ -316,7 +316,6 @@ public final class StepRunner {
     private @Nullable Object repeat(Call call, StepTable table) {
         Step step = call.step;
         sessions.releaseConnections(); // Reading the record takes another connection.
-        coordinators.join(call.saga, step.name(), table.linkOf(call.row), "");
         StepRecord stored = table.find(call.row.id())
                 .orElseThrow(() -> new SagaEndedException(call + " comes too late, because the saga has ended."));
         boolean same = step.argument()
@@ -330,6 +329,13 @@ public final class StepRunner {
                     + (same ? "" : ", with a different argument") + ". To run it several times, give @SagaStep a key"
                     + " that differs for each call.");
         }
+        // Only the receipt of the success can account for a step that has committed.
+        String success = StepReceipts.ofSuccess(table, call.row);
+        coordinators.join(
+                call.saga,
+                step.name(),
+                table.linkOf(call.row),
+                call.work.receipts().dataOf(success, success));
         if (step.key() == null) {
             call.work.unkeyedSteps().add(step.name());
             LOG.warn(
@@ -339,7 +345,7 @@ public final class StepRunner {
                     call.saga);
         }
         Object result = step.result().read(stored.result());
-        call.receipt = StepReceipts.ofSuccess(table, call.row);
+        call.receipt = success;
         return result;
     }
 }
