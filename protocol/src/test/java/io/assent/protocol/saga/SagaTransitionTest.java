@@ -311,6 +311,16 @@ class SagaTransitionTest {
     }
 
     @Test
+    @Tag("S15")
+    void earlierJoinsOfAStepKeepTheirStoredForm() {
+        String stored = "me ok f2 ~me,ok,f1 ~";
+        Stream.of("me ok f1", "me ok f2", "").forEach(data -> joinSdkStep(0, data));
+
+        assertThat(saga().participants().getFirst().data()).isEqualTo(stored);
+        assertThat(JoinData.all(stored)).containsExactly("me ok f2", "me ok f1", "");
+    }
+
+    @Test
     @Tag("S4")
     void sdkStepCannotRunAgainInANestedSagaThatHasClosed() {
         int nested = nest(0).number();

@@ -260,9 +260,18 @@ class BranchCallTest {
             }
         }
 
-        new JdbcTemplate(new DriverManagerDataSource(Bank.database(folder), "sa", ""))
-                .update("DELETE FROM assent_meta WHERE meta_key = 'participant'");
+        JdbcTemplate stopped = new JdbcTemplate(new DriverManagerDataSource(Bank.database(folder), "sa", ""));
+        stopped.update("DELETE FROM assent_meta WHERE meta_key = 'participant'");
+        stopped.update("UPDATE assent_meta SET meta_value = '0123abcd' WHERE meta_key = 'database-id'");
         try (Bank renamed = Bank.start(coordinator, folder, "assent.participant.id=bank-b")) {
+            TransactionId next = coordinator.transaction();
+            assertThat(renamed.call(
+                                    next,
+                                    () -> renamed.work()
+                                            .branch(() -> renamed.accounts().insert(account)))
+                            .member()
+                            .token())
+                    .startsWith("0123abcd.");
             assertThat(renamed.call(transaction, () -> 0, "Assent-Branches", atHolder)
                             .status())
                     .isEqualTo(200);
