@@ -43,11 +43,13 @@ public interface Sagas {
 
     /**
      * Runs work that the current saga can do without, in a nested saga. If the work throws, its steps are compensated,
-     * including those whose outcome is unknown, and the caller may catch the exception and continue. Otherwise its steps
-     * become part of the current saga.
+     * including those whose outcome is unknown. The caller then receives the exception, and may continue. Otherwise the
+     * steps become part of the current saga. Each call runs its steps anew.
      *
      * @throws org.springframework.transaction.IllegalTransactionStateException if the thread has no saga
      * @throws SagaCancelledException if the work has returned although it may have a hidden step, and was compensated
+     * @throws SagaException if a compensation fails or exceeds {@code assent.initiator.timeout}; the current saga then
+     *     cannot close
      */
     default <T extends @Nullable Object> T attempt(Supplier<T> work) {
         throw new UnsupportedOperationException(getClass().getName() + " does not support Sagas.attempt.");

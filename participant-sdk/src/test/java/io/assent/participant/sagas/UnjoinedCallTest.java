@@ -1,7 +1,9 @@
 package io.assent.participant.sagas;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.assent.participant.saga.SagaException;
 import io.assent.participant.saga.SagaStatus;
 import io.assent.participant.sagas.Hotel.Script;
 import java.io.IOException;
@@ -91,6 +93,21 @@ class UnjoinedCallTest extends HotelFixture {
         assertClosesWith("bob", () -> {
             ignore("lost", () -> sagas.attempt(() -> postAndLoseTheResponse("/rooms/ada")));
             assertThat(sagas.attempt(() -> "second choice")).isEqualTo("second choice");
+            steps.meal(BOB);
+        });
+    }
+
+    @Test
+    void attemptWhoseCompensationFailsCancelsTheSaga() {
+        Runnable failing = () -> {
+            coordinator.last().status = "FailedToCancel";
+            throw new IllegalStateException("sold out");
+        };
+
+        assertCancelled("has a compensation that has failed", () -> {
+            assertThatThrownBy(() -> sagas.attempt(failing))
+                    .isExactlyInstanceOf(SagaException.class)
+                    .hasRootCauseMessage("sold out");
             steps.meal(BOB);
         });
     }

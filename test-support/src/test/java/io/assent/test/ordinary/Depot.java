@@ -18,6 +18,7 @@ import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RequestMapping;
+import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.client.RestClient;
 import org.springframework.web.server.ResponseStatusException;
@@ -66,6 +67,9 @@ class Depot {
 
         @Compensate({"book", "pay", "ship"})
         void undo(String item) {
+            if (item.equals("stubborn")) {
+                http.post().uri(outside.url("/flaky/refund")).retrieve().toBodilessEntity();
+            }
             jdbc.sql("delete from sale where item = ?").param(item).update();
         }
 
@@ -123,6 +127,11 @@ class Depot {
         @GetMapping("/nothing")
         String nothing() {
             return "nothing";
+        }
+
+        @PostMapping("/upload")
+        String upload(@RequestParam String card) {
+            return sales.pay(card);
         }
 
         @PostMapping("/mail")

@@ -9,6 +9,7 @@ import io.assent.participant.saga.Sagas;
 import io.assent.protocol.SystemTest;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -22,7 +23,9 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.http.HttpStatus;
+import org.springframework.http.MediaType;
 import org.springframework.mock.http.client.MockClientHttpResponse;
+import org.springframework.util.MultiValueMap;
 import org.springframework.web.client.RestClient;
 import reactor.core.publisher.Mono;
 
@@ -47,14 +50,23 @@ class OrdinarySagaIT extends ShopFixture {
 
     /** Sends the request, and replaces its response as a gateway does after a timeout. */
     private void postThroughFailingGateway(String url) {
-        rest.mutate()
+        failingGateway().post().uri(url).retrieve().toBodilessEntity();
+    }
+
+    private RestClient failingGateway() {
+        return rest.mutate()
                 .requestInterceptor((request, body, execution) -> {
                     execution.execute(request, body).close();
                     return new MockClientHttpResponse(new byte[0], HttpStatus.GATEWAY_TIMEOUT);
                 })
-                .build()
-                .post()
-                .uri(url)
+                .build();
+    }
+
+    private void upload(RestClient client) {
+        client.post()
+                .uri(depot("/upload"))
+                .contentType(MediaType.MULTIPART_FORM_DATA)
+                .body(MultiValueMap.fromSingleValue(Map.<String, Object>of("card", "visa")))
                 .retrieve()
                 .toBodilessEntity();
     }
@@ -89,6 +101,10 @@ class OrdinarySagaIT extends ShopFixture {
                     optional(() -> postThroughFailingGateway(depot("/book/tea")));
                     book("tea");
                     optional(() -> post(outside.url("/broken/mail")));
+                }),
+                flow("retried upload", "visa", () -> {
+                    optional(() -> upload(failingGateway()));
+                    upload(rest);
                 }),
                 flow("moved step", "tea", () -> post(depot("/moved/book/tea"))));
     }
@@ -223,6 +239,16 @@ class OrdinarySagaIT extends ShopFixture {
         work.saga(code);
 
         assertThat(items()).isEqualTo(items);
+    }
+
+    @Test
+    void attemptThrowsOnlyAfterItsCompensationsSoThatTheyCannotUndoTheReplacement() throws Exception {
+        work.saga(() -> {
+            optional(() -> sagas.attempt(() -> book("stubborn") + book("bad")));
+            book("stubborn");
+        });
+
+        assertThat(items()).isEqualTo("stubborn");
     }
 
     @Test

@@ -3,7 +3,10 @@ package io.assent.participant.internal.propagation;
 import io.assent.participant.internal.saga.SagaCall;
 import io.assent.participant.saga.SagaContext;
 import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpHeaders;
 
@@ -12,6 +15,8 @@ import org.springframework.http.HttpHeaders;
  * about to be written. This class is thread-safe.
  */
 final class SagaRequest extends OutgoingCall {
+
+    private static final Pattern BOUNDARY = Pattern.compile("(?i)^multipart/.*boundary=\"?([^\";]+)");
 
     private final SagaContext saga;
     private @Nullable SagaCall call;
@@ -34,8 +39,18 @@ final class SagaRequest extends OutgoingCall {
      */
     synchronized void beforeWrite(HttpHeaders headers, byte @Nullable [] body) {
         close();
-        call = new SagaCall(saga, method, original.toString(), body);
+        call = new SagaCall(saga, method, original.toString(), body == null ? null : withoutBoundary(headers, body));
         headers.set(SagaCall.HEADER, call.id());
+    }
+
+    /** Each attempt of a multipart request has a random boundary. */
+    private static byte[] withoutBoundary(HttpHeaders headers, byte[] body) {
+        Matcher boundary = BOUNDARY.matcher(String.valueOf(headers.getFirst(HttpHeaders.CONTENT_TYPE)));
+        return boundary.find()
+                ? new String(body, StandardCharsets.ISO_8859_1)
+                        .replace(boundary.group(1), "")
+                        .getBytes(StandardCharsets.ISO_8859_1)
+                : body;
     }
 
     /** Returns the call. A later filter may have replaced the body, and sent the request without this class seeing it. */

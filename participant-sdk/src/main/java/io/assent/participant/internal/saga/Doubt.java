@@ -48,6 +48,9 @@ record Doubt(String cause, String remedy, boolean certain) {
         FAILED_AFTER_COMMIT(
                 "failed after it may have committed", "Call it again, which returns its result if it has committed."),
         END_FAILED("did not %s", "Let that exception propagate, or repeat the request with Sagas."),
+        UNCOMPENSATED(
+                "has a compensation that has failed, or has not finished within assent.initiator.timeout",
+                "The console shows that step and its error."),
         TOO_MANY("has more than %s calls in doubt", "Split the work into several sagas.");
 
         private final String problem;
@@ -83,8 +86,8 @@ record Doubt(String cause, String remedy, boolean certain) {
         if (call == null) {
             return new Doubt(
                     "the result of the step " + participant + " has not reached it",
-                    "Wait for every step, and make sure that no client or proxy hides a step's response by following"
-                            + " its redirect or dropping the header " + SagaCall.EFFECTS_HEADER + ".",
+                    "Its service must finish the step before it responds, and the response must reach the saga with"
+                            + " the header " + SagaCall.EFFECTS_HEADER + " and without a redirect.",
                     true);
         }
         return participant.equals(link.strip())

@@ -1,6 +1,7 @@
 package io.assent.participant.internal.saga;
 
 import io.assent.participant.CoordinatorUnavailableException;
+import io.assent.participant.Deadline;
 import io.assent.participant.internal.http.coordinator.TextRequests;
 import io.assent.participant.internal.http.coordinator.TextRequests.Reply;
 import io.assent.participant.internal.http.coordinator.TextRequests.Request;
@@ -41,6 +42,7 @@ public final class LraClient implements Sagas {
     private static final int MAX_NAME_LENGTH = 128;
     private static final int MAX_KEY_LENGTH = 128;
     private static final int MAX_REASON_LENGTH = 256;
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
     private static final Duration MIN_TIMEOUT = Duration.ofMillis(100);
     private static final Duration MAX_TIMEOUT = Duration.ofDays(365);
     private static final Logger LOG = LoggerFactory.getLogger(LraClient.class);
@@ -267,6 +269,25 @@ public final class LraClient implements Sagas {
                     "The saga " + saga + " cannot be cancelled, because it has closed. Its steps stay in effect.");
         }
         logIfFailed(saga, status);
+    }
+
+    /** Waits while a cancelled saga is being compensated. Returns false if a step is or may be left in effect. */
+    boolean awaitCompensations(SagaContext saga) {
+        Deadline until = Deadline.in(requests.timeout());
+        try {
+            SagaStatus status = status(saga.url()).orElse(null);
+            while (status == SagaStatus.CANCELLING && !until.isOver()) {
+                Thread.sleep(POLL_INTERVAL);
+                status = status(saga.url()).orElse(null);
+            }
+            return status != SagaStatus.CANCELLING && status != SagaStatus.FAILED_TO_CANCEL;
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return false;
+        } catch (CoordinatorUnavailableException | SagaException e) {
+            LOG.warn("Failed to get the status of a cancelled saga: saga={}", saga, e);
+            return false;
+        }
     }
 
     private static void logIfFailed(SagaContext saga, SagaStatus status) {

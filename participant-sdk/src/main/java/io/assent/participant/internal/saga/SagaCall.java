@@ -123,8 +123,8 @@ public final class SagaCall implements AutoCloseable {
         }
         if (effects.contains(CallEffect.APPLIED) || effects.contains(CallEffect.UNCERTAIN)) {
             result.addDoubt(Doubt.Kind.ERROR_STATUS, status + " after a step had committed", true);
-        } else if (effects.contains(CallEffect.UNCONFIRMED) || (unreported && status >= 500)) {
-            // A gateway also responds with 5xx if it loses the response of a step that has committed.
+        } else if (effects.contains(CallEffect.UNCONFIRMED) || (unreported && (status >= 500 || status == 408))) {
+            // A gateway also responds with 5xx or 408 if it loses the response of a step that has committed.
             result.addDoubt(Doubt.Kind.ERROR_STATUS, status, false);
         } else {
             onNoEffect();

@@ -2,6 +2,7 @@ package io.assent.participant.internal.saga;
 
 import io.assent.participant.TransactionContext;
 import io.assent.participant.saga.SagaContext;
+import io.assent.participant.saga.SagaException;
 import io.assent.participant.saga.SagaPropagation;
 import io.assent.participant.saga.Sagas;
 import java.time.Duration;
@@ -18,6 +19,9 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * @param key the business key, or null
  */
 record SagaScope(String name, @Nullable String key, Duration timeout, SagaPropagation propagation) {
+
+    /** The ID of a doubt that nothing resolves. */
+    private static final String UNCOMPENSATED = "uncompensated";
 
     private static final Logger LOG = LoggerFactory.getLogger(SagaScope.class);
 
@@ -38,6 +42,23 @@ record SagaScope(String name, @Nullable String key, Duration timeout, SagaPropag
         long startedAt = System.nanoTime();
         SagaContext saga = SagaContext.of(key == null ? sagas.start(name, timeout) : sagas.start(name, key, timeout));
         SagaWork done = SagaWork.beginInitiator(saga, parent);
+        try {
+            return runAndEnd(sagas, saga, work, isError);
+        } catch (Throwable failure) {
+            if (Duration.ofNanos(System.nanoTime() - startedAt).compareTo(timeout) > 0) {
+                // A step that arrives too late responds with 409, which looks like a rejection by the application.
+                LOG.warn(
+                        "A saga has failed after its timeout expired: saga={} name={} timeout={}", saga, name, timeout);
+            }
+            awaitCompensations(sagas, saga, failure);
+            throw failure;
+        } finally {
+            done.end();
+        }
+    }
+
+    private <T extends @Nullable Object, E extends Throwable> T runAndEnd(
+            Sagas sagas, SagaContext saga, Work<T, E> work, Predicate<@Nullable Object> isError) throws E {
         T result;
         boolean failed;
         SagaContext.Scope bound = saga.bind();
@@ -46,28 +67,35 @@ record SagaScope(String name, @Nullable String key, Duration timeout, SagaPropag
             SagaMethods.requireFinished(result, "The saga " + saga + " (\"" + name + "\")");
             failed = isError.test(result);
         } catch (Throwable failure) {
-            if (Duration.ofNanos(System.nanoTime() - startedAt).compareTo(timeout) > 0) {
-                // A step that arrives too late responds with 409, which looks like a rejection by the application.
-                LOG.warn(
-                        "A saga has failed after its timeout expired: saga={} name={} timeout={}", saga, name, timeout);
-            }
             LraClient.cancelQuietly(() -> cancel(sagas, saga, "exception", failure.toString()), saga, failure);
-            done.end();
             throw failure;
         }
-        try {
-            if (failed) {
-                // A controller that reports a failure must not keep the steps. MicroProfile LRA has the same rule.
-                cancel(sagas, saga, "error-response", "The method responded with an error status");
-            } else if (sagas instanceof LraClient coordinators) {
-                coordinators.closeChecked(saga);
-            } else {
-                sagas.close(saga.url());
-            }
-        } finally {
-            done.end();
+        if (failed) {
+            // A controller that reports a failure must not keep the steps. MicroProfile LRA has the same rule.
+            cancel(sagas, saga, "error-response", "The method responded with an error status");
+            awaitCompensations(sagas, saga, null);
+        } else if (sagas instanceof LraClient coordinators) {
+            coordinators.closeChecked(saga);
+        } else {
+            sagas.close(saga.url());
         }
         return result;
+    }
+
+    /** The caller of optional work continues with a replacement, which a late compensation could undo. */
+    private void awaitCompensations(Sagas sagas, SagaContext saga, @Nullable Throwable failure) {
+        SagaContext parent = SagaContext.current();
+        if (propagation == SagaPropagation.MANDATORY
+                && parent != null
+                && !SagaWork.of(parent).hasDoubt(UNCOMPENSATED)
+                && sagas instanceof LraClient coordinators
+                && !coordinators.awaitCompensations(saga)) {
+            Doubt doubt = Doubt.Kind.UNCOMPENSATED.of("its nested saga " + saga, true);
+            SagaWork.of(parent).addDoubt(UNCOMPENSATED, doubt);
+            throw new SagaException(
+                    "The saga " + parent + " cannot continue, because " + doubt.cause() + ". " + doubt.remedy(),
+                    failure);
+        }
     }
 
     /** A nested saga may run in a local transaction, as a call may, because its parent can still compensate it. */

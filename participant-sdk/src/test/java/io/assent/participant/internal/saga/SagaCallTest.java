@@ -29,6 +29,7 @@ class SagaCallTest {
     @CsvSource({
         "POST, 200, , none",
         "POST, 409, , none",
+        "POST, 408, , unconfirmed",
         "POST, 500, , unconfirmed",
         "POST, 503, , unconfirmed",
         "GET, 503, , none",

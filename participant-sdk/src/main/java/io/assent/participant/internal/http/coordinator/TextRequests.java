@@ -34,6 +34,11 @@ public final class TextRequests {
         this.timeout = timeout;
     }
 
+    /** Returns how long a request is retried. */
+    public Duration timeout() {
+        return timeout;
+    }
+
     /**
      * Sends the request until a coordinator serves or rejects it.
      *
