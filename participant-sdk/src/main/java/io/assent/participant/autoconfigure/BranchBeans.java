@@ -15,7 +15,6 @@ import io.assent.participant.internal.xa.branch.HorizonTracker;
 import io.assent.participant.internal.xa.branch.IncarnationTracker;
 import io.assent.participant.internal.xa.branch.MessageHandler;
 import io.assent.participant.internal.xa.branch.NoticeCounters;
-import io.assent.participant.internal.xa.branch.ObservedResource;
 import io.assent.participant.internal.xa.branch.ParticipantIdentity;
 import io.assent.participant.internal.xa.branch.ParticipantMessages;
 import io.assent.participant.internal.xa.branch.PeerInquirer;
@@ -58,15 +57,18 @@ final class BranchBeans extends ParticipantBeans.Registrar {
 
     private static BranchRegistry branches(ParticipantBeans own) {
         Tracing spans = own.beanFactory().getBeanProvider(Tracing.class).getIfAvailable(() -> Tracing.OFF);
-        BranchResource resource = own.get(BranchResource.class);
         ParticipantProperties.Lookup lookup = own.properties().lookup();
-        return new BranchRegistry(
-                spans.isOn() ? new ObservedResource(resource, spans.observations()) : resource,
+        BranchRegistry branches = new BranchRegistry(
+                own.get(BranchResource.class),
                 own.get(Ledger.class),
                 own.get(NoticeCounters.class),
                 own.shared(PeerInquirer.class),
                 lookup.after(),
                 lookup.longest());
+        if (spans.isOn()) {
+            branches.observeIn(spans.observations());
+        }
+        return branches;
     }
 
     private static HorizonTracker horizons(ParticipantBeans own) {

@@ -9,6 +9,7 @@ import io.assent.protocol.message.Message;
 import io.assent.protocol.message.Reply;
 import io.assent.protocol.participant.BranchEvent;
 import io.assent.protocol.participant.ParticipantBranch;
+import io.micrometer.observation.ObservationRegistry;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -48,6 +49,7 @@ public final class BranchRegistry implements AutoCloseable {
     private final AdoptedCommits adoptedCommits = new AdoptedCommits();
 
     private volatile CommitGate commitGate = CommitGate.OPEN;
+    private volatile @Nullable ObservationRegistry observations;
 
     /** The number of tasks on {@link #callbackThreads} for each transaction that has any. */
     private final Map<TransactionId, Integer> runningCallbacks = new ConcurrentHashMap<>();
@@ -75,6 +77,11 @@ public final class BranchRegistry implements AutoCloseable {
         this.peers = peers;
         this.initialLookupDelay = initialLookupDelay;
         this.maxLookupDelay = maxLookupDelay;
+    }
+
+    /** Observes the prepare, commit and rollback of the branches that are added from now on. */
+    public void observeIn(ObservationRegistry registry) {
+        observations = registry;
     }
 
     /** Makes the callbacks of a branch wait at the gate, so that they see its changes to files and caches. */
@@ -214,21 +221,23 @@ public final class BranchRegistry implements AutoCloseable {
     }
 
     private LiveBranch newBranch(TransactionId transaction) {
+        ResourceOperations operations = new ResourceOperations(
+                resource.branch(transaction),
+                new BranchObserver(participant(), transaction, observations),
+                () -> ledger.databaseId() + "." + UUID.randomUUID().toString().substring(9));
         return new LiveBranch(
                 ParticipantBranch.unknown(
                         transaction,
                         participant(),
                         ledger.isForgotten(transaction),
                         recentAborts.of(transaction).orElse(null)),
-                resource.branch(transaction),
                 new LiveBranch.Collaborators(
                         notices,
                         recentAborts,
                         peers,
                         new DeferredCallbacks(callbacks -> runCallbacks(transaction, callbacks)),
                         new LookupBackoff(initialLookupDelay, maxLookupDelay),
-                        () -> ledger.databaseId() + "."
-                                + UUID.randomUUID().toString().substring(9),
+                        operations,
                         () -> adoptedCommits.record(transaction),
                         dropped -> live.remove(transaction, dropped)));
     }

@@ -98,7 +98,7 @@ public final class LiveBranch {
             PeerInquirer peers,
             DeferredCallbacks callbacks,
             LookupBackoff lookupBackoff,
-            Supplier<String> tokens,
+            ResourceOperations operations,
             Runnable adoptedCommit,
             Consumer<LiveBranch> dropped) {}
 
@@ -123,10 +123,10 @@ public final class LiveBranch {
             Isolation isolation,
             Deadline deadline) {}
 
-    LiveBranch(ParticipantBranch state, ResourceBranch resource, Collaborators collaborators) {
+    LiveBranch(ParticipantBranch state, Collaborators collaborators) {
         this.transaction = state.transaction();
         this.state = state;
-        this.resource = resource;
+        this.resource = collaborators.operations().resource();
         this.collaborators = collaborators;
     }
 
@@ -421,8 +421,7 @@ public final class LiveBranch {
             for (BranchAction action : step.actions()) {
                 switch (action) {
                     case BranchAction.Reporting reporting ->
-                        event = new ResourceOperations(resource, isolation, deadline, collaborators.tokens())
-                                .execute(reporting);
+                        event = collaborators.operations().execute(reporting, isolation, deadline);
                     case BranchAction.RefuseWork rejection -> response = rejection;
                     case BranchAction.ReportVote vote -> response = vote;
                     case BranchAction.Reply reply -> response = reply;

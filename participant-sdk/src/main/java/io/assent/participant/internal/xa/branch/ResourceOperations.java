@@ -11,26 +11,29 @@ import java.util.function.Supplier;
 import org.springframework.transaction.annotation.Isolation;
 
 /** Executes the actions of the participant's protocol role on a resource, and reports each result as an event. */
-record ResourceOperations(ResourceBranch resource, Isolation isolation, Deadline deadline, Supplier<String> tokens) {
+record ResourceOperations(ResourceBranch resource, BranchObserver observer, Supplier<String> tokens) {
 
     /** The pause between two reads of a branch's stored state whose results must agree. */
     private static final Duration READ_RETRY_DELAY = Duration.ofMillis(100);
 
-    BranchEvent execute(BranchAction.Reporting action) {
+    BranchEvent execute(BranchAction.Reporting action, Isolation isolation, Deadline deadline) {
         return switch (action) {
-            case BranchAction.BeginWork work ->
-                resource.begin(new ResourceBranch.Opening(work.open(), work.insertRow(), isolation, deadline))
+            case BranchAction.BeginWork work -> {
+                observer.workBegins();
+                yield resource.begin(new ResourceBranch.Opening(work.open(), work.insertRow(), isolation, deadline))
                         .<BranchEvent>map(BranchEvent.WorkNotBegun::new)
                         .orElseGet(() -> new BranchEvent.WorkBegan(tokens.get(), 0));
+            }
             case BranchAction.EndAndPrepare p -> prepare();
-            case BranchAction.CommitPrepared c -> new BranchEvent.CommitEnded(resource.commitPrepared());
+            case BranchAction.CommitPrepared c ->
+                new BranchEvent.CommitEnded(observer.commit(resource::commitPrepared));
             case BranchAction.CommitOnePhase c -> commitOnePhase();
             case BranchAction.RollBackLive r -> {
-                resource.rollBackLive();
+                observer.rollBack(resource::rollBackLive);
                 yield new BranchEvent.RollbackEnded();
             }
             case BranchAction.RollBack r -> {
-                resource.rollBack();
+                observer.rollBack(resource::rollBack);
                 yield new BranchEvent.RollbackEnded();
             }
             case BranchAction.WriteTombstone t -> new BranchEvent.TombstoneEnded(resource.writeTombstone());
@@ -46,13 +49,13 @@ record ResourceOperations(ResourceBranch resource, Isolation isolation, Deadline
     }
 
     private BranchEvent commitOnePhase() {
-        boolean committed = resource.commitOnePhase();
+        boolean committed = observer.commit(resource::commitOnePhase);
         return new BranchEvent.CommitEnded(
                 committed, committed ? null : resource.objection().orElse(null));
     }
 
     private BranchEvent prepare() {
-        PrepareResult result = resource.prepare();
+        PrepareResult result = observer.prepare(resource::prepare);
         boolean failed = result == PrepareResult.FAILED || result == PrepareResult.UNKNOWN;
         return new BranchEvent.PrepareEnded(
                 result, failed ? resource.objection().orElse(null) : null);
