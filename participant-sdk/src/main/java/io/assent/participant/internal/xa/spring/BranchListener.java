@@ -22,11 +22,11 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * after-commit callbacks are deferred until the outcome is known. Any other read-write transaction inside a distributed
  * transaction may only read, because it commits regardless of the outcome.
  */
-public final class BranchListener implements TransactionExecutionListener {
+public sealed class BranchListener implements TransactionExecutionListener permits ProgrammaticTransactions {
 
     private final String name;
     private final PlatformTransactionManager manager;
-    private final UnitOfWorkTracker units;
+    final UnitOfWorkTracker units;
 
     /**
      * Creates a listener for the given transaction manager.

@@ -12,9 +12,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.cglib.proxy.MethodInterceptor;
 import org.springframework.cglib.proxy.MethodProxy;
+import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionExecution;
-import org.springframework.transaction.TransactionExecutionListener;
 import org.springframework.transaction.support.AbstractPlatformTransactionManager;
 import org.springframework.transaction.support.DefaultTransactionStatus;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -26,19 +26,15 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * and {@code NOT_SUPPORTED} would otherwise have no effect. {@link LocalTransactionInterceptor} covers annotated methods
  * even if their manager cannot be intercepted.
  */
-public final class ProgrammaticTransactions implements TransactionExecutionListener, MethodInterceptor {
+public final class ProgrammaticTransactions extends BranchListener implements MethodInterceptor {
 
     private static final Logger LOG = LoggerFactory.getLogger(ProgrammaticTransactions.class);
-
-    private final BranchListener listener;
-    private final UnitOfWorkTracker units;
 
     /** Has one entry for each open independent transaction, keyed by the manager's transaction object. */
     private final Map<Object, Scope> independent = new ConcurrentHashMap<>();
 
-    private ProgrammaticTransactions(BranchListener listener, UnitOfWorkTracker units) {
-        this.listener = listener;
-        this.units = units;
+    private ProgrammaticTransactions(String name, PlatformTransactionManager manager, UnitOfWorkTracker units) {
+        super(name, manager, units);
     }
 
     /** Ties the manager's transactions to the branch, and returns the object that replaces the bean. */
@@ -54,34 +50,19 @@ public final class ProgrammaticTransactions implements TransactionExecutionListe
             return manager;
         }
         AbstractPlatformTransactionManager copy = ManagerSubclass.copy(manager);
-        BranchListener listener = new BranchListener(name, copy, units);
-        ProgrammaticTransactions transactions = new ProgrammaticTransactions(listener, units);
+        ProgrammaticTransactions transactions = new ProgrammaticTransactions(name, copy, units);
         ManagerSubclass.intercept(copy, transactions);
         copy.addListener(transactions);
-        manager.addListener(listener); // The application may have kept a reference to the original.
+        // The application may have kept a reference to the original.
+        manager.addListener(new BranchListener(name, copy, units));
         return copy;
     }
 
     @Override
     public void beforeBegin(TransactionExecution transaction) {
-        if (listener.beforeDefinitionIsKnown(transaction)) {
+        if (beforeDefinitionIsKnown(transaction)) {
             units.setBeginning(transaction);
         }
-    }
-
-    @Override
-    public void afterBegin(TransactionExecution transaction, @Nullable Throwable failure) {
-        listener.afterBegin(transaction, failure);
-    }
-
-    @Override
-    public void beforeCommit(TransactionExecution transaction) {
-        listener.beforeCommit(transaction);
-    }
-
-    @Override
-    public void beforeRollback(TransactionExecution transaction) {
-        listener.beforeRollback(transaction);
     }
 
     @Override
@@ -98,17 +79,17 @@ public final class ProgrammaticTransactions implements TransactionExecutionListe
     }
 
     private void begin(Object transaction, TransactionDefinition definition, ThrowingCall doBegin) throws Throwable {
-        if (listener.needsDefinition()) {
+        if (needsDefinition()) {
             boolean nested = units.current().isPresent();
             if (isIndependent(definition, nested)) {
-                independent.put(transaction, listener.beginIndependentWork());
+                independent.put(transaction, beginIndependentWork());
             } else {
-                beginUnit(definition, nested);
+                beginUnitWith(definition, nested);
             }
         }
         try {
             if (!definition.isReadOnly()) {
-                listener.rejectSharedChanges();
+                rejectSharedChanges();
             }
             doBegin.run();
         } catch (Throwable failure) {
@@ -126,13 +107,12 @@ public final class ProgrammaticTransactions implements TransactionExecutionListe
     }
 
     /** A nested unit does not inherit the isolation level that the enclosing method requested for its own database. */
-    private void beginUnit(TransactionDefinition definition, boolean nested) {
+    private void beginUnitWith(TransactionDefinition definition, boolean nested) {
         Scope isolation = !nested && definition.getIsolationLevel() == TransactionDefinition.ISOLATION_DEFAULT
                 ? () -> {}
                 : units.requestIsolation(SpringTransactions.isolationOf(definition));
         try {
-            units.beginning()
-                    .ifPresentOrElse(listener::beginUnit, () -> listener.rejectIfUnobservable(definition.isReadOnly()));
+            units.beginning().ifPresentOrElse(this::beginUnit, () -> rejectIfUnobservable(definition.isReadOnly()));
         } finally {
             isolation.close();
         }
@@ -155,7 +135,7 @@ public final class ProgrammaticTransactions implements TransactionExecutionListe
                     + " distributed transaction here, because Spring would not report when it ends. Move the work to a"
                     + " method with @Transactional(propagation = NOT_SUPPORTED).");
         }
-        Scope scope = listener.beginIndependentWork();
+        Scope scope = beginIndependentWork();
         TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
             @Override
             public void afterCompletion(int outcome) {
@@ -166,7 +146,7 @@ public final class ProgrammaticTransactions implements TransactionExecutionListe
 
     /** Returns whether work belongs to the distributed transaction although this manager has no unit running. */
     private boolean hasNoUnitToSuspend() {
-        return units.isBetweenUnits() || (units.isInUnit() && listener.isDirectlyInsideOtherParticipant());
+        return units.isBetweenUnits() || (units.isInUnit() && isDirectlyInsideOtherParticipant());
     }
 
     private void cleanUp(Object transaction, ThrowingCall doCleanUp) throws Throwable {

@@ -53,7 +53,7 @@ class ProgrammaticTransactionsTest {
             assertThat(observe(manager)).isSameAs(manager);
             assertThat(manager.getTransactionExecutionListeners())
                     .singleElement()
-                    .isInstanceOf(BranchListener.class);
+                    .isExactlyInstanceOf(BranchListener.class);
         }
     }
 }
