@@ -14,16 +14,7 @@ import java.util.concurrent.TimeUnit;
  * Publishes a participant's metrics: {@code assent.participant.branches} by state, {@code assent.indoubt.age} for the
  * oldest in-doubt branch, and {@code assent.participant.notices} by kind.
  */
-public final class BranchMetrics implements MeterBinder {
-
-    private final BranchRegistry branches;
-    private final NoticeCounters notices;
-
-    /** Creates the binder for one participant. */
-    public BranchMetrics(BranchRegistry branches, NoticeCounters notices) {
-        this.branches = branches;
-        this.notices = notices;
-    }
+public record BranchMetrics(BranchRegistry branches, NoticeCounters notices) implements MeterBinder {
 
     @Override
     public void bindTo(MeterRegistry registry) {

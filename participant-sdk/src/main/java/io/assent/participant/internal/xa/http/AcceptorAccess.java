@@ -12,24 +12,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides which of the acceptor URLs in a PREPARE may be called. Host names are compared as text and never resolved.
+ *
+ * @param coordinators supplies the base URLs of the known coordinators
  */
-final class AcceptorAccess {
+record AcceptorAccess(Recipients recipients, Supplier<List<URI>> coordinators) {
 
     private static final String VOTES_PATH = "/v1/acceptor/votes";
     private static final Pattern LOOPBACK = Pattern.compile("localhost|127(\\.[0-9]{1,3}){3}|\\[::1]");
-
-    private final Recipients recipients;
-    private final Supplier<List<URI>> coordinators;
-
-    /**
-     * Creates the access check.
-     *
-     * @param coordinators supplies the base URLs of the known coordinators
-     */
-    AcceptorAccess(Recipients recipients, Supplier<List<URI>> coordinators) {
-        this.recipients = recipients;
-        this.coordinators = coordinators;
-    }
 
     /** Returns the vote URL of the acceptor at the given base URL, or empty if it must not be called. */
     Optional<URI> votesUrl(String base) {

@@ -28,7 +28,8 @@ import org.springframework.dao.DataAccessException;
 import org.springframework.dao.DataAccessResourceFailureException;
 
 /** A {@link BranchResource} for a database that runs branches through XA and stores their records in its own tables. */
-public final class XaDatabase implements BranchResource {
+public record XaDatabase(String participant, XaPool pool, BranchRecordStore records, Dialect dialect)
+        implements BranchResource {
 
     /** How long a server may take to notice that the connection of a prepared branch has closed. */
     private static final Duration DETACH_TIMEOUT = Duration.ofSeconds(2);
@@ -36,19 +37,6 @@ public final class XaDatabase implements BranchResource {
     private static final Duration RETRY_DELAY = Duration.ofMillis(20);
 
     private static final Logger LOG = LoggerFactory.getLogger(XaDatabase.class);
-
-    private final String participant;
-    private final XaPool pool;
-    private final BranchRecordStore records;
-    private final Dialect dialect;
-
-    /** Creates the resource for the given participant. */
-    public XaDatabase(String participant, XaPool pool, BranchRecordStore records, Dialect dialect) {
-        this.participant = participant;
-        this.pool = pool;
-        this.records = records;
-        this.dialect = dialect;
-    }
 
     /**
      * Verifies at startup that prepared branches can be listed, so that a problem is noticed before a crash.
@@ -65,11 +53,6 @@ public final class XaDatabase implements BranchResource {
                     "Check that the XA data source connects to the same database as the participant's data"
                             + " source, and that its user may list prepared transactions.");
         }
-    }
-
-    @Override
-    public String participant() {
-        return participant;
     }
 
     @Override
@@ -217,17 +200,5 @@ public final class XaDatabase implements BranchResource {
         } catch (SQLException e) {
             throw new DataAccessResourceFailureException("Failed to delete expired branch records", e);
         }
-    }
-
-    XaPool pool() {
-        return pool;
-    }
-
-    public BranchRecordStore records() {
-        return records;
-    }
-
-    Dialect dialect() {
-        return dialect;
     }
 }

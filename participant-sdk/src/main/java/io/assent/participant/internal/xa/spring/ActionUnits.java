@@ -19,16 +19,7 @@ import org.springframework.transaction.support.DefaultTransactionDefinition;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /** Provides the unit of work in which an action runs, and rejects callers whose work is not part of a branch. */
-public final class ActionUnits {
-
-    private final UnitOfWorkTracker units;
-    private final OrmSupport orm;
-
-    /** Creates an instance for one service. */
-    public ActionUnits(UnitOfWorkTracker units, OrmSupport orm) {
-        this.units = units;
-        this.orm = orm;
-    }
+public record ActionUnits(UnitOfWorkTracker units, OrmSupport orm) {
 
     /** A running unit of work whose branch holds the key of its row (F2). */
     public final class WritingUnit {

@@ -7,7 +7,7 @@ import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /** Creates the errors, with remedies, for work that would commit independently inside a distributed transaction. */
-public final class OutsideWorkErrors {
+public record OutsideWorkErrors(UnitOfWorkTracker units) {
 
     /** The maximum number of characters of a statement that an error message quotes. */
     private static final int MAX_SQL_LENGTH = 80;
@@ -18,13 +18,6 @@ public final class OutsideWorkErrors {
 
     private static final String ROUTING_HINT =
             "make the router choose the primary database while TransactionContext.current() is not null.";
-
-    private final UnitOfWorkTracker units;
-
-    /** Creates the errors for one application. */
-    public OutsideWorkErrors(UnitOfWorkTracker units) {
-        this.units = units;
-    }
 
     /** Returns the error for using a data source other than the participant's inside a branch. */
     public WorkOutsideBranchException ofOtherDatabase(String dataSource) {

@@ -16,32 +16,20 @@ import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.transaction.PlatformTransactionManager;
 
-/** The {@link LocalBranches} of a service that is a participant. */
-public final class OwnBranches implements LocalBranches {
+/**
+ * The {@link LocalBranches} of a service that is a participant.
+ *
+ * @param manager provides the transaction manager whose request-scoped resources are suspended
+ * @param admission implements {@link #admitInitiator}
+ */
+public record OwnBranches(
+        UnitOfWorkTracker units,
+        ObjectProvider<PlatformTransactionManager> manager,
+        OrmSupport orm,
+        Function<Duration, Scope> admission)
+        implements LocalBranches {
 
     private static final Logger LOG = LoggerFactory.getLogger(OwnBranches.class);
-
-    private final UnitOfWorkTracker units;
-    private final ObjectProvider<PlatformTransactionManager> manager;
-    private final OrmSupport orm;
-    private final Function<Duration, Scope> admission;
-
-    /**
-     * Creates an instance for the service's participants.
-     *
-     * @param manager provides the transaction manager whose request-scoped resources are suspended
-     * @param admission implements {@link #admitInitiator}
-     */
-    public OwnBranches(
-            UnitOfWorkTracker units,
-            ObjectProvider<PlatformTransactionManager> manager,
-            OrmSupport orm,
-            Function<Duration, Scope> admission) {
-        this.admission = admission;
-        this.orm = orm;
-        this.units = units;
-        this.manager = manager;
-    }
 
     @Override
     public Optional<Scope> acceptCall(TransactionContext context) {
