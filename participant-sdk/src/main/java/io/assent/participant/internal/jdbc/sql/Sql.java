@@ -1,7 +1,5 @@
 package io.assent.participant.internal.jdbc.sql;
 
-import io.assent.participant.StartupRefusedException;
-import io.assent.participant.facts.Dialect;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -11,10 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/**
- * JDBC helpers that run statements with string parameters and check the database version. The caller controls the
- * connection's transaction.
- */
+/** JDBC helpers that run statements with string parameters. The caller controls the connection's transaction. */
 public final class Sql {
 
     private Sql() {}
@@ -107,17 +102,5 @@ public final class Sql {
             statement.setString(i + 1, values[i]);
         }
         return statement;
-    }
-
-    /** Fails startup if the database is older than the given version. */
-    public static void requireVersion(Connection connection, int major, int minor, Dialect dialect)
-            throws SQLException {
-        int actualMajor = connection.getMetaData().getDatabaseMajorVersion();
-        int actualMinor = connection.getMetaData().getDatabaseMinorVersion();
-        if (actualMajor < major || actualMajor == major && actualMinor < minor) {
-            throw new StartupRefusedException(
-                    "The SDK does not support this database version: " + actualMajor + "." + actualMinor + ".",
-                    "Use " + dialect.versions() + ".");
-        }
     }
 }

@@ -51,7 +51,13 @@ final class PostgresDialect implements Dialect, BuiltInDialect, PipelinedInsert 
 
     @Override
     public void makeReady(Connection connection, int branches) throws SQLException {
-        Sql.requireVersion(connection, MIN_VERSION, 0, this);
+        DatabaseMetaData database = connection.getMetaData();
+        if (database.getDatabaseMajorVersion() < MIN_VERSION) {
+            throw new StartupRefusedException(
+                    "The SDK does not support this database version: " + database.getDatabaseMajorVersion() + "."
+                            + database.getDatabaseMinorVersion() + ".",
+                    "Use " + versions() + ".");
+        }
         long maxPrepared = Sql.number(connection, "SELECT current_setting('max_prepared_transactions')::int");
         if (maxPrepared < branches) {
             throw new StartupRefusedException(
