@@ -23,7 +23,9 @@ public enum Schema {
     private static final String FOLDER = "io/assent/participant/schema/";
     private static final Tables BRANCH_TABLES =
             new Tables(".sql", List.of("assent_branch", "assent_known", "assent_meta"));
-    private static final Tables ACTION_TABLES =
+
+    /** The tables that only a participant with action handlers needs. */
+    public static final Tables ACTION_TABLES =
             new Tables("-actions.sql", List.of("assent_action", "assent_action_result"));
 
     /** The tables that one script creates, whose name is that of the dialect followed by the suffix. */
@@ -41,11 +43,6 @@ public enum Schema {
      */
     public void apply(DataSource dataSource, Dialect dialect) throws SQLException {
         apply(dataSource, dialect, BRANCH_TABLES);
-    }
-
-    /** Does the same for the tables that only a participant with action handlers needs. */
-    public void applyToActions(DataSource dataSource, Dialect dialect) throws SQLException {
-        apply(dataSource, dialect, ACTION_TABLES);
     }
 
     public void apply(DataSource dataSource, Dialect dialect, Tables tables) throws SQLException {

@@ -245,7 +245,7 @@ public final class ParticipantDatabase implements AutoCloseable {
             LOG.warn("Actions are stored in an in-memory database, so a restart loses their confirm and cancel calls."
                     + " Outside tests, set spring.datasource.url to a durable database.");
         }
-        schema.applyToActions(pool.spares(), dialect);
+        prepareTables(schema, Schema.ACTION_TABLES);
     }
 
     @Override
