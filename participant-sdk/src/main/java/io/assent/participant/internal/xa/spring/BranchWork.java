@@ -120,11 +120,7 @@ public final class BranchWork {
 
     /** Returns whether this or another instance is known to hold a branch of the transaction. */
     boolean hasBranch(TransactionContext context) {
-        return workIn(context).isPresent()
-                || ContextState.of(context)
-                        .receivedCall()
-                        .flatMap(call -> call.live(participant()))
-                        .isPresent();
+        return workIn(context).isPresent() || knownToCaller(context).isPresent();
     }
 
     /** Returns whether this instance holds a branch that may have changed data in the transaction. */
@@ -253,10 +249,7 @@ public final class BranchWork {
 
     /** Rejects the call if the caller knows that another instance holds the participant's branch. */
     void rejectIfHeldElsewhere(TransactionContext context, TransactionId transaction) {
-        LiveMember live = ContextState.of(context)
-                .receivedCall()
-                .flatMap(call -> call.live(identity.participant()))
-                .orElse(null);
+        LiveMember live = knownToCaller(context).orElse(null);
         String holder = live == null ? null : live.endpoint();
         if (live != null && holder != null && !holder.equals(identity.endpoint().get())) {
             throw branches.isOfOtherDatabase(live.token())
@@ -278,11 +271,7 @@ public final class BranchWork {
     private @Nullable String token(TransactionContext context, Optional<BranchMember> previous) {
         return previous.isPresent()
                 ? previous.get().member().token()
-                : ContextState.of(context)
-                        .receivedCall()
-                        .flatMap(call -> call.live(identity.participant()))
-                        .map(LiveMember::token)
-                        .orElse(null);
+                : knownToCaller(context).map(LiveMember::token).orElse(null);
     }
 
     private void report(TransactionContext context, UnitOfWork unit, Optional<BranchMember> previous) {
@@ -414,6 +403,11 @@ public final class BranchWork {
         if (ownMember(context).isPresent()) {
             context.idIfBegun().ifPresent(branches::abort);
         }
+    }
+
+    /** Returns this participant's branch as the caller has named it in its request. */
+    private Optional<LiveMember> knownToCaller(TransactionContext context) {
+        return ContextState.of(context).receivedCall().flatMap(call -> call.live(participant()));
     }
 
     /** Returns the member that the context has recorded for this participant. */
