@@ -94,13 +94,20 @@ final class EntityCopies {
             Row row = rowOf(entity).orElse(null);
             if (row != null && row.deleted) {
                 session.detach(entity);
-            } else if (isUpdated(entity) && session.contains(entity)) {
-                try {
-                    session.refresh(entity);
-                } catch (EntityNotFoundException | UnresolvableObjectException e) {
-                    session.detach(entity); // A restriction or a filter now hides the row.
-                }
+            } else if (isUpdated(entity)) {
+                reload(session, entity);
             }
+        }
+    }
+
+    /** Reloads an entity that the session still manages. */
+    static void reload(SessionImplementor session, Object entity) {
+        try {
+            if (session.contains(entity)) {
+                session.refresh(entity);
+            }
+        } catch (EntityNotFoundException | UnresolvableObjectException e) {
+            session.detach(entity); // Its row has been deleted, or a restriction or a filter now hides it.
         }
     }
 

@@ -6,12 +6,10 @@ import io.assent.participant.internal.jdbc.OrmSupport;
 import io.assent.participant.internal.xa.spring.UnitOfWorkTracker;
 import io.assent.protocol.AbortReason;
 import jakarta.persistence.EntityManagerFactory;
-import jakarta.persistence.EntityNotFoundException;
 import java.util.Arrays;
 import java.util.Optional;
 import org.hibernate.Hibernate;
 import org.hibernate.SessionFactory;
-import org.hibernate.UnresolvableObjectException;
 import org.hibernate.binder.internal.TenantIdBinder;
 import org.hibernate.engine.spi.EntityEntry;
 import org.hibernate.engine.spi.SessionFactoryImplementor;
@@ -121,23 +119,13 @@ public final class HibernateSupport implements OrmSupport {
             if (entities.length > MAX_REFRESHED || session.isDirty()) {
                 session.clear();
             } else {
-                Arrays.stream(entities).forEach(managed -> refresh(session, managed.getKey()));
+                Arrays.stream(entities).forEach(managed -> EntityCopies.reload(session, managed.getKey()));
             }
         } catch (RuntimeException e) {
             LOG.debug("Detached the request's entities, because they could not be reloaded", e);
             session.clear();
         } finally {
             releaseConnection(resource);
-        }
-    }
-
-    private static void refresh(SessionImplementor session, Object entity) {
-        try {
-            if (session.contains(entity)) {
-                session.refresh(entity);
-            }
-        } catch (EntityNotFoundException | UnresolvableObjectException e) {
-            session.detach(entity); // Its row has been deleted.
         }
     }
 
