@@ -43,6 +43,7 @@ final class TransactionCompletion {
     private final LocalBranches local;
     private final ObservationRegistry observations;
     private final TransactionContext context;
+    private final ContextState state;
     private int status = TransactionSynchronization.STATUS_UNKNOWN;
     private boolean completing;
 
@@ -55,6 +56,7 @@ final class TransactionCompletion {
         this.local = local;
         this.observations = observations;
         this.context = context;
+        this.state = ContextState.of(context);
     }
 
     /** Completes a transaction whose work threw the given exception. */
@@ -77,16 +79,16 @@ final class TransactionCompletion {
         beforeCommit();
         abortIfVictim(null);
         beforeCompletion();
-        ContextState.of(context).rejectCallsInFlight();
+        state.rejectCallsInFlight();
         if (!context.isRollbackOnly() && context.idIfBegun().isPresent()) {
             prepareLocally();
         }
-        ContextState.of(context).end();
+        state.end();
         AbortReason reason = context.rollbackOnlyReason().orElse(null);
         TransactionId transaction = context.idIfBegun().orElse(null);
         if (reason != null) {
             abort(reason.message());
-            if (!ContextState.of(context).isRollbackDeliberate()) {
+            if (!state.isRollbackDeliberate()) {
                 throw new TransactionAbortedException(transaction, reason);
             }
         } else if (transaction != null) {
@@ -98,7 +100,7 @@ final class TransactionCompletion {
 
     /** Gives every victim the same exception, wherever its wait was cancelled, so that a retry can select it. */
     private void abortIfVictim(@Nullable Throwable failure) {
-        if (ContextState.of(context).isDeadlockVictim()) {
+        if (state.isDeadlockVictim()) {
             String message = context.rollbackOnlyReason().orElseThrow().message();
             abort(message);
             throw new DistributedDeadlockException(
@@ -107,17 +109,15 @@ final class TransactionCompletion {
     }
 
     private void beforeCommit() {
-        if (ContextState.of(context).synchronizations().isEmpty() || context.isRollbackOnly()) {
+        if (state.synchronizations().isEmpty() || context.isRollbackOnly()) {
             return;
         }
         try {
             TransactionContext.Scope entered = local.enter(context);
             try {
                 // A callback may register further ones.
-                for (int next = 0;
-                        next < ContextState.of(context).synchronizations().size(); ) {
-                    List<TransactionSynchronization> all =
-                            ContextState.of(context).synchronizations();
+                for (int next = 0; next < state.synchronizations().size(); ) {
+                    List<TransactionSynchronization> all = state.synchronizations();
                     sorted(all.subList(next, all.size())).forEach(callback -> callback.beforeCommit(false));
                     next = all.size();
                 }
@@ -135,13 +135,12 @@ final class TransactionCompletion {
     private void beforeCompletion() {
         boolean first = !completing;
         completing = true;
-        if (!first || ContextState.of(context).synchronizations().isEmpty()) {
+        if (!first || state.synchronizations().isEmpty()) {
             return;
         }
         TransactionContext.Scope entered = local.enter(context);
         try {
-            for (TransactionSynchronization callback :
-                    sorted(ContextState.of(context).synchronizations())) {
+            for (TransactionSynchronization callback : sorted(state.synchronizations())) {
                 try {
                     callback.beforeCompletion();
                 } catch (RuntimeException | Error e) {
@@ -156,9 +155,7 @@ final class TransactionCompletion {
     /** Runs the callbacks for the outcome. The transaction must no longer be bound to the thread. */
     void afterCompletion() {
         CompletionCallbacks.run(
-                sorted(ContextState.of(context).synchronizations()),
-                status,
-                context.idIfBegun().orElse(null));
+                sorted(state.synchronizations()), status, context.idIfBegun().orElse(null));
     }
 
     private static List<TransactionSynchronization> sorted(List<TransactionSynchronization> callbacks) {
@@ -167,23 +164,20 @@ final class TransactionCompletion {
 
     private void prepareLocally() {
         try {
-            ContextState.of(context).workedLocally(local.prepare(context));
+            state.workedLocally(local.prepare(context));
         } catch (RuntimeException e) {
             LOG.warn("Failed to prepare the initiator's own branch: transaction={}", context.idIfBegun(), e);
-            ContextState.of(context)
-                    .setRollbackOnly(new AbortReason(
-                            AbortReason.Code.VOTE_NO, null, "the initiator's own branch could not be prepared: " + e));
+            state.setRollbackOnly(new AbortReason(
+                    AbortReason.Code.VOTE_NO, null, "the initiator's own branch could not be prepared: " + e));
         }
     }
 
     private void commit(TransactionId transaction) {
         Deadline until = context.deadline().plus(COMMIT_GRACE_PERIOD);
         try {
-            TransactionView committed = observe(
-                    "commit",
-                    () -> coordinators.commit(
-                            transaction, ContextState.of(context).commitMembers(), until));
-            ContextState.of(context).committed();
+            TransactionView committed =
+                    observe("commit", () -> coordinators.commit(transaction, state.commitMembers(), until));
+            state.committed();
             reportHeuristics(committed);
             status = TransactionSynchronization.STATUS_COMMITTED;
         } catch (TransactionAbortedException e) {
@@ -209,11 +203,7 @@ final class TransactionCompletion {
     /** An earlier commit request may have succeeded although its response was lost. The abort request reveals that. */
     private Outcome abortAfterRejection(TransactionId transaction, Deadline until) {
         try {
-            return coordinators.abort(
-                    transaction,
-                    "the commit request was rejected",
-                    ContextState.of(context).commitMembers(),
-                    until);
+            return coordinators.abort(transaction, "the commit request was rejected", state.commitMembers(), until);
         } catch (CoordinatorRefusedException e) {
             throw new OutcomeUnknownException(
                     transaction,
@@ -247,9 +237,8 @@ final class TransactionCompletion {
      * that its request did not list are rolled back (L2).
      */
     private RuntimeException committedByAnotherClient(TransactionId transaction, @Nullable TransactionView decided) {
-        List<String> participants = ContextState.of(context).answerMembers().stream()
-                .map(BranchMember::participant)
-                .toList();
+        List<String> participants =
+                state.answerMembers().stream().map(BranchMember::participant).toList();
         String committedBranches = decided == null
                 ? ""
                 : " for "
@@ -279,23 +268,16 @@ final class TransactionCompletion {
         } catch (RuntimeException e) {
             LOG.warn("Failed to roll back the initiator's own branch: transaction={}", context.idIfBegun(), e);
         }
-        ContextState.of(context).end();
+        state.end();
         context.idIfBegun().ifPresent(transaction -> {
             Outcome outcome = null;
             try {
                 outcome = observe(
                         "abort",
-                        () -> ContextState.of(context).isDeadlockVictim()
+                        () -> state.isDeadlockVictim()
                                 ? coordinators.abortAsVictim(
-                                        transaction,
-                                        message,
-                                        ContextState.of(context).commitMembers(),
-                                        context.deadline())
-                                : coordinators.abort(
-                                        transaction,
-                                        message,
-                                        ContextState.of(context).commitMembers(),
-                                        context.deadline()));
+                                        transaction, message, state.commitMembers(), context.deadline())
+                                : coordinators.abort(transaction, message, state.commitMembers(), context.deadline()));
             } catch (RuntimeException e) {
                 LOG.warn(
                         "The abort request failed. The transaction will abort when it times out: transaction={}",
