@@ -8,9 +8,9 @@ import io.assent.participant.internal.action.ActionHandlers;
 import io.assent.participant.internal.action.ActionInterceptor;
 import io.assent.participant.internal.action.ActionJournal;
 import io.assent.participant.internal.action.ActionMetrics;
+import io.assent.participant.internal.action.ActionProperties;
 import io.assent.participant.internal.action.ActionReporter;
 import io.assent.participant.internal.action.ActionRunner;
-import io.assent.participant.internal.action.ActionSettings;
 import io.assent.participant.internal.action.ActionStatus;
 import io.assent.participant.internal.action.ActionWorker;
 import io.assent.participant.internal.action.ConfirmationGate;
@@ -114,17 +114,11 @@ public final class ActionAutoConfiguration {
         }
 
         private static ActionWorker worker(ParticipantBeans own) {
-            ActionProperties properties = own.shared(ActionProperties.class);
-            ActionSettings settings = new ActionSettings(
-                    properties.scanInterval(),
-                    properties.maxRetryDelay(),
-                    properties.concurrency(),
-                    properties.paused());
             return new ActionWorker(
                     own.get(ActionJournal.class),
                     own.shared(ActionHandlers.class),
                     own.get(BranchRegistry.class),
-                    settings);
+                    own.shared(ActionProperties.class));
         }
     }
 

@@ -2,6 +2,7 @@ package io.assent.participant.autoconfigure;
 
 import io.assent.participant.file.TransactionalFiles;
 import io.assent.participant.internal.action.ActionJournal;
+import io.assent.participant.internal.action.ActionProperties;
 import io.assent.participant.internal.action.ActionRunner;
 import io.assent.participant.internal.file.FileChanges;
 import io.assent.participant.internal.file.FileRoot;

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.assent.participant.action.ActionHandler;
 import io.assent.participant.action.Actions;
 import io.assent.participant.internal.action.ActionInterceptor;
+import io.assent.participant.internal.action.ActionProperties;
 import java.io.InputStream;
 import java.math.BigDecimal;
 import java.time.Duration;

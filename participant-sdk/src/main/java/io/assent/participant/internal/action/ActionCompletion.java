@@ -18,9 +18,9 @@ final class ActionCompletion {
     private static final Logger LOG = LoggerFactory.getLogger(ActionCompletion.class);
 
     private final ActionJournal journal;
-    private final ActionSettings settings;
+    private final ActionProperties settings;
 
-    ActionCompletion(ActionJournal journal, ActionSettings settings) {
+    ActionCompletion(ActionJournal journal, ActionProperties settings) {
         this.journal = journal;
         this.settings = settings;
     }

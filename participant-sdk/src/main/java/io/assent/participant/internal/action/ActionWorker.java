@@ -39,7 +39,7 @@ public final class ActionWorker implements SmartLifecycle {
     private final ActionJournal journal;
     private final ActionHandlers handlers;
     private final BranchRegistry branches;
-    private final ActionSettings settings;
+    private final ActionProperties settings;
     private final ActionCompletion completion;
     private final ThreadPoolTaskScheduler scheduler = new ThreadPoolTaskScheduler();
     private final KeyedTasks<TransactionId> probes = new KeyedTasks<>(MAX_CONCURRENT_PROBES);
@@ -53,7 +53,7 @@ public final class ActionWorker implements SmartLifecycle {
 
     /** Creates the worker for one participant. */
     public ActionWorker(
-            ActionJournal journal, ActionHandlers handlers, BranchRegistry branches, ActionSettings settings) {
+            ActionJournal journal, ActionHandlers handlers, BranchRegistry branches, ActionProperties settings) {
         this.journal = journal;
         this.handlers = handlers;
         this.branches = branches;

@@ -26,7 +26,8 @@ class ActionLimitsTest {
 
     private static final TransactionId TRANSACTION = mock(TransactionId.class);
 
-    private final ActionSettings settings = new ActionSettings(Duration.ofMillis(10), Duration.ofMillis(50), 1, false);
+    private final ActionProperties settings =
+            new ActionProperties(Duration.ofMillis(10), Duration.ofMillis(50), 1, false);
     private final ActionJournal journal = mock(ActionJournal.class);
     private final ActionWorker worker = new ActionWorker(
             journal,

@@ -1,4 +1,4 @@
-package io.assent.participant.autoconfigure;
+package io.assent.participant.internal.action;
 
 import java.time.Duration;
 import org.springframework.boot.context.properties.ConfigurationProperties;
@@ -39,5 +39,17 @@ public record ActionProperties(
             throw new IllegalArgumentException(
                     "assent.actions.concurrency must be between 1 and 1000, but is " + concurrency);
         }
+    }
+
+    /** Returns the delay between the start of an attempt and the next one, given the number of earlier attempts. */
+    Duration retryDelay(int earlierAttempts) {
+        return withinLimits(scanInterval.multipliedBy(1L << Math.min(earlierAttempts, 30)));
+    }
+
+    /** Returns the nearest delay between the scan interval and the maximum retry delay. */
+    Duration withinLimits(Duration delay) {
+        return delay.compareTo(scanInterval) < 0
+                ? scanInterval
+                : delay.compareTo(maxRetryDelay) > 0 ? maxRetryDelay : delay;
     }
 }
