@@ -1,15 +1,12 @@
 package io.assent.participant.autoconfigure;
 
 import io.assent.participant.StartupRefusedException;
-import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import javax.lang.model.element.Modifier;
 import org.springframework.beans.factory.aot.BeanFactoryInitializationAotContribution;
 import org.springframework.beans.factory.aot.BeanFactoryInitializationAotProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
-import org.springframework.boot.context.properties.bind.Bindable;
-import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.env.Environment;
 
@@ -39,7 +36,6 @@ public final class AotSettingsCheck implements BeanFactoryInitializationAotProce
     }
 
     private static String describe(Environment environment) {
-        Binder binder = Binder.get(environment);
         Set<String> settings = new TreeSet<>();
         SdkMode mode = SdkMode.of(environment);
         if (mode == SdkMode.DISABLED) {
@@ -48,20 +44,14 @@ public final class AotSettingsCheck implements BeanFactoryInitializationAotProce
             settings.add("assent.coordinators");
             if (environment.containsProperty("assent.participant.id")) {
                 settings.add("assent.participant.id");
-                binder.bind(
-                                "assent.participant.databases",
-                                Bindable.mapOf(String.class, ParticipantProperties.Database.class))
-                        .orElseGet(Map::of)
-                        .keySet()
+                ParticipantBeans.databaseKeys(environment)
                         .forEach(key -> settings.add("assent.participant.databases." + key));
             }
         }
         if (environment.containsProperty("assent.files.root")) {
             settings.add("assent.files.root");
         }
-        if (!binder.bind("assent.cache.names", Bindable.setOf(String.class))
-                .orElseGet(Set::of)
-                .isEmpty()) {
+        if (!CacheConsistencyAutoConfiguration.names(environment).isEmpty()) {
             settings.add("assent.cache.names");
         }
         return settings.toString();

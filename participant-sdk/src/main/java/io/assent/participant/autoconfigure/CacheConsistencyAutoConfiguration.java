@@ -37,7 +37,7 @@ public final class CacheConsistencyAutoConfiguration {
         }
     }
 
-    private static Set<String> names(Environment environment) {
+    static Set<String> names(Environment environment) {
         return Binder.get(environment)
                 .bind("assent.cache.names", Bindable.setOf(String.class))
                 .orElseGet(Set::of);

@@ -54,17 +54,22 @@ final class ParticipantBeans {
 
     /** Returns an instance for each participant, the main one first. */
     static List<ParticipantBeans> all(ConfigurableListableBeanFactory beans) {
-        Set<String> keys = Binder.get(
-                        beans.getBean(ConfigurableApplicationContext.ENVIRONMENT_BEAN_NAME, Environment.class))
+        Set<String> keys =
+                databaseKeys(beans.getBean(ConfigurableApplicationContext.ENVIRONMENT_BEAN_NAME, Environment.class));
+        return Stream.concat(
+                        Stream.of(new ParticipantBeans(beans, null)),
+                        keys.stream().sorted().map(key -> new ParticipantBeans(beans, key)))
+                .toList();
+    }
+
+    /** Returns the keys in {@code assent.participant.databases}. */
+    static Set<String> databaseKeys(Environment environment) {
+        return Binder.get(environment)
                 .bind(
                         "assent.participant.databases",
                         Bindable.mapOf(String.class, ParticipantProperties.Database.class))
                 .map(Map::keySet)
                 .orElseGet(Set::of);
-        return Stream.concat(
-                        Stream.of(new ParticipantBeans(beans, null)),
-                        keys.stream().sorted().map(key -> new ParticipantBeans(beans, key)))
-                .toList();
     }
 
     <T> void define(Class<T> type, ThrowingSupplier<T> factory) {
