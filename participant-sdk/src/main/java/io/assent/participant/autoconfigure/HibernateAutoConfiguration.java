@@ -42,57 +42,50 @@ public final class HibernateAutoConfiguration {
     }
 
     @Bean
-    SmartInitializingSingleton assentSecondLevelCacheCheck(
-            ObjectProvider<EntityManagerFactory> factories,
-            ParticipantProperties properties,
-            UnitOfWorkTracker units,
-            ObjectProvider<BranchRegistry> registries) {
-        return () -> {
-            List<SessionFactoryImplementor> cached = factories.stream(ObjectProvider.UNFILTERED)
-                    .map(factory -> factory.unwrap(SessionFactoryImplementor.class))
-                    .filter(HibernateAutoConfiguration::isCached)
-                    .toList();
-            if (cached.isEmpty()) {
-                return;
-            }
-            if (properties.secondLevelCache() == SecondLevelCache.REFUSE) {
-                throw new StartupRefusedException(
-                        "Hibernate's second-level or query cache would expose changes before their"
-                                + " distributed transaction has committed.",
-                        "Set assent.participant.second-level-cache=evict, which keeps those changes out of the caches."
-                                + " Or disable both caches, by setting hibernate.cache.use_second_level_cache and"
-                                + " hibernate.cache.use_query_cache to false in spring.jpa.properties.");
-            }
-            cached.forEach(factory -> cacheOf(factory).follow(units));
-            Runnable clear = () -> cached.forEach(factory -> factory.getCache().evictAllRegions());
-            registries.stream(ObjectProvider.UNFILTERED).forEach(branches -> branches.afterAdoptedCommit(clear));
-        };
-    }
-
-    @Bean
     HibernateSupport assentHibernateSupport(UnitOfWorkTracker units) {
         return new HibernateSupport(units);
     }
 
     @Bean
-    SmartInitializingSingleton assentUnsavedEntityCheck(
+    SmartInitializingSingleton assentSessionFactorySetup(
             ObjectProvider<EntityManagerFactory> factories,
             ParticipantProperties properties,
+            UnitOfWorkTracker units,
+            ObjectProvider<BranchRegistry> registries,
             HibernateSupport hibernate) {
         return () -> {
+            List<SessionFactoryImplementor> all = factories.stream(ObjectProvider.UNFILTERED)
+                    .map(factory -> factory.unwrap(SessionFactoryImplementor.class))
+                    .toList();
+            guardCaches(all, properties, units, registries);
             if (properties.checkUnsavedEntities()) {
-                factories.stream(ObjectProvider.UNFILTERED)
-                        .forEach(factory -> hibernate.listenTo(factory.unwrap(SessionFactoryImplementor.class)));
+                all.forEach(hibernate::listenTo);
             }
+            all.forEach(factory -> PostCommitListeners.install(factory, units));
         };
     }
 
-    @Bean
-    SmartInitializingSingleton assentPostCommitListeners(
-            ObjectProvider<EntityManagerFactory> factories, UnitOfWorkTracker units) {
-        return () -> factories.stream(ObjectProvider.UNFILTERED)
-                .forEach(
-                        factory -> PostCommitListeners.install(factory.unwrap(SessionFactoryImplementor.class), units));
+    private static void guardCaches(
+            List<SessionFactoryImplementor> factories,
+            ParticipantProperties properties,
+            UnitOfWorkTracker units,
+            ObjectProvider<BranchRegistry> registries) {
+        List<SessionFactoryImplementor> cached =
+                factories.stream().filter(HibernateAutoConfiguration::isCached).toList();
+        if (cached.isEmpty()) {
+            return;
+        }
+        if (properties.secondLevelCache() == SecondLevelCache.REFUSE) {
+            throw new StartupRefusedException(
+                    "Hibernate's second-level or query cache would expose changes before their"
+                            + " distributed transaction has committed.",
+                    "Set assent.participant.second-level-cache=evict, which keeps those changes out of the caches."
+                            + " Or disable both caches, by setting hibernate.cache.use_second_level_cache and"
+                            + " hibernate.cache.use_query_cache to false in spring.jpa.properties.");
+        }
+        cached.forEach(factory -> cacheOf(factory).follow(units));
+        Runnable clear = () -> cached.forEach(factory -> factory.getCache().evictAllRegions());
+        registries.stream(ObjectProvider.UNFILTERED).forEach(branches -> branches.afterAdoptedCommit(clear));
     }
 
     private static BranchAwareCache cacheOf(SessionFactoryImplementor factory) {
