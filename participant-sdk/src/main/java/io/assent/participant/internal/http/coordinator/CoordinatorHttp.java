@@ -95,21 +95,20 @@ final class CoordinatorHttp {
      */
     <T> CompletableFuture<HttpResponse<T>> post(URI url, byte[] json, HttpResponse.BodyHandler<T> response) {
         CompletableFuture<HttpResponse<T>> exchange =
-                client(url).sendAsync(request(HttpMethod.POST, url, json), response);
+                client(url).sendAsync(request(HttpMethod.POST, url, json).build(), response);
         CompletableFuture<?> unused =
                 exchange.whenComplete((result, failure) -> security.tls().logIfHandshakeFailed(url, failure));
         return exchange;
     }
 
-    private HttpRequest request(HttpMethod method, URI url, byte @Nullable [] json) {
+    private HttpRequest.Builder request(HttpMethod method, URI url, byte @Nullable [] json) {
         HttpRequest.Builder request =
                 HttpRequest.newBuilder(url).timeout(requestTimeout).header(HttpHeaders.ACCEPT, MediaType.ALL_VALUE);
         if (json != null) {
             request.header(HttpHeaders.CONTENT_TYPE, MediaType.APPLICATION_JSON_VALUE);
         }
         security.headers().forEach(request::header);
-        return request.method(method.name(), json == null ? BodyPublishers.noBody() : BodyPublishers.ofByteArray(json))
-                .build();
+        return request.method(method.name(), json == null ? BodyPublishers.noBody() : BodyPublishers.ofByteArray(json));
     }
 
     /** Returns the timeout for receiving the response headers. */
@@ -143,17 +142,13 @@ final class CoordinatorHttp {
      * @throws CoordinatorRefusedException if the coordinator rejects the request permanently
      */
     <T> Response<T> send(HttpMethod method, URI url, @Nullable Object body, Class<T> type) {
-        HttpRequest request = request(method, url, body == null ? null : JSON.writeValueAsBytes(body));
-        return read(exchange(request), type);
+        return read(exchange(request(method, url, body == null ? null : JSON.writeValueAsBytes(body))), type);
     }
 
     /** Sends a begin request with an idempotency key once. */
     Response<CoordinatorClient.KeyedBegin> begin(URI url, BeginRequest body, String key) {
-        HttpRequest request = HttpRequest.newBuilder(
-                        request(HttpMethod.POST, url, JSON.writeValueAsBytes(body)), (name, value) -> true)
-                .header(Headers.IDEMPOTENCY_KEY, key)
-                .build();
-        Received received = exchange(request);
+        Received received = exchange(
+                request(HttpMethod.POST, url, JSON.writeValueAsBytes(body)).header(Headers.IDEMPOTENCY_KEY, key));
         Response<TransactionView> begun = read(received, TransactionView.class);
         return begun.as(new CoordinatorClient.KeyedBegin(
                 begun.body(), received.head().statusCode() == HttpStatus.CREATED.value()));
@@ -165,14 +160,12 @@ final class CoordinatorHttp {
      * @throws NoResponseException if there is no such response
      */
     Response<TextRequests.Reply> sendForText(HttpMethod method, URI url, Map<String, String> headers) {
-        HttpRequest.Builder request = HttpRequest.newBuilder(request(method, url, null), (name, value) -> true);
+        HttpRequest.Builder request = request(method, url, null);
         headers.forEach(request::header);
-        Received received = exchange(request.build());
+        Received received = exchange(request);
         HttpResponse<?> head = received.head();
         int status = head.statusCode();
-        boolean isProblem = StringUtils.startsWithIgnoreCase(
-                header(head, HttpHeaders.CONTENT_TYPE), MediaType.APPLICATION_PROBLEM_JSON_VALUE);
-        String text = isProblem ? String.valueOf(problem(received).detail()) : received.body();
+        String text = received.isProblem() ? String.valueOf(problem(received).detail()) : received.body();
         if ((HttpStatusCode.valueOf(status).is5xxServerError() && status != HttpStatus.NOT_IMPLEMENTED.value())
                 || status == HttpStatus.TOO_MANY_REQUESTS.value()) {
             throw new NoResponseException(
@@ -183,10 +176,17 @@ final class CoordinatorHttp {
         return new Response<>(new TextRequests.Reply(status, text), url(header(head, Headers.LEADER)));
     }
 
-    private record Received(HttpResponse<?> head, String body) {}
+    private record Received(HttpResponse<?> head, String body) {
+
+        boolean isProblem() {
+            return StringUtils.startsWithIgnoreCase(
+                    header(head, HttpHeaders.CONTENT_TYPE), MediaType.APPLICATION_PROBLEM_JSON_VALUE);
+        }
+    }
 
     /** Blocks, because an asynchronous request completes on the common pool, which the application may keep busy. */
-    private Received exchange(HttpRequest request) {
+    private Received exchange(HttpRequest.Builder builder) {
+        HttpRequest request = builder.build();
         URI url = request.uri();
         Deadline until = Deadline.in(requestTimeout.plus(BODY_GRACE_PERIOD));
         try {
@@ -274,8 +274,7 @@ final class CoordinatorHttp {
 
     private static ProblemView problem(Received received) {
         HttpResponse<?> response = received.head();
-        if (StringUtils.startsWithIgnoreCase(
-                header(response, HttpHeaders.CONTENT_TYPE), MediaType.APPLICATION_PROBLEM_JSON_VALUE)) {
+        if (received.isProblem()) {
             ProblemView problem = body(received, ProblemView.class);
             if (problem != null && problem.type() != null) {
                 return problem;
