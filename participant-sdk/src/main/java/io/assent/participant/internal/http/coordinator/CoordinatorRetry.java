@@ -19,6 +19,12 @@ final class CoordinatorRetry<T> {
     private static final Duration INITIAL_BACKOFF = Duration.ofMillis(50);
     private static final Duration MAX_BACKOFF = Duration.ofSeconds(1);
 
+    /**
+     * How long all coordinators may be unreachable before a request that is not essential fails, such as a begin or an
+     * enlistment. During an election or a rolling restart, some node still accepts connections.
+     */
+    private static final Duration UNREACHABLE_TIMEOUT = Duration.ofSeconds(3);
+
     private final CoordinatorDirectory coordinators;
     private final int group;
     private final Limits limits;
@@ -38,6 +44,11 @@ final class CoordinatorRetry<T> {
         /** Returns limits that retry until the deadline in all cases, for requests whose result is essential. */
         static Limits until(Deadline until) {
             return new Limits(until, until.left());
+        }
+
+        /** Returns limits that give up early if no coordinator accepts connections. */
+        static Limits whileReachable(Deadline until) {
+            return new Limits(until, UNREACHABLE_TIMEOUT);
         }
     }
 

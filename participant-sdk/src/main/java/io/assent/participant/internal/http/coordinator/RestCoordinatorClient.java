@@ -56,12 +56,6 @@ public final class RestCoordinatorClient implements CoordinatorClient {
     /** The longest that one commit request waits at a coordinator. It is retried while the outcome is unknown. */
     private static final Duration COMMIT_WAIT = Duration.ofSeconds(5);
 
-    /**
-     * How long all coordinators may be unreachable before a begin or an enlistment fails. During an election or a
-     * rolling restart, some node still accepts connections.
-     */
-    private static final Duration UNREACHABLE_TIMEOUT = Duration.ofSeconds(3);
-
     /** The timeout per coordinator for enlisting a branch. It is short, because a caller is waiting for a response. */
     private static final Duration ENLIST_TIMEOUT = Duration.ofSeconds(2);
 
@@ -150,7 +144,7 @@ public final class RestCoordinatorClient implements CoordinatorClient {
         TransactionView begun = callOrThrowUnavailable(
                 "begin a transaction",
                 ANY_GROUP,
-                new Limits(until, UNREACHABLE_TIMEOUT),
+                Limits.whileReachable(until),
                 node -> batches.send(node, new BatchRequest.Item(null, null, request, null, null)));
         return TransactionId.parse(begun.id());
     }
@@ -159,7 +153,7 @@ public final class RestCoordinatorClient implements CoordinatorClient {
     public KeyedBegin begin(BeginRequest request, String key, Deadline until) {
         AtomicBoolean responseLost = new AtomicBoolean();
         KeyedBegin begun = callOrThrowUnavailable(
-                "begin a transaction", CoordinatorDirectory.KEYED, new Limits(until, UNREACHABLE_TIMEOUT), node -> {
+                "begin a transaction", CoordinatorDirectory.KEYED, Limits.whileReachable(until), node -> {
                     try {
                         return http.begin(URI.create(node + "/v1/transactions"), request, key);
                     } catch (NoResponseException e) {
@@ -182,7 +176,7 @@ public final class RestCoordinatorClient implements CoordinatorClient {
         return callOrThrowUnavailable(
                 "enlist a branch",
                 transaction.group(),
-                new Limits(until, UNREACHABLE_TIMEOUT),
+                Limits.whileReachable(until),
                 node -> enlistHttp.send(
                         HttpMethod.POST,
                         URI.create(node + path(transaction) + "/branches"),

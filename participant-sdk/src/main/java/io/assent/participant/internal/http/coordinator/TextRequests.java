@@ -2,6 +2,7 @@ package io.assent.participant.internal.http.coordinator;
 
 import io.assent.participant.CoordinatorUnavailableException;
 import io.assent.participant.Deadline;
+import io.assent.participant.internal.http.coordinator.CoordinatorRetry.Limits;
 import java.net.URI;
 import java.time.Duration;
 import java.util.Map;
@@ -9,9 +10,6 @@ import org.springframework.http.HttpMethod;
 
 /** Sends requests without a body to whichever coordinator responds, and returns the responses as text. */
 public final class TextRequests {
-
-    /** How long all coordinators may be unreachable before a request that is not essential fails. */
-    private static final Duration UNREACHABLE_TIMEOUT = Duration.ofSeconds(3);
 
     private final CoordinatorDirectory coordinators;
     private final CoordinatorHttp http;
@@ -46,9 +44,7 @@ public final class TextRequests {
      */
     public Reply send(Request request) {
         Deadline until = Deadline.in(timeout);
-        CoordinatorRetry.Limits limits = request.essential()
-                ? CoordinatorRetry.Limits.until(until)
-                : new CoordinatorRetry.Limits(until, UNREACHABLE_TIMEOUT);
+        Limits limits = request.essential() ? Limits.until(until) : Limits.whileReachable(until);
         try {
             return CoordinatorRetry.call(coordinators, CoordinatorDirectory.SAGAS, limits, node -> {
                 CoordinatorHttp.Response<Reply> response =
