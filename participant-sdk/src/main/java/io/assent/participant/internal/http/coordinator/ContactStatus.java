@@ -17,14 +17,4 @@ public record ContactStatus(
 
     /** The state before the first request. */
     static final ContactStatus NONE = new ContactStatus(null, null, null);
-
-    static ContactStatus succeeded() {
-        Instant now = Instant.now();
-        return new ContactStatus(now, now, null);
-    }
-
-    /** Returns the state after a request that no coordinator could serve. */
-    ContactStatus failed(String error) {
-        return new ContactStatus(Instant.now(), lastSuccess, error);
-    }
 }

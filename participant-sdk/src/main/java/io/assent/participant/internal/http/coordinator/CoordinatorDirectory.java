@@ -4,6 +4,7 @@ import io.assent.participant.Deadline;
 import io.assent.protocol.api.ClusterView;
 import java.net.URI;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -144,12 +145,13 @@ final class CoordinatorDirectory {
 
     /** Records that a coordinator has served a request or rejected it permanently. */
     void recordSuccess() {
-        contact = ContactStatus.succeeded();
+        Instant now = Instant.now();
+        contact = new ContactStatus(now, now, null);
     }
 
     /** Records that no coordinator could serve a request. */
     void recordFailure(String error) {
-        contact = contact.failed(error);
+        contact = new ContactStatus(Instant.now(), contact.lastSuccess(), error);
     }
 
     /** Replaces the discovered nodes with those that the cluster has reported, and forgets all others. */
