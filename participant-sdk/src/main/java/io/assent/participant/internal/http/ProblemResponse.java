@@ -12,7 +12,6 @@ import java.net.URI;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.MediaType;
-import tools.jackson.databind.json.JsonMapper;
 
 /**
  * A problem details response that rejects a request.
@@ -27,8 +26,6 @@ public record ProblemResponse(
         @Nullable String detail,
         @Nullable TransactionId transaction,
         @Nullable URI holder) {
-
-    private static final JsonMapper JSON = WireJson.apiMapper();
 
     /** Creates a problem that names no other instance. */
     public ProblemResponse(ProblemType type, @Nullable String detail, @Nullable TransactionId transaction) {
@@ -54,7 +51,7 @@ public record ProblemResponse(
 
     /** Writes this problem as the complete response. Nothing must have been written to the response before. */
     public void write(HttpServletRequest request, HttpServletResponse response) throws IOException {
-        byte[] body = JSON.writeValueAsBytes(new ProblemView(
+        byte[] body = WireJson.API.writeValueAsBytes(new ProblemView(
                 type.urn(),
                 type.title(),
                 type.status(),

@@ -16,13 +16,11 @@ public final class WireJson {
             .changeDefaultPropertyInclusion(inclusion -> inclusion.withValueInclusion(JsonInclude.Include.NON_NULL))
             .build();
 
-    private WireJson() {}
+    /** The mapper for the API's JSON, which omits null fields. */
+    public static final JsonMapper API = JsonMapper.builder()
+            .changeDefaultPropertyInclusion(all -> all.withValueInclusion(JsonInclude.Include.NON_NULL))
+            .disable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
+            .build();
 
-    /** Creates a mapper for the API's JSON, which omits null fields. */
-    public static JsonMapper apiMapper() {
-        return JsonMapper.builder()
-                .changeDefaultPropertyInclusion(all -> all.withValueInclusion(JsonInclude.Include.NON_NULL))
-                .disable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
-                .build();
-    }
+    private WireJson() {}
 }

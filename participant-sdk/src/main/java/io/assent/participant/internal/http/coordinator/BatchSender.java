@@ -30,7 +30,6 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpMethod;
 import org.springframework.http.HttpStatus;
-import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Batches this service's begin, commit and abort requests under load, because an HTTP request costs a coordinator more
@@ -40,8 +39,6 @@ import tools.jackson.databind.json.JsonMapper;
  * forms batches. This class is thread-safe.
  */
 final class BatchSender {
-
-    private static final JsonMapper JSON = WireJson.apiMapper();
 
     /** The idle time after which the sender thread ends. */
     private static final long IDLE_SECONDS = 10;
@@ -140,7 +137,7 @@ final class BatchSender {
                 Batch sent = new Batch(this, requests);
                 long since = System.nanoTime();
                 try {
-                    byte[] body = JSON.writeValueAsBytes(new BatchRequest(requests.stream()
+                    byte[] body = WireJson.API.writeValueAsBytes(new BatchRequest(requests.stream()
                             .<BatchRequest.@Nullable Item>map(PendingRequest::item)
                             .toList()));
                     var unused = http.post(batch, body, sent::onResponse)
@@ -189,7 +186,7 @@ final class BatchSender {
         @Override
         public void onNext(String text) {
             try {
-                BatchAnswer response = JSON.readValue(text, BatchAnswer.class);
+                BatchAnswer response = WireJson.API.readValue(text, BatchAnswer.class);
                 requests.get(response.request()).response().complete(Optional.of(response));
             } catch (RuntimeException e) {
                 end(e); // This thread reads the responses to all requests, so it must not fail.

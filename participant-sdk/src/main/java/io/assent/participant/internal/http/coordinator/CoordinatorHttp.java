@@ -34,12 +34,9 @@ import org.springframework.http.HttpStatusCode;
 import org.springframework.http.MediaType;
 import org.springframework.util.StringUtils;
 import tools.jackson.core.JacksonException;
-import tools.jackson.databind.json.JsonMapper;
 
 /** Sends a single request to one coordinator and interprets the response. Never retries. */
 final class CoordinatorHttp {
-
-    private static final JsonMapper JSON = WireJson.apiMapper();
 
     /** The additional time allowed for the body of a response, beyond the request timeout. */
     private static final Duration BODY_GRACE_PERIOD = Duration.ofMillis(500);
@@ -142,13 +139,13 @@ final class CoordinatorHttp {
      * @throws CoordinatorRefusedException if the coordinator rejects the request permanently
      */
     <T> Response<T> send(HttpMethod method, URI url, @Nullable Object body, Class<T> type) {
-        return read(exchange(request(method, url, body == null ? null : JSON.writeValueAsBytes(body))), type);
+        return read(exchange(request(method, url, body == null ? null : WireJson.API.writeValueAsBytes(body))), type);
     }
 
     /** Sends a begin request with an idempotency key once. */
     Response<CoordinatorClient.KeyedBegin> begin(URI url, BeginRequest body, String key) {
-        Received received = exchange(
-                request(HttpMethod.POST, url, JSON.writeValueAsBytes(body)).header(Headers.IDEMPOTENCY_KEY, key));
+        Received received = exchange(request(HttpMethod.POST, url, WireJson.API.writeValueAsBytes(body))
+                .header(Headers.IDEMPOTENCY_KEY, key));
         Response<TransactionView> begun = read(received, TransactionView.class);
         return begun.as(new CoordinatorClient.KeyedBegin(
                 begun.body(), received.head().statusCode() == HttpStatus.CREATED.value()));
@@ -244,7 +241,7 @@ final class CoordinatorHttp {
 
     private static <T> @Nullable T body(Received received, Class<T> type) {
         try {
-            return received.body().isEmpty() ? null : JSON.readValue(received.body(), type);
+            return received.body().isEmpty() ? null : WireJson.API.readValue(received.body(), type);
         } catch (JacksonException e) {
             throw new NoResponseException(received.head().uri() + ": unreadable response", Duration.ZERO, e);
         }
