@@ -11,13 +11,7 @@ import org.springframework.boot.health.contributor.HealthIndicator;
  * <p>If actions need an operator, the status is UNKNOWN rather than DOWN. All instances share the journal, so DOWN
  * would make a load balancer remove all of them.
  */
-final class ActionsHealth implements HealthIndicator {
-
-    private final Supplier<ActionStatus> lastScan;
-
-    ActionsHealth(Supplier<ActionStatus> lastScan) {
-        this.lastScan = lastScan;
-    }
+record ActionsHealth(Supplier<ActionStatus> lastScan) implements HealthIndicator {
 
     @Override
     public Health health() {

@@ -9,7 +9,7 @@ import org.springframework.context.ApplicationContext;
 import org.springframework.util.ClassUtils;
 
 /** Fails the startup of a service that has a participant ID but lacks something that a participant needs. */
-final class ParticipantPrerequisites implements BeanFactoryPostProcessor {
+record ParticipantPrerequisites(ApplicationContext context) implements BeanFactoryPostProcessor {
 
     private record Library(String type, String remedy) {}
 
@@ -23,12 +23,6 @@ final class ParticipantPrerequisites implements BeanFactoryPostProcessor {
             new Library(
                     "org.springframework.boot.web.server.autoconfigure.ServerProperties",
                     "Add org.springframework.boot:spring-boot-web-server."));
-
-    private final ApplicationContext context;
-
-    ParticipantPrerequisites(ApplicationContext context) {
-        this.context = context;
-    }
 
     @Override
     public void postProcessBeanFactory(ConfigurableListableBeanFactory beans) {

@@ -24,7 +24,7 @@ import org.springframework.util.backoff.ExponentialBackOff;
  * key with its number appended. An attempt begins only after all earlier ones are known to have aborted, and therefore
  * at most one commits.
  */
-final class KeyedTransactions {
+record KeyedTransactions(CoordinatorClient coordinators) {
 
     /** Limits the attempts per key, because each retry checks all earlier attempts. */
     static final int MAX_ATTEMPTS = 100;
@@ -35,12 +35,6 @@ final class KeyedTransactions {
 
     /** Extra time for the coordinator to abort an abandoned transaction after its deadline. */
     private static final Duration GRACE = Duration.ofSeconds(2);
-
-    private final CoordinatorClient coordinators;
-
-    KeyedTransactions(CoordinatorClient coordinators) {
-        this.coordinators = coordinators;
-    }
 
     /**
      * Returns a new transaction, after waiting for an undecided attempt.

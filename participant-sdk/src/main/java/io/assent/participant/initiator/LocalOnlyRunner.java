@@ -19,15 +19,9 @@ import org.springframework.transaction.support.DefaultTransactionStatus;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /** Runs work in a local Spring transaction, without coordinators. Idempotency keys are ignored. */
-final class LocalOnlyRunner implements TransactionRunner {
+record LocalOnlyRunner(Supplier<Optional<PlatformTransactionManager>> manager) implements TransactionRunner {
 
     private static final IncarnationKey KEY = new IncarnationKey(new byte[IncarnationKey.LENGTH]);
-
-    private final Supplier<Optional<PlatformTransactionManager>> manager;
-
-    LocalOnlyRunner(Supplier<Optional<PlatformTransactionManager>> manager) {
-        this.manager = manager;
-    }
 
     @Override
     public <T extends @Nullable Object> T run(

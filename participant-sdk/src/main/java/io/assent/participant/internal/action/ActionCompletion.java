@@ -12,18 +12,10 @@ import org.springframework.core.NestedExceptionUtils;
  * Makes one attempt to confirm or cancel an action (rules R4 and R5). No connection is held while the handler runs.
  * The claim only limits duplicate calls: concurrent attempts always choose the same method.
  */
-final class ActionCompletion {
+record ActionCompletion(ActionJournal journal, ActionProperties settings) {
 
     private static final int MAX_CAUSES = 20;
     private static final Logger LOG = LoggerFactory.getLogger(ActionCompletion.class);
-
-    private final ActionJournal journal;
-    private final ActionProperties settings;
-
-    ActionCompletion(ActionJournal journal, ActionProperties settings) {
-        this.journal = journal;
-        this.settings = settings;
-    }
 
     /** Makes the attempt. The caller must have proof that the action's branch has ended. */
     void attempt(NamedHandler handler, PendingAction action) {

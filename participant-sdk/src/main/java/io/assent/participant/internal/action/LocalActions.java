@@ -15,14 +15,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * Ties actions to the local Spring transaction, for tests that disable the SDK. Nothing is stored, and confirm or cancel
  * is called once, when that transaction completes.
  */
-public final class LocalActions implements ActionRunner {
-
-    private final ActionHandlers handlers;
-
-    /** Creates the entry point for these handlers. */
-    public LocalActions(ActionHandlers handlers) {
-        this.handlers = handlers;
-    }
+public record LocalActions(ActionHandlers handlers) implements ActionRunner {
 
     @Override
     @SuppressWarnings({"unchecked", "NullAway"}) // The value is the one that this handler returned.

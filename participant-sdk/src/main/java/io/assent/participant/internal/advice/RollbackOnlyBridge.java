@@ -11,7 +11,7 @@ import org.springframework.transaction.support.SimpleTransactionStatus;
  * Presents the current distributed transaction to Spring's transaction interceptor. It manages no resource, and only
  * passes a rollback-only mark on to the {@link TransactionContext}.
  */
-public final class RollbackOnlyBridge implements PlatformTransactionManager {
+public record RollbackOnlyBridge(String method, String qualifiedMethod) implements PlatformTransactionManager {
 
     /** The status of an initiating method. It has the name that Spring gives to the method's own transactions. */
     static final class Status extends SimpleTransactionStatus {
@@ -26,14 +26,6 @@ public final class RollbackOnlyBridge implements PlatformTransactionManager {
         public String getTransactionName() {
             return name;
         }
-    }
-
-    private final String method;
-    private final String qualifiedMethod;
-
-    public RollbackOnlyBridge(String method, String qualifiedMethod) {
-        this.qualifiedMethod = qualifiedMethod;
-        this.method = method;
     }
 
     @Override

@@ -14,7 +14,8 @@ import org.springframework.cache.CacheManager;
 import org.springframework.dao.DataAccessException;
 
 /** The action that invalidates a cache entry after its transaction. It reserves nothing. */
-public final class CacheInvalidation implements ActionHandler<CacheInvalidation.Entry, @Nullable Void> {
+public record CacheInvalidation(ListableBeanFactory beans)
+        implements ActionHandler<CacheInvalidation.Entry, @Nullable Void> {
 
     /** The bean name of this handler, which is stored with each action. */
     public static final String NAME = "assentCaches";
@@ -31,13 +32,6 @@ public final class CacheInvalidation implements ActionHandler<CacheInvalidation.
             String cache,
             @Nullable String key,
             @Nullable String prefix) {}
-
-    private final ListableBeanFactory beans;
-
-    /** Creates the handler for the cache managers among these beans. */
-    public CacheInvalidation(ListableBeanFactory beans) {
-        this.beans = beans;
-    }
 
     /** Checks that the invalidation will reach the caller's entries, although it runs on another thread. */
     void requireReachable(Versions own, Entry entry) {

@@ -9,15 +9,13 @@ import org.springframework.boot.cache.metrics.CacheMeterBinderProvider;
 import org.springframework.boot.cache.metrics.CacheMetricsRegistrar;
 import org.springframework.cache.Cache;
 
-/** Gives a listed cache the metrics that Spring Boot would publish for the cache behind it. */
-public final class VersionedCacheMetrics implements CacheMeterBinderProvider<Cache> {
-
-    private final ObjectProvider<CacheMeterBinderProvider<?>> providers;
-
-    /** Creates a provider that delegates to the given ones, which may include itself. */
-    public VersionedCacheMetrics(ObjectProvider<CacheMeterBinderProvider<?>> providers) {
-        this.providers = providers;
-    }
+/**
+ * Gives a listed cache the metrics that Spring Boot would publish for the cache behind it.
+ *
+ * @param providers the providers to delegate to, which may include this one
+ */
+public record VersionedCacheMetrics(ObjectProvider<CacheMeterBinderProvider<?>> providers)
+        implements CacheMeterBinderProvider<Cache> {
 
     @Override
     public @Nullable MeterBinder getMeterBinder(Cache cache, Iterable<Tag> tags) {

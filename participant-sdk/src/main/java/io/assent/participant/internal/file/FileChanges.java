@@ -25,7 +25,8 @@ import org.springframework.util.unit.DataSize;
  * applied by a rename out of that directory or, for a deletion, into it. The directory is removed before the action
  * releases its lock, so a delayed repetition cannot disturb a later change of the same file.
  */
-public final class FileChanges implements ActionHandler<FileChanges.Change, FileChanges.Staged> {
+public record FileChanges(FileRoot root, StagingArea area, DataSize maxSize)
+        implements ActionHandler<FileChanges.Change, FileChanges.Staged> {
 
     /** The bean name of this handler, which is stored with each action. */
     public static final String NAME = "assentFiles";
@@ -44,17 +45,6 @@ public final class FileChanges implements ActionHandler<FileChanges.Change, File
     @FunctionalInterface
     interface ContentSource {
         InputStream open(Path target) throws IOException;
-    }
-
-    private final FileRoot root;
-    private final StagingArea area;
-    private final DataSize maxSize;
-
-    /** Creates the handler for one root directory. */
-    public FileChanges(FileRoot root, StagingArea area, DataSize maxSize) {
-        this.root = root;
-        this.area = area;
-        this.maxSize = maxSize;
     }
 
     @Override

@@ -23,20 +23,13 @@ import tools.jackson.databind.node.ObjectNode;
  * <p>If there are any, they precede the argument as a line that consists of "@" and a JSON object. An earlier SDK
  * cannot parse that, and so leaves the action to an instance that can.
  */
-public final class CallerContext {
+public record CallerContext(ListableBeanFactory beans) {
 
     private static final Logger LOG = LoggerFactory.getLogger(CallerContext.class);
     private static final String MARK = "@";
     private static final int MAX_LENGTH = 16_384;
     private static final JsonMapper JSON =
             JsonMapper.builder().enable(JsonWriteFeature.ESCAPE_NON_ASCII).build();
-
-    private final ListableBeanFactory beans;
-
-    /** Creates an instance for the contexts among these beans. */
-    public CallerContext(ListableBeanFactory beans) {
-        this.beans = beans;
-    }
 
     /** Returns the argument, preceded by this thread's values. */
     public String prependTo(String argument) {
