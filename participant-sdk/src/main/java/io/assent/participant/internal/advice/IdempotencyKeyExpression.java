@@ -15,7 +15,7 @@ import org.springframework.expression.Expression;
 import org.springframework.expression.spel.standard.SpelExpressionParser;
 import org.springframework.util.ClassUtils;
 
-/** The SpEL expression in {@link DistributedTransactional#idempotencyKey}, or in the key of a saga step. */
+/** The SpEL expression in {@link DistributedTransactional#idempotencyKey}, or in the key of a saga or a step. */
 public final class IdempotencyKeyExpression {
 
     private static final ParameterNameDiscoverer PARAMETER_NAMES = new DefaultParameterNameDiscoverer();
@@ -67,7 +67,7 @@ public final class IdempotencyKeyExpression {
     }
 
     private IllegalStateException invalid(String problem) {
-        return new IllegalStateException("The idempotency key \"" + expression.getExpressionString() + "\" of "
+        return new IllegalStateException("The key \"" + expression.getExpressionString() + "\" of "
                 + ClassUtils.getQualifiedMethodName(method) + " " + problem + ".");
     }
 }

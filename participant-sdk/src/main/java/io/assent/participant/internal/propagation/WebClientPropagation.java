@@ -1,11 +1,13 @@
 package io.assent.participant.internal.propagation;
 
 import io.assent.participant.TransactionContext;
+import io.assent.participant.internal.saga.SagaCall;
 import io.assent.participant.internal.saga.SubscriptionTask;
 import io.assent.participant.saga.SagaContext;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import org.reactivestreams.Publisher;
 import org.springframework.core.io.buffer.DefaultDataBufferFactory;
@@ -100,12 +102,31 @@ public final class WebClientPropagation implements ExchangeFilterFunction, AutoC
     /** Emits the response for the application, or an empty value to send the request again. */
     private static Mono<Optional<ClientResponse>> receive(OutgoingCall call, ClientResponse response) {
         if (!call.onResponse(response.statusCode().value(), response.headers().asHttpHeaders())) {
-            return Mono.just(Optional.of(
-                    call instanceof SagaRequest saga ? ObservedClientResponse.of(response, saga.call()) : response));
+            return Mono.just(
+                    Optional.of(call instanceof SagaRequest saga ? observeBody(response, saga.call()) : response));
         }
         return response.bodyToMono(byte[].class)
                 .defaultIfEmpty(new byte[0])
                 .map(problem -> call.onProblem(problem) ? Optional.empty() : Optional.of(withBody(response, problem)));
+    }
+
+    /** Reports an incomplete body to the call. A failure to decode it abandons the chain's {@link SubscriptionTask}. */
+    private static ClientResponse observeBody(ClientResponse response, SagaCall call) {
+        AtomicBoolean received = new AtomicBoolean();
+        AtomicBoolean subscribed = new AtomicBoolean();
+        // Spring subscribes again to release a body, and cancels at the first buffer of one that it skips.
+        return response.mutate()
+                .body(body -> Flux.defer(() -> subscribed.getAndSet(true)
+                        ? body
+                        : body.doOnNext(buffer -> received.set(true))
+                                .doOnError(failure -> call.onBodyFailure())
+                                .doOnComplete(() -> received.set(true))
+                                .doOnCancel(() -> {
+                                    if (!received.get()) {
+                                        call.onBodyFailure();
+                                    }
+                                })))
+                .build();
     }
 
     private static ClientResponse withBody(ClientResponse response, byte[] body) {
