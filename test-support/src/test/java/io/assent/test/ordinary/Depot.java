@@ -6,9 +6,11 @@ import io.assent.participant.Branch;
 import io.assent.participant.BranchOutside;
 import io.assent.participant.saga.Compensate;
 import io.assent.participant.saga.SagaStep;
+import jakarta.servlet.Filter;
 import java.net.URI;
 import java.util.List;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.ResponseEntity;
@@ -27,6 +29,17 @@ import org.springframework.web.server.ResponseStatusException;
 @EnableAutoConfiguration
 @Import({Depot.Sales.class, Depot.Front.class, Open.class})
 class Depot {
+
+    /** Records a request with the parameter {@code log} after its response. */
+    @Bean
+    Filter accessLog(JdbcClient jdbc) {
+        return (request, response, chain) -> {
+            chain.doFilter(request, response);
+            if (request.getParameter("log") != null) {
+                jdbc.sql("insert into sale values ('log')").update();
+            }
+        };
+    }
 
     @RestController
     static class Sales {

@@ -7,6 +7,9 @@ import io.assent.participant.TransactionAbortedException;
 import io.assent.participant.TransactionContext;
 import io.assent.protocol.SystemTest;
 import java.io.IOException;
+import java.net.Socket;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -93,6 +96,12 @@ class OrdinaryTransactionIT extends ShopFixture {
                     outside.awaitRequest("/held/mail");
                 }),
                 flow(
+                        "own work with tracing",
+                        "audit order",
+                        () -> helpers.independently(() -> own.sql("insert into sale values ('audit')")
+                                        .update())
+                                .join()),
+                flow(
                         "own work in a circuit breaker",
                         "audit order",
                         () -> breakers.create("audit")
@@ -152,6 +161,25 @@ class OrdinaryTransactionIT extends ShopFixture {
                     late.join();
                 }))
                 .isInstanceOf(TransactionAbortedException.class);
+
+        assertThat(items()).isEmpty();
+    }
+
+    @Test
+    void accessLogThatIsRejectedAfterTheResponseLeavesTheConnectionOpen() throws Exception {
+        work.transaction(() -> {
+            URI logged = URI.create(depot("/nothing?log"));
+            String request = "GET " + logged.getPath() + "?log HTTP/1.1\r\nHost: depot\r\nAssent-Transaction: "
+                    + TransactionContext.current().id() + "\r\n";
+            try (Socket socket = new Socket(logged.getHost(), logged.getPort())) {
+                socket.getOutputStream()
+                        .write((request + "\r\n" + request + "Connection: close\r\n\r\n")
+                                .getBytes(StandardCharsets.US_ASCII));
+
+                assertThat(new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII))
+                        .containsPattern("(?s)HTTP/1.1 200 .*HTTP/1.1 200 ");
+            }
+        });
 
         assertThat(items()).isEmpty();
     }

@@ -7,6 +7,7 @@ import io.github.resilience4j.bulkhead.annotation.Bulkhead;
 import io.github.resilience4j.circuitbreaker.annotation.CircuitBreaker;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
@@ -19,6 +20,7 @@ import org.springframework.resilience.annotation.EnableResilientMethods;
 import org.springframework.resilience.annotation.Retryable;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.scheduling.annotation.EnableAsync;
+import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
 
 /** The initiating service, which also starts the {@link Depot} and the third parties. */
@@ -66,6 +68,12 @@ class Shop {
         @Async("traced")
         public void inTracedBackground(Runnable work) {
             work.run();
+        }
+
+        @Async("traced")
+        @Transactional(propagation = Propagation.REQUIRES_NEW)
+        public CompletableFuture<Integer> independently(IntSupplier work) {
+            return CompletableFuture.completedFuture(work.getAsInt());
         }
 
         @Async

@@ -9,6 +9,7 @@ import io.assent.participant.LocalBranches;
 import io.assent.participant.MalformedBranchFieldException;
 import io.assent.participant.ReceivedCall;
 import io.assent.participant.TransactionContext;
+import io.assent.participant.WorkOutsideBranchException;
 import io.assent.participant.initiator.TransactionSettings;
 import io.assent.participant.internal.http.CallablePropagation;
 import io.assent.participant.internal.http.ProblemResponse;
@@ -32,6 +33,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.core.NestedExceptionUtils;
 import org.springframework.http.HttpHeaders;
 import org.springframework.web.context.request.async.WebAsyncUtils;
@@ -45,6 +48,7 @@ public final class TransactionFilter extends OncePerRequestFilter {
 
     public static final String PROVEN = "proven";
 
+    private static final Logger LOG = LoggerFactory.getLogger(TransactionFilter.class);
     private static final String NOW = "now";
 
     private final CoordinatorClient coordinators;
@@ -143,13 +147,9 @@ public final class TransactionFilter extends OncePerRequestFilter {
             try {
                 chain.doFilter(request, reporting);
             } catch (ServletException | RuntimeException e) {
-                if (!(NestedExceptionUtils.getMostSpecificCause(e) instanceof BranchRefusedException rejection)
-                        || reporting.isCommitted()) {
+                if (!handle(NestedExceptionUtils.getMostSpecificCause(e), request, reporting)) {
                     throw e;
                 }
-                // No exception handler has seen it, for example because it was thrown in a servlet filter.
-                reporting.reset();
-                ProblemResponse.of(rejection).writeWithRetryAfter(request, reporting);
             } finally {
                 entered.close();
             }
@@ -167,6 +167,24 @@ public final class TransactionFilter extends OncePerRequestFilter {
                 bound.close();
             }
         }
+    }
+
+    /** Handles an exception of the SDK that no exception handler has seen, such as one from a servlet filter. */
+    private static boolean handle(Throwable failure, HttpServletRequest request, HttpServletResponse response)
+            throws IOException {
+        if (failure instanceof BranchRefusedException rejection && !response.isCommitted()) {
+            response.reset();
+            ProblemResponse.of(rejection).writeWithRetryAfter(request, response);
+            return true;
+        }
+        if (failure instanceof WorkOutsideBranchException
+                && response.isCommitted()
+                && response.containsHeader(HttpHeaders.CONTENT_LENGTH)) {
+            // The container would close the connection, which the caller may already be using for another request.
+            LOG.error("Rejected work after the response had been sent", failure);
+            return true;
+        }
+        return false;
     }
 
     private ReceivedCall read(HttpServletRequest request) {
