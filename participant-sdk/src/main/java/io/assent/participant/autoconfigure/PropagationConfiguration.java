@@ -105,10 +105,7 @@ final class PropagationConfiguration {
         @Bean
         @Order(Ordered.LOWEST_PRECEDENCE)
         RestTemplateCustomizer assentPropagatingRestTemplates(PropagationInterceptor interceptor) {
-            return template -> {
-                template.getInterceptors().add(interceptor);
-                StreamingRequests.applyTo(template);
-            };
+            return interceptor::addTo;
         }
 
         @Bean

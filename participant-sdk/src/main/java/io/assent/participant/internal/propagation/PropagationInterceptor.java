@@ -1,19 +1,25 @@
 package io.assent.participant.internal.propagation;
 
+import io.assent.participant.internal.saga.SagaCall;
+import io.assent.protocol.api.Headers;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.Ordered;
+import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpRequest;
 import org.springframework.http.client.ClientHttpRequestExecution;
 import org.springframework.http.client.ClientHttpRequestInterceptor;
 import org.springframework.http.client.ClientHttpResponse;
 import org.springframework.http.client.support.HttpRequestWrapper;
 import org.springframework.web.client.RestClient;
+import org.springframework.web.client.RestTemplate;
 
 /**
  * Propagates the current transaction and saga in calls of a {@code RestClient} or {@code RestTemplate}. It is the last
@@ -23,6 +29,9 @@ public final class PropagationInterceptor implements ClientHttpRequestIntercepto
 
     /** The request attribute in which {@link RestClient} keeps the URI template. */
     private static final String TEMPLATE = RestClient.class.getName() + ".uriTemplate";
+
+    /** The headers of the request that this thread is sending. */
+    private static final ThreadLocal<@Nullable HttpHeaders> SENDING = new ThreadLocal<>();
 
     private final Propagator propagator;
 
@@ -48,6 +57,10 @@ public final class PropagationInterceptor implements ClientHttpRequestIntercepto
     @Override
     public ClientHttpResponse intercept(HttpRequest request, byte[] body, ClientHttpRequestExecution execution)
             throws IOException {
+        HttpHeaders outer = SENDING.get();
+        if (outer != null && isSameCall(outer, request.getHeaders())) {
+            return execution.execute(request, body);
+        }
         String template = request.getAttributes().get(TEMPLATE) instanceof String text ? text : null;
         Caller caller = Caller.current();
         try (OutgoingCall call = propagator.start(
@@ -55,10 +68,30 @@ public final class PropagationInterceptor implements ClientHttpRequestIntercepto
             if (!caller.hasContext()) {
                 return send(call, request, body, execution);
             }
+            SENDING.set(request.getHeaders());
             try (RepeatableExecution repeatable = new RepeatableExecution(this, execution)) {
                 return send(call, request, body, repeatable);
+            } finally {
+                SENDING.set(outer);
             }
         }
+    }
+
+    /** A factory that wraps the result of {@code RestTemplate.getRequestFactory} runs the interceptors a second time. */
+    private static boolean isSameCall(HttpHeaders outer, HttpHeaders inner) {
+        return Stream.of(Headers.TIMEOUT, SagaCall.HEADER)
+                .anyMatch(name -> outer.getFirst(name) != null && Objects.equals(outer.get(name), inner.get(name)));
+    }
+
+    /** Adds this interceptor to a template. If the application removes it, participants reject the template's calls. */
+    public void addTo(RestTemplate template) {
+        template.getInterceptors().add(this);
+        template.getClientHttpRequestInitializers().add(request -> {
+            if (!template.getInterceptors().contains(this)) {
+                Propagator.marksOf(Caller.current(), request.getMethod().name()).forEach(request.getHeaders()::set);
+            }
+        });
+        StreamingRequests.applyTo(template, "requestFactory");
     }
 
     /** Sends the request, and again for as long as the call asks for it. */

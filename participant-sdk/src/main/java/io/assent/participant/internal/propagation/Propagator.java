@@ -53,9 +53,13 @@ public final class Propagator {
     /** Returns the call for a request that takes part in nothing, or null if the request needs {@link #start}. */
     @Nullable
     OutgoingCall startIfOutside(Caller caller, String method, URI uri) {
-        if (caller.hasContext() && takesPart.test(uri)) {
-            return null;
-        }
+        return caller.hasContext() && takesPart.test(uri)
+                ? null
+                : new OutgoingCall(method, uri, marksOf(caller, method));
+    }
+
+    /** Returns the headers of a request that does not carry its caller's transaction and saga. */
+    static Map<String, String> marksOf(Caller caller, String method) {
         Map<String, String> marks = new HashMap<>();
         if (caller.transaction() != null) {
             marks.put(Headers.UNPROPAGATED, "?1");
@@ -63,7 +67,7 @@ public final class Propagator {
         if (caller.saga() != null && !SafeMethods.contains(method)) {
             marks.put(SagaCall.HEADER, SagaCall.UNPROPAGATED);
         }
-        return new OutgoingCall(method, uri, marks);
+        return marks;
     }
 
     /**

@@ -1,8 +1,10 @@
 package io.assent.participant.internal.propagation;
 
+import io.assent.participant.BranchField;
 import io.assent.participant.internal.http.SafeMethods;
 import io.assent.protocol.api.Headers;
 import java.io.IOException;
+import java.util.stream.Stream;
 import org.apache.hc.client5.http.HttpRequestRetryStrategy;
 import org.apache.hc.client5.http.protocol.HttpClientContext;
 import org.apache.hc.core5.http.HttpRequest;
@@ -10,6 +12,7 @@ import org.apache.hc.core5.http.HttpResponse;
 import org.apache.hc.core5.http.protocol.HttpContext;
 import org.apache.hc.core5.util.TimeValue;
 import org.jspecify.annotations.Nullable;
+import org.springframework.http.HttpStatus;
 
 /** An Apache HttpClient retry strategy that never retries a call that may write in a transaction, and delegates for all others. */
 public final class RetriesOutsideTransactions implements HttpRequestRetryStrategy {
@@ -28,7 +31,12 @@ public final class RetriesOutsideTransactions implements HttpRequestRetryStrateg
 
     @Override
     public boolean retryRequest(HttpResponse response, int attempts, HttpContext context) {
-        return !mayWriteInTransaction(HttpClientContext.cast(context).getRequest())
+        boolean rejectedWithoutWork = response.getCode() == HttpStatus.TOO_MANY_REQUESTS.value()
+                && Stream.of(response.getHeaders(Headers.BRANCH))
+                        .allMatch(line -> line.getValue().equals(BranchField.ended("")));
+        return (rejectedWithoutWork
+                        || !mayWriteInTransaction(
+                                HttpClientContext.cast(context).getRequest()))
                 && delegate.retryRequest(response, attempts, context);
     }
 

@@ -23,7 +23,6 @@ import org.springframework.http.client.InterceptingClientHttpRequestFactory;
 import org.springframework.util.FastByteArrayOutputStream;
 import org.springframework.util.ReflectionUtils;
 import org.springframework.web.client.RestClient;
-import org.springframework.web.client.RestTemplate;
 
 /**
  * Keeps the {@link PropagationInterceptor} from buffering the body of a request that takes part in nothing.
@@ -38,14 +37,14 @@ public final class StreamingRequests implements BeanPostProcessor {
 
     @Override
     public Object postProcessAfterInitialization(Object bean, String name) {
-        return bean instanceof RestClient.Builder && !Proxy.isProxyClass(bean.getClass()) && isSprings(bean)
-                ? watch(bean, RestClient.Builder.class)
-                : bean;
-    }
-
-    /** Another implementation may be injected by its own type. */
-    private static boolean isSprings(Object bean) {
-        return bean.getClass().getPackageName().equals(RestClient.class.getPackageName());
+        // Another implementation may be injected by its own type.
+        if (!bean.getClass().getPackageName().equals(RestClient.class.getPackageName())) {
+            return bean;
+        }
+        if (bean instanceof RestClient) {
+            applyTo(bean, "clientRequestFactory");
+        }
+        return bean instanceof RestClient.Builder ? watch(bean, RestClient.Builder.class) : bean;
     }
 
     /** Returns a proxy of a builder or a client that applies this class to each client which derives from it. */
@@ -67,12 +66,8 @@ public final class StreamingRequests implements BeanPostProcessor {
         });
     }
 
-    /** Applies this class to a template that has its interceptors and its request factory. */
-    public static void applyTo(RestTemplate template) {
-        applyTo(template, "requestFactory");
-    }
-
-    private static boolean applyTo(Object client, String factoryField) {
+    /** Returns whether it has applied this class to the client, whose own factory is in the named field. */
+    static boolean applyTo(Object client, String factoryField) {
         ConfigurablePropertyAccessor fields = PropertyAccessorFactory.forDirectFieldAccess(client);
         if (!Stream.of(CACHED_FACTORY, "interceptors", factoryField).allMatch(fields::isReadableProperty)
                 || (fields.isReadableProperty("bufferingPredicate")

@@ -35,6 +35,7 @@ import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.core.io.ByteArrayResource;
+import org.springframework.http.client.BufferingClientHttpRequestFactory;
 import org.springframework.http.client.ClientHttpRequestFactory;
 import org.springframework.web.client.ResourceAccessException;
 import org.springframework.web.client.RestClient;
@@ -93,6 +94,36 @@ class CallBoundaryTest extends InitiatorFixture {
             assertThat(sdkHeadersAt(bankA)).contains(Headers.TRANSACTION, SagaContext.HEADER);
             assertThat(sdkHeadersAt(bankB)).containsExactlyInAnyOrder(Headers.UNPROPAGATED, "Assent-Call");
             assertThat(bankB.calls().getLast().getHeader("Assent-Call")).isEqualTo("unpropagated");
+        });
+    }
+
+    @Test
+    void templateWithoutTheInterceptorMarksItsCalls() {
+        application().run(context -> {
+            RestTemplate template = context.getBean(RestTemplateBuilder.class).build();
+            template.setInterceptors(List.of((request, body, execution) -> execution.execute(request, body)));
+            bankA.respond(aResponse());
+
+            template.postForLocation(bankA.url(), null);
+            assertThat(sdkHeadersAt(bankA)).isEmpty();
+
+            context.getBean(DistributedTransactionTemplate.class)
+                    .execute(transaction -> template.postForLocation(bankA.url(), null));
+            assertThat(sdkHeadersAt(bankA)).containsExactly(Headers.UNPROPAGATED);
+        });
+    }
+
+    @Test
+    void templateThatWrapsItsOwnFactoryCountsEachResponseOnce() {
+        application().run(context -> {
+            RestTemplate template = context.getBean(RestTemplateBuilder.class).build();
+            template.setRequestFactory(new BufferingClientHttpRequestFactory(template.getRequestFactory()));
+            bankA.respondWithBranches(A + ";calls=1");
+
+            context.getBean(DistributedTransactionTemplate.class)
+                    .execute(transaction -> template.postForLocation(bankA.url(), null));
+
+            assertThat(coordinator.commitBody().at("/branches/0/calls").asInt()).isEqualTo(1);
         });
     }
 
@@ -167,6 +198,14 @@ class CallBoundaryTest extends InitiatorFixture {
                             .requestFactory(() -> factory)
                             .build()
                             .put(bankB.url(), body)))
+                    .isTrue();
+            assertThat(isStreamed((factory, body) -> {
+                        RestClient converted = RestClient.create(context.getBean(RestTemplateBuilder.class)
+                                .requestFactory(() -> factory)
+                                .build());
+                        context.getAutowireCapableBeanFactory().initializeBean(converted, "converted");
+                        converted.put().uri(bankB.url()).body(body).retrieve().toBodilessEntity();
+                    }))
                     .isTrue();
         });
     }

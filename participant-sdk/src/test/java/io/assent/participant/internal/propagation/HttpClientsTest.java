@@ -16,6 +16,7 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.http.client.autoconfigure.HttpClientAutoConfiguration;
@@ -101,15 +102,20 @@ class HttpClientsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {429, 503})
-    void status429Or503IsRetriedOnlyOutsideATransaction(int status) {
+    @CsvSource(
+            delimiter = '|',
+            value = {"429 | end | 200", "429 | \"bank\";endpoint=\"http://127.0.0.1:1\" | 429", "503 | end | 503"})
+    void requestIsRetriedInATransactionOnlyIfItWasRejectedWithoutWork(int status, String branches, int result) {
         with("http-components", caller -> {
-            service.respond(aResponse().withStatus(status).withHeader("Retry-After", "0"), aResponse());
+            ResponseDefinitionBuilder rejection = aResponse()
+                    .withStatus(status)
+                    .withHeader("Retry-After", "0")
+                    .withHeader(Headers.BRANCH, branches);
+            service.respond(rejection, aResponse());
             assertThat(caller.outside()).isEqualTo(200);
 
-            service.respond(aResponse().withStatus(status).withHeader("Retry-After", "0"), aResponse());
-            assertThat(caller.inTransaction()).isEqualTo(status);
-            assertThat(service.calls()).hasSize(1);
+            service.respond(rejection, aResponse());
+            assertThat(caller.inTransaction()).isEqualTo(result);
         });
     }
 
