@@ -54,7 +54,7 @@ public @interface DistributedTransactional {
 
     /**
      * Whether every call in the transaction can safely be retried or left without a response. If false, a call that
-     * receives no response marks the transaction rollback-only.
+     * may write and receives no response marks the transaction rollback-only.
      */
     boolean repeatableCalls() default false;
 

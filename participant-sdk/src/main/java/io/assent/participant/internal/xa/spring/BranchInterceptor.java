@@ -72,33 +72,32 @@ public final class BranchInterceptor implements MethodInterceptor {
     }
 
     private static void requireLocal(BranchMethod method) {
-        if (method.annotation().outside() != BranchOutside.LOCAL) {
-            throw new BranchRefusedException(
-                    ProblemType.TRANSACTION_REQUIRED,
-                    null,
-                    method.name() + " requires a distributed transaction, but " + explainMissingTransaction());
+        ServletRequestAttributes request =
+                RequestContextHolder.getRequestAttributes() instanceof ServletRequestAttributes current
+                        ? current
+                        : null;
+        boolean marked = request != null && request.getRequest().getHeader(Headers.UNPROPAGATED) != null;
+        if (method.annotation().outside() == BranchOutside.LOCAL && (method.readOnly() || !marked)) {
+            return;
         }
-        if (!method.readOnly()
-                && RequestContextHolder.getRequestAttributes() instanceof ServletRequestAttributes current
-                && current.getRequest().getHeader(Headers.UNPROPAGATED) != null) {
-            throw new BranchRefusedException(
-                    ProblemType.TRANSACTION_REQUIRED,
-                    null,
-                    method.name()
-                            + " would commit regardless of its caller's distributed transaction, which did not reach"
-                            + " the thread that sent this request. Send it on the transaction's thread, or wrap the"
-                            + " executor for Micrometer's context propagation. For independent work, call"
-                            + " TransactionContext.suspend() in the task.");
+        String cause;
+        if (marked) {
+            cause = "its caller has not sent its own. List this host in the caller's assent.propagation.hosts if that"
+                    + " is set, and make the call before the transaction ends. For independent work, use outside = LOCAL"
+                    + " and make the call within TransactionContext.suspend().";
+        } else if (request != null && request.getRequest().getHeader(Headers.TRANSACTION) == null) {
+            cause =
+                    "the request has no Assent-Transaction header. Send it from a @DistributedTransactional method, with"
+                            + " an HTTP client that the SDK has configured.";
+        } else {
+            cause =
+                    "this thread has none. Call it on the thread of the request or the @DistributedTransactional method,"
+                            + " not in an executor or on a coroutine dispatcher.";
         }
-    }
-
-    private static String explainMissingTransaction() {
-        return RequestContextHolder.getRequestAttributes() instanceof ServletRequestAttributes current
-                        && current.getRequest().getHeader(Headers.TRANSACTION) == null
-                ? "the request has no Assent-Transaction header. Send it from a @DistributedTransactional method, with"
-                        + " an HTTP client that the SDK has configured."
-                : "this thread has none. Call it on the thread of the request or the @DistributedTransactional method,"
-                        + " not in an executor or on a coroutine dispatcher.";
+        throw new BranchRefusedException(
+                ProblemType.TRANSACTION_REQUIRED,
+                null,
+                method.name() + " requires a distributed transaction, but " + cause);
     }
 
     private static void checkCallSite(

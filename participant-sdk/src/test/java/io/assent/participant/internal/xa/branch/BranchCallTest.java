@@ -229,6 +229,7 @@ class BranchCallTest {
         Bank.Response response = bank.callPlain(
                 () -> bank.work().branchOrLocal(() -> bank.accounts().insert(account)), "Assent-Unpropagated", "?1");
         assertProblem(response, ProblemType.TRANSACTION_REQUIRED);
+        assertThat(response.body()).contains("assent.propagation.hosts");
         assertThat(bank.committed(account)).isFalse();
     }
 
