@@ -1,5 +1,6 @@
 package io.assent.participant.internal.http.coordinator;
 
+import static com.github.tomakehurst.wiremock.client.WireMock.aResponse;
 import static com.github.tomakehurst.wiremock.client.WireMock.get;
 import static io.assent.participant.internal.http.StubCoordinator.TRANSACTION;
 import static io.assent.participant.internal.http.StubCoordinator.json;
@@ -14,11 +15,13 @@ import io.assent.protocol.api.Headers;
 import io.assent.protocol.api.ProblemType;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.http.HttpMethod;
 
 /**
  * Tests that the coordinator client discovers nodes that join or leave the cluster. Two stub coordinators run, and the
@@ -102,6 +105,21 @@ class NodeDiscoveryTest extends TwoCoordinatorsFixture {
     }
 
     /** An expired deadline permits one attempt, as does one that a connect timeout uses up. */
+    @Test
+    void requestAboutASagaReachesADiscoveredNode() {
+        stubNodeList(coordinator, coordinator.url(), second.url());
+        client.refreshNodes();
+        coordinator.close();
+        second.server()
+                .stubFor(get("/lra-coordinator/trip/status")
+                        .willReturn(aResponse().withBody("Active")));
+
+        TextRequests.Reply reply = client.textRequests(InitiatorFixture.TIMEOUT)
+                .send(new TextRequests.Request(HttpMethod.GET, "/lra-coordinator/trip/status", Map.of(), true));
+
+        assertThat(reply.body()).isEqualTo("Active");
+    }
+
     @Test
     void anUnreachableAddressIsTriedLast() {
         stubNodeList(coordinator, coordinator.url(), second.url());
