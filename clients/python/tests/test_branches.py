@@ -77,6 +77,7 @@ def test_caught_mistake_aborts_both(
 RESULTS: dict[str, Any] = {
     "exception": lambda _: 1 / 0,
     "error-status": lambda service: service.respond(422),
+    "redirect": lambda service: service.respond(303),
     "stream": lambda service: service.stream(iter(["text"])),
     "unserializable": lambda _: {"value": object()},
 }

@@ -18,7 +18,7 @@ from assent.psycopg import Psycopg
 
 @pytest.mark.parametrize("framework", ["flask", "fastapi"])
 @pytest.mark.parametrize("declared", [False, True])
-def test_error_handler_writes_only_independently(
+def test_error_handler_writes_only_independently_and_reports_no_success(
     beta: Assent[Any], counter: Counter, framework: str, declared: bool
 ) -> None:
     pool = ConnectionPool(ALPHA, min_size=1, open=False)
@@ -30,7 +30,7 @@ def test_error_handler_writes_only_independently(
     def handle(*_: object) -> Any:
         with independent() if declared else nullcontext(), pool.connection() as connection:
             connection.execute(counter.add)
-        return ("", 500) if framework == "flask" else Response(status_code=500)
+        return ("", 200) if framework == "flask" else Response(status_code=200)
 
     if framework == "flask":
         app = flask.Flask(__name__)
@@ -44,5 +44,5 @@ def test_error_handler_writes_only_independently(
         api.post("/")(assent.fastapi.branch(client)(route))
         server = serve_asgi(api)
     with pool, server as url, pytest.raises(TransactionAbortedError), beta.transaction() as tx:
-        tx.http.post(url)
+        assert tx.http.post(url).status_code == 500
     assert counter.values() == [int(declared), 0]

@@ -4,6 +4,7 @@ import { refusal } from "./coordinators.js";
 import { BranchRejectedError, messageOf } from "./errors.js";
 import { scopeOf } from "./incoming.js";
 import { replace } from "./intercept.js";
+import type { LocalBranch } from "./local-branch.js";
 import { type BranchOptions, rejectUnknown } from "./options.js";
 import type { Scope } from "./scope.js";
 import { isDeadlock, type Service, type Work } from "./service.js";
@@ -11,8 +12,8 @@ import { isDeadlock, type Service, type Work } from "./service.js";
 const ENLIST_TIMEOUT = 5000;
 const MAX_HEADER = 6 * 1024;
 
-/** The responses whose latest attempt at a branch has thrown. */
-const failed = new WeakSet<ServerResponse>();
+/** For each response, the services whose latest attempt at a branch has failed. */
+const failures = new WeakMap<ServerResponse, Set<object>>();
 
 const scopes = new WeakMap<ServerResponse, Scope>();
 
@@ -33,28 +34,31 @@ export async function participate<Db, T>(
 ): Promise<T> {
     service.requireOutside("A branch cannot start inside another. Pass the current db instead.");
     rejectUnknown(options, ["isolation"]);
-    const scope = scopeOf(headers, service.participant?.id);
-    scopes.set(response, scope);
-    // The status that the previous attempt left would roll this one back.
-    if (failed.delete(response) && response.statusCode === 500) response.statusCode = 200;
     try {
+        const scope = scopeOf(headers, service.participant?.id);
+        scopes.set(response, scope);
+        // The status that the previous attempt left does not describe this one.
+        if (failures.get(response)?.delete(service) && response.statusCode === 500) response.statusCode = 200;
         return await runBranch(service, scope, response, work, options);
     } catch (error) {
-        forbidSuccess(response);
+        if ("assent-transaction" in headers) forbidSuccess(service, response);
         throw error;
     }
 }
 
-/** Keeps an error handler from reporting lost work as a success, after which the caller could commit the rest. */
-function forbidSuccess(response: ServerResponse): void {
-    failed.add(response);
+/** Keeps the application from reporting lost work as a success, after which the caller could commit the rest. */
+function forbidSuccess(service: object, response: ServerResponse): void {
     if (!response.headersSent && response.statusCode < 400) response.statusCode = 500;
+    if (failures.get(response)?.add(service)) return;
+    const failed = new Set([service]);
+    failures.set(response, failed);
+    // A redirect also counts, because a caller that follows it can receive a success.
     replace(
         response,
         "writeHead",
         (writeHead) =>
             (status, ...rest) =>
-                writeHead.call(response, failed.has(response) && Number(status) < 300 ? 500 : status, ...rest),
+                writeHead.call(response, failed.size > 0 && Number(status) < 400 ? 500 : status, ...rest),
     );
 }
 
@@ -65,13 +69,17 @@ async function runBranch<Db, T>(
     work: Work<Db, T>,
     options: BranchOptions,
 ): Promise<T> {
-    // A rejection up to here must not abort, because this can be a duplicate of a call that succeeded.
-    const local = await service.enter(scope, options.isolation);
     const report = new Report(service, scope, response);
+    // Koa's status is 404 until the application responds, so only a change is the callback's decision.
+    const initialStatus = response.statusCode;
+    let local: LocalBranch<Db> | undefined;
     try {
+        // A rejection here requests no abort, because this can be a duplicate of a call that succeeded.
+        local = await service.enter(scope, options.isolation);
         scope.check();
         const result = await service.run(scope, local, work);
-        if (response.statusCode >= 400 && !response.headersSent) {
+        if (response.statusCode >= 400 && response.statusCode !== initialStatus && !response.headersSent) {
+            forbidSuccess(service, response);
             await local?.rollBack();
             await report.fail(`The handler responded with status ${response.statusCode}.`);
             return result;
@@ -129,13 +137,18 @@ class Report {
             scope.misuse(
                 "The response started before the branch was prepared. Return the result instead of streaming or writing it.",
             );
-        if (response.headersSent) early();
+        if (response.headersSent) {
+            early();
+            // The caller may have received a success, so only an abort keeps it from committing without this work.
+            if (response.statusCode < 400) scope.shared = true;
+        }
         replace(response, "writeHead", (writeHead) => (status, ...rest) => {
             if (!this.prepared && this.reason === undefined) {
                 void this.fail(early().message);
                 if (Number(status) < 400) status = 500;
             } else if (Number(status) >= 400 || scope.failure) {
                 void this.fail(scope.failure?.message ?? `The service responded with status ${Number(status)}.`);
+                if (this.prepared && Number(status) < 400) status = 500;
             }
             const header = this.header();
             if (header) response.appendHeader("Assent-Branch", header);

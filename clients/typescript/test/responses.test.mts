@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { after, describe, it } from "node:test";
+import type { IncomingMessage, ServerResponse } from "node:http";
+import { after, describe, it, type TestContext } from "node:test";
 import { gzipSync } from "node:zlib";
 import { Assent, type Transaction } from "@assent/client";
 import { branch as expressBranch } from "@assent/client/express";
@@ -8,7 +9,7 @@ import { postgres } from "@assent/client/pg";
 import express, { type ErrorRequestHandler } from "express";
 import createFastify from "fastify";
 import pg from "pg";
-import { coordinator, ignore, insert, POST, serve, Site } from "./support.mjs";
+import { coordinator, ignore, insert, POST, serve, signal, Site } from "./support.mjs";
 
 const site = await Site.open("BETA");
 const pool = new pg.Pool({ connectionString: site.url });
@@ -148,4 +149,74 @@ it("names the cause if a gateway drops the Assent-Branch header of an optional c
     });
     t.after(gateway.close);
     await assert.rejects(call(gateway.url), /BRANCH_MISMATCH.*gateway.*Assent-Branch/);
+});
+
+/** Serves a route that calls `assent.branch` itself. As in Koa, the status is 404 until the route sets one. */
+async function serveRoute(t: TestContext, route: (request: IncomingMessage, response: ServerResponse) => unknown) {
+    const { url, close } = await serve((request, response) => {
+        response.statusCode = 404;
+        void route(request, response);
+    });
+    t.after(close);
+    return url;
+}
+
+it("commits if the status is an error until the route responds with success", async (t) => {
+    const url = await serveRoute(t, async (request, response) => {
+        await assent.branch(request, response, (tx) => tx.db.query(insert(tx.id)));
+        response.writeHead(200).end("{}");
+    });
+    const { id, received } = await call(url);
+    assert.deepEqual(received, [200, {}]);
+    await site.assertPresent(id);
+});
+
+it("aborts if the route sends the initial error status after the prepare", async (t) => {
+    const url = await serveRoute(t, async (request, response) => {
+        await assent.branch(request, response, (tx) => tx.db.query(insert(tx.id)));
+        response.end("{}");
+    });
+    await assert.rejects(call(url), /VOTE_NO.*status 404/);
+});
+
+for (const status of [200, 303]) {
+    for (const cause of ["an error status", "an exception"]) {
+        it(`sends 500 instead of ${status} after ${cause} has rolled the branch back`, async (t) => {
+            const url = await serveRoute(t, async (request, response) => {
+                await assent
+                    .branch(request, response, async (tx) => {
+                        await tx.db.query(insert(tx.id));
+                        if (cause === "an exception") throw new Error("Declined");
+                        response.statusCode = 422;
+                    })
+                    .catch(ignore);
+                response.writeHead(status).end("{}");
+            });
+            const { id, received } = await call(url);
+            assert.deepEqual(received, [500, {}]);
+            await site.assertAbsent(id);
+        });
+    }
+}
+
+it("sends 500 if the route responds while its branch is opening", async (t) => {
+    const url = await serveRoute(t, (request, response) => {
+        assent.branch(request, response, (tx) => tx.db.query(insert(tx.id))).catch(ignore);
+        response.writeHead(200).end("{}");
+    });
+    const { id, received } = await call(url);
+    assert.deepEqual(received, [500, {}]);
+    await site.assertAbsent(id);
+});
+
+it("aborts if the route has responded with success before it starts its branch", async (t) => {
+    const ended = signal();
+    const url = await serveRoute(t, (request, response) => {
+        response.writeHead(200).end("{}");
+        return assent.branch(request, response, ignore).catch(ignore).finally(ended.resolve);
+    });
+    await assert.rejects(
+        initiator.transaction((tx) => tx.fetch(url, { ...POST, optional: true }).then(() => ended.promise)),
+        /response started before the branch/,
+    );
 });

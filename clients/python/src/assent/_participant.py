@@ -103,7 +103,11 @@ class Call:
             await self._finish_branch(self.client, self._branch, scope)
         scope.end()
         self._succeeded = successful and not scope.failure
-        return self._rejection(scope) if successful and scope.failure else None
+        return self._rejection(scope) if isinstance(outcome, int) and self.hides_failure(outcome) else None
+
+    def hides_failure(self, status: int) -> bool:
+        """Returns whether a response, such as that of an error handler, would report failed work as a success."""
+        return bool(self.scope and self.scope.failure) and status < 400
 
     async def confirm(self) -> RejectedError | None:
         """Aborts if code has broken a rule since a successful `finish`. The response must not have been sent."""

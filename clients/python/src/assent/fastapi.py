@@ -200,6 +200,8 @@ class _HeaderMiddleware:
         async def report(message: Message) -> None:
             if message["type"] == "http.response.start" and calls and calls[-1].scope:
                 headers = MutableHeaders(scope=message)
+                if calls[-1].hides_failure(message["status"]):
+                    message["status"] = 500
                 if header := calls[-1].header:
                     headers["Assent-Branch"] = header
                 # After an unhandled exception, uvicorn closes the connection that the caller's next call would use.

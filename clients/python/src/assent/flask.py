@@ -78,6 +78,8 @@ def _serve(app: WSGIApplication, environ: WSGIEnvironment, start_response: Start
     if rejection := run_blocking(call.confirm()):
         ClosingIterator(body).close()
         body, status, headers = run_wsgi_app(_problem(rejection), environ)
+    if call.hides_failure(int(status.partition(" ")[0])):
+        status = "500 INTERNAL SERVER ERROR"
     if call.header:
         headers["Assent-Branch"] = call.header
     start_response(status, headers.to_wsgi_list())
