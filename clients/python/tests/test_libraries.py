@@ -164,6 +164,30 @@ def test_commit_hook_runs_only_after_an_initiator_commits(
     assert seen == [[1, 0]]
 
 
+@pytest.mark.parametrize(("patience", "expected"), [(60, [0]), (0, [])])
+def test_commit_hook_runs_only_once_the_own_branch_has_committed(
+    monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture, patience: int, expected: list[int]
+) -> None:
+    states = ["PREPARED", "PREPARED", "COMMITTED"]
+    seen = []
+
+    def network(request: httpx.Request) -> httpx.Response:
+        with httpx.Client(trust_env=False) as client:
+            response = client.send(request)
+        if not request.url.path.endswith("/commit"):
+            return httpx.Response(response.status_code, json=response.json())
+        branches = [{"participant": "alpha", "state": states.pop(0)}, {"participant": "stock", "state": "PREPARED"}]
+        return httpx.Response(200, json={"state": "COMMITTING", "outcome": "COMMITTED", "branches": branches})
+
+    monkeypatch.setattr("assent._initiator._VISIBILITY_PATIENCE", patience)
+    database = SQLAlchemy(sessionmaker(ENGINE))
+    client = Assent(COORDINATOR, database=database, transport=lambda: httpx.MockTransport(network), **identity("alpha"))
+    with client.transaction() as tx:
+        event.listen(tx.db, "after_commit", lambda _: seen.append(len(states)))
+    assert seen == expected
+    assert ("not yet visible" in caplog.text) == (not expected)
+
+
 @pytest.mark.only("wsgi")
 def test_set_rollback_aborts(service: Service, beta: Assent[Any], counter: Counter) -> None:
     async def work() -> None:

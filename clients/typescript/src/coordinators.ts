@@ -21,7 +21,9 @@ export interface Reply {
     repeated: boolean;
     body: {
         id?: string;
+        state?: string;
         outcome?: string | null;
+        branches?: { participant: string; state: string }[];
         reason?: AbortReason | null;
         heuristics?: { resolved?: boolean }[];
         type?: string;

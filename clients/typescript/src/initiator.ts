@@ -1,14 +1,22 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import { begin, rejectHeuristics } from "./begin.js";
 import { context } from "./context.js";
-import { refusal } from "./coordinators.js";
+import { refusal, type Reply } from "./coordinators.js";
 import { Deadline } from "./deadline.js";
 import { EarlyResponse } from "./early-response.js";
-import { BranchRejectedError, HeuristicOutcomeError, OutcomeUnknownError, TransactionAbortedError } from "./errors.js";
+import {
+    BranchRejectedError,
+    HeuristicOutcomeError,
+    OutcomeUnknownError,
+    TransactionAbortedError,
+    warn,
+} from "./errors.js";
 import type { LocalBranch } from "./local-branch.js";
 import { duration, oneOf, rejectUnknown, type TransactionOptions } from "./options.js";
 import { Scope } from "./scope.js";
 import type { Service, Work } from "./service.js";
 
+const VISIBILITY_TIMEOUT = 60_000;
 const FOREIGN_COMMIT = "Another client committed it, without all of this work.";
 const MISMATCH =
     "A service joined the transaction, but no response reported its branch. Check whether a gateway drops the " +
@@ -42,8 +50,9 @@ export async function initiate<Db, T>(
     const scope = new Scope(id, new Deadline(timeout), { protocol, waiting: [], branches: "" });
     const response = EarlyResponse.guard(scope);
     try {
-        const result = await prepare(service, scope, options, work);
-        await commit(service, scope, new Deadline(commitTimeout));
+        const { result, local } = await prepare(service, scope, options, work);
+        const reply = await commit(service, scope, new Deadline(commitTimeout));
+        if (local?.used) await awaitVisibility(service, scope, reply);
         response?.committed();
         return result;
     } catch (error) {
@@ -58,7 +67,7 @@ async function prepare<Db, T>(
     scope: Scope,
     options: TransactionOptions,
     work: Work<Db, T>,
-): Promise<T> {
+): Promise<{ result: T; local: LocalBranch<Db> | undefined }> {
     const { id } = scope;
     let local: LocalBranch<Db> | undefined;
     try {
@@ -74,7 +83,7 @@ async function prepare<Db, T>(
             await local?.rollBack();
         }
         scope.check();
-        return result;
+        return { result, local };
     } catch (error) {
         scope.state = "ended";
         await local?.rollBack();
@@ -86,14 +95,18 @@ async function prepare<Db, T>(
     }
 }
 
-async function commit(service: Service<unknown>, scope: Scope, deadline: Deadline): Promise<void> {
-    const { id } = scope;
+function requestCommit(service: Service<unknown>, scope: Scope, deadline: Deadline): Promise<Reply> {
     const request = { branches: scope.branches.members(), wait: "PT3S" };
-    const reply = await service.coordinators.post(`/${id}/commit`, request, deadline).catch((cause: unknown) => {
+    return service.coordinators.post(`/${scope.id}/commit`, request, deadline);
+}
+
+async function commit(service: Service<unknown>, scope: Scope, deadline: Deadline): Promise<Reply> {
+    const { id } = scope;
+    const reply = await requestCommit(service, scope, deadline).catch((cause: unknown) => {
         throw new OutcomeUnknownError(id, { cause });
     });
     rejectHeuristics(id, reply);
-    if (reply.status === 200 && reply.body.outcome === "COMMITTED") return;
+    if (reply.status === 200 && reply.body.outcome === "COMMITTED") return reply;
     if (reply.problem === "transaction-aborted") {
         const reason = reply.body.reason ?? { code: "PRESUMED" };
         if (reason.code === "BRANCH_MISMATCH") reason.message ||= MISMATCH;
@@ -106,4 +119,28 @@ async function commit(service: Service<unknown>, scope: Scope, deadline: Deadlin
     if (aborted?.body.outcome === "ABORTED") throw scope.abort("INITIATOR", cause.message, cause);
     if (reply.problem === "branch-mismatch" && aborted) throw new HeuristicOutcomeError(id, FOREIGN_COMMIT, { cause });
     throw new OutcomeUnknownError(id, { cause });
+}
+
+/** Waits until the resolver has committed the service's own branch, and returns whether it did so in time. */
+async function awaitVisibility(service: Service<unknown>, scope: Scope, committed: Reply): Promise<boolean> {
+    const deadline = new Deadline(VISIBILITY_TIMEOUT);
+    const isVisible = ({ body }: Reply) =>
+        body.state === "COMMITTED" ||
+        body.branches?.some(
+            ({ participant, state }) => participant === service.participant?.id && state === "COMMITTED",
+        );
+    let reply: Reply | undefined = committed;
+    while (!reply || !isVisible(reply)) {
+        if (deadline.left === 0) {
+            warn(
+                `Transaction ${scope.id} committed, but its changes are not yet visible in this service's database, ` +
+                    "so no after-commit hook ran. Check the resolver.",
+            );
+            return false;
+        }
+        await sleep(100);
+        reply = await requestCommit(service, scope, deadline).catch(() => undefined);
+        if (reply) rejectHeuristics(scope.id, reply);
+    }
+    return true;
 }

@@ -77,6 +77,22 @@ it("reports an unknown outcome if every commit response is lost, and resolves it
     await assert.rejects(assent.transaction(options, ignore), TransactionAlreadyCommittedError);
 });
 
+it("returns only when its own branch has committed, without waiting for the others", async (t) => {
+    const states = ["PREPARED", "PREPARED", "COMMITTED"];
+    const url = await start(t, async (request, response) => {
+        if (!request.url?.endsWith("/commit")) return forward(request, response);
+        const headers = { "content-type": "application/json" };
+        await (await fetch(coordinator + request.url, { ...POST, headers, body: await text(request) })).text();
+        const branches = [
+            { participant: "alpha", state: states.shift() },
+            { participant: "stock", state: "PREPARED" },
+        ];
+        response.end(JSON.stringify({ state: "COMMITTING", outcome: "COMMITTED", branches }));
+    });
+    await alpha.assent(postgres(pool), url).transaction(({ db, id }) => db.query(insert(id)));
+    assert.deepEqual(states, []);
+});
+
 it("follows the leader, and moves on when it fails", async (t) => {
     const received: string[] = [];
     const leader = await start(t, (request, response) => {

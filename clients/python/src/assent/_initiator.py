@@ -3,11 +3,12 @@
 import hashlib
 import time
 from collections.abc import Mapping
+from contextlib import suppress
 from datetime import timedelta
 from typing import Literal, TypedDict
 
 from ._branch import LocalBranch, Participant, log
-from ._coordinators import Coordinators, Json
+from ._coordinators import Coordinators, Json, Reply
 from ._errors import (
     AlreadyCommittedError,
     AssentError,
@@ -25,6 +26,7 @@ _BEGIN_PATIENCE = 10.0
 _ABORT_PATIENCE = 2.0
 # The time after a transaction's deadline in which the coordinators are expected to report its outcome.
 _GRACE = 5.0
+_VISIBILITY_PATIENCE = 60.0
 _MAX_ATTEMPTS = 100
 
 
@@ -48,6 +50,7 @@ class Initiation[D]:
         self._coordinators = coordinators
         self._participant = participant
         self.branch: LocalBranch[D] | None = None
+        self._visible = False
 
     async def begin(self, service: str | None, options: TransactionOptions) -> None:
         if outer := current_scope():
@@ -118,15 +121,20 @@ class Initiation[D]:
             raise failure
         raise TransactionAbortedError(scope.id, str(failure)) from failure
 
+    async def _request_commit(self, patience: float) -> Reply:
+        request = {"branches": [branch.to_json() for branch in self.scope.branches.values()], "wait": "PT3S"}
+        return await self._coordinators.request(f"/{self.scope.id}/commit", request, patience)
+
     async def _commit(self) -> None:
         scope = self.scope
-        request = {"branches": [branch.to_json() for branch in scope.branches.values()], "wait": "PT3S"}
         try:
-            reply = await self._coordinators.request(f"/{scope.id}/commit", request, scope.remaining + _GRACE)
+            reply = await self._request_commit(scope.remaining + _GRACE)
         except Exception as error:
             raise self._unknown(error) from error
         if reply.status == 200 and reply.body.get("outcome") == "COMMITTED":
             _check_heuristics(reply.body)
+            if self._participant:
+                self._visible = await self._await_visibility(self._participant.id, reply.body)
             return
         if reply.problem == "transaction-aborted":
             reason = reply.body.get("reason") or {}
@@ -138,6 +146,24 @@ class Initiation[D]:
             raise refusal
         raise self._unknown(refusal.detail)
 
+    async def _await_visibility(self, participant: str, view: Json) -> bool:
+        """Waits until the resolver has committed the service's own branch, and returns whether it did so in time."""
+        deadline = time.monotonic() + _VISIBILITY_PATIENCE
+        while not _has_committed(participant, view):
+            if time.monotonic() >= deadline:
+                log.error(
+                    "Transaction %s committed, but its changes are not yet visible in this service's database, "
+                    "so no after-commit callback ran. Check the resolver.",
+                    self.scope.id,
+                )
+                return False
+            await self._coordinators.runtime.sleep(0.1)
+            # An exception would tell the caller that the transaction has failed.
+            with suppress(Exception):
+                view = (await self._request_commit(deadline - time.monotonic())).body
+            _check_heuristics(view)
+        return True
+
     def _unknown(self, cause: object) -> OutcomeUnknownError:
         url = f"{self._coordinators.urls[0]}/v1/transactions/{self.scope.id}"
         return OutcomeUnknownError(
@@ -145,7 +171,7 @@ class Initiation[D]:
         )
 
     def after_commit(self) -> None:
-        for callback in self.branch.callbacks if self.branch else ():
+        for callback in self.branch.callbacks if self.branch and self._visible else ():
             try:
                 callback()
             except Exception:
@@ -212,6 +238,11 @@ def _id_of(view: Json) -> str:
 
 def _hash(text: str) -> str:
     return hashlib.sha256(text.encode()).hexdigest()
+
+
+def _has_committed(participant: str, view: Json) -> bool:
+    own = [branch for branch in view.get("branches") or () if branch["participant"] == participant]
+    return any(entry.get("state") == "COMMITTED" for entry in (view, *own))
 
 
 def _check_heuristics(view: Json) -> None:
