@@ -2,33 +2,33 @@ import { AsyncLocalStorage } from "node:async_hooks";
 
 /** The transaction whose callback is running. Other versions of this package also read it, so no member may change. */
 export interface Context {
-    /** The ID of the transaction. Other versions may omit it. */
-    readonly id?: string;
     /** The service that runs the callback. */
     readonly owner: object;
     /** Forbids the commit and throws, unless the callback has ended. */
     reject(message: string): void;
     /** The calls of `outside` that have not ended. Other versions may omit it. */
     readonly independent?: Set<object>;
-    /** The lazy queries that have not been used. Other versions may omit it. */
-    readonly unusedQueries?: Set<() => string | undefined>;
 }
 
 const KEY = Symbol.for("@assent/client.context");
 const shared = globalThis as { [KEY]?: AsyncLocalStorage<Context | undefined> };
 
 /** One storage serves the whole process, because a bundler or a package manager can load this package twice. */
-export const context = (shared[KEY] ??= new AsyncLocalStorage());
+const storage = () => (shared[KEY] ??= new AsyncLocalStorage());
+
+export function currentContext(): Context | undefined {
+    return storage().getStore();
+}
 
 /** Runs `work` in a context, or outside any. */
 export function within<T>(current: Context | undefined, work: () => T | PromiseLike<T>): Promise<T> {
     // Query builders start when they are awaited, which must also happen in the context.
-    return context.run(current, async () => await work());
+    return storage().run(current, async () => await work());
 }
 
 /** Runs `work` outside the current context, and records it there until it ends. */
 export function outside<T>(work: () => T | PromiseLike<T>): Promise<T> {
-    const independent = context.getStore()?.independent;
+    const independent = currentContext()?.independent;
     const result = within(undefined, work);
     independent?.add(result);
     return result.finally(() => independent?.delete(result));

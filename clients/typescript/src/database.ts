@@ -11,7 +11,7 @@ export interface Database<Db> {
     readonly isolation?: string | undefined;
     /** Calls `check` whenever the application uses the pool. If `check` throws, that use fails. */
     watch(check: Check): void;
-    /** Makes the object of a transaction or nested transaction report its lazy writes to `expectUse`. */
+    /** @deprecated The client does not call this method. */
     watchWrites?(db: Db): Db;
     borrow(): Promise<Lease<Db>>;
 }

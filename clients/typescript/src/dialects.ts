@@ -37,12 +37,7 @@ export function postgresDialect(query: Query, transaction: string, participant: 
     };
 }
 
-export function mysqlDialect(
-    query: Query,
-    transaction: string,
-    participant: string,
-    sent: ReadonlySet<string>,
-): Dialect {
+export function mysqlDialect(query: Query, transaction: string, participant: string): Dialect {
     const ids = `'${transaction}', '${participant}'`;
     // Four digits of base 32 are five of base 16.
     const global = transaction.replace(/.{4}/g, (digits) => parseInt(digits, 32).toString(16).padStart(5, "0"));
@@ -58,7 +53,7 @@ export function mysqlDialect(
         },
         async prepare() {
             await run(`CALL assent_leave(${ids})`);
-            const write = await findIrreversibleWrite(query, sent);
+            const write = await findIrreversibleWrite(query);
             if (write) throw new UsageError(write);
             await run(`XA END ${xid}`, `XA PREPARE ${xid}`);
         },

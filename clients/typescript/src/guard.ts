@@ -18,8 +18,6 @@ export class Guard {
     readonly view: object;
     /** Whether the application has sent a query. */
     used = false;
-    /** The SQL that the application has sent to MySQL or MariaDB. */
-    readonly sent = new Set<string>();
     /** The last error of a query, apart from those that only follow from an earlier one. */
     lastError: unknown;
 
@@ -65,7 +63,6 @@ export class Guard {
             return complete(args, error as Error);
         }
         this.used = true;
-        if (!this.postgres) this.sent.add(sql);
         if (typeof query === "object" && query.submit) this.watchCursor(query);
         const ended = this.savepoints.record(statements);
         return observe(send, args, (error) => {

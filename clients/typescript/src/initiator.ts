@@ -1,9 +1,8 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { begin, rejectHeuristics } from "./begin.js";
-import { context } from "./context.js";
+import { currentContext } from "./context.js";
 import { refusal, type Reply } from "./coordinators.js";
 import { Deadline } from "./deadline.js";
-import { EarlyResponse } from "./early-response.js";
 import {
     BranchRejectedError,
     HeuristicOutcomeError,
@@ -28,11 +27,9 @@ export async function initiate<Db, T>(
     options: TransactionOptions,
     work: Work<Db, T>,
 ): Promise<T> {
-    context
-        .getStore()
-        ?.reject(
-            "A nested transaction would commit separately. Pass the current tx instead, or reach another database with tx.fetch.",
-        );
+    currentContext()?.reject(
+        "A nested transaction would commit separately. Pass the current tx instead, or reach another database with tx.fetch.",
+    );
     rejectUnknown(options, [
         "timeout",
         "commitTimeout",
@@ -48,17 +45,10 @@ export async function initiate<Db, T>(
     const protocol = oneOf("protocol", options.protocol ?? "TWO_PHASE", ["TWO_PHASE", "PAXOS_COMMIT"]);
     const id = await begin(service.coordinators, service.name, { ...options, protocol }, timeout);
     const scope = new Scope(id, new Deadline(timeout), { protocol, waiting: [], branches: "" });
-    const response = EarlyResponse.guard(scope);
-    try {
-        const { result, local } = await prepare(service, scope, options, work);
-        const reply = await commit(service, scope, new Deadline(commitTimeout));
-        if (local?.used) await awaitVisibility(service, scope, reply);
-        response?.committed();
-        return result;
-    } catch (error) {
-        response?.failed();
-        throw error;
-    }
+    const { result, local } = await prepare(service, scope, options, work);
+    const reply = await commit(service, scope, new Deadline(commitTimeout));
+    if (local?.used) await awaitVisibility(service, scope, reply);
+    return result;
 }
 
 /** Runs the callback and prepares the service's own branch, or aborts. */

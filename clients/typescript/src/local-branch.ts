@@ -31,14 +31,13 @@ export class LocalBranch<Db> {
         private readonly connection: Connection<Db>,
     ) {
         const postgres = participant.database.driver === "pg";
-        this.savepoints = new Savepoints(scope, (db) => participant.database.watchWrites?.(db as Db) ?? db);
+        this.savepoints = new Savepoints(scope);
         connection.lease.onAbandon?.((error, canceling) => this.savepoints.abandon(error, canceling));
         this.guard = new Guard(connection.lease.connection, postgres, scope, this.savepoints);
         this.dialect = (postgres ? postgresDialect : mysqlDialect)(
             (sql) => connection.query(sql),
             scope.id,
             participant.id,
-            this.guard.sent,
         );
     }
 

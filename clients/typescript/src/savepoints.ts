@@ -48,14 +48,11 @@ export class Savepoints {
     /** The queries whose result the application did not wait for, and that no rollback has undone. */
     private abandoned: { position: number; cause: unknown; canceling: boolean }[] = [];
 
-    constructor(
-        private readonly scope: Scope,
-        private readonly watchWrites: (db: unknown) => unknown,
-    ) {}
+    constructor(private readonly scope: Scope) {}
 
     /** Returns a view of a library's transaction object whose nested transactions can be told apart. */
     watch<Db>(db: Db): Db {
-        const target = this.watchWrites(db) as object;
+        const target = db as object;
         if (!NESTING_METHODS.some((name) => Reflect.get(target, name as string))) return target as Db;
         return new Proxy(target, {
             get: (_, name) => {
@@ -75,13 +72,9 @@ export class Savepoints {
             typeof arg === "function" ? (inner: unknown) => this.invoke(nested, arg as Method, inner) : arg,
         );
         this.running.add(nested);
-        const { unusedQueries } = this.scope;
-        const earlier = new Set(unusedQueries);
         try {
             return await enclosing.run([...(enclosing.getStore() ?? []), nested], async () => await begin(...watched));
         } catch (error) {
-            // The rollback would have undone the writes that the failure kept from running.
-            for (const query of unusedQueries) if (!earlier.has(query)) unusedQueries.delete(query);
             if (!nested.failure) throw error;
             throw Object.assign(nested.failure, { cause: error });
         } finally {

@@ -30,8 +30,6 @@ export class Scope {
     readonly cursors = new Set<object>();
     /** The calls of `outside` that have not ended. */
     readonly independent = new Set<object>();
-    /** The lazy queries that have not been used. Each function describes its query if that is a write. */
-    readonly unusedQueries = new Set<() => string | undefined>();
     state: "opening" | "running" | "ended" = "opening";
     failure: Error | undefined;
     /** Whether the callback is executing, which it can continue to do after the deadline. */
@@ -84,9 +82,6 @@ export class Scope {
         this.state = "ended";
         const [operation] = this.pending;
         if (operation) this.misuse(`${operation.description} was still running when the callback returned. Await it.`);
-        const write = [...this.unusedQueries].map((describe) => describe()).find(Boolean);
-        if (write)
-            this.misuse(`${write} was never awaited, so it did not run. Await it, or build it only if it must run.`);
         const call = this.calls.find(({ joined, undone }) => joined && undone);
         if (call) {
             this.misuse(

@@ -1,6 +1,6 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { call, type CallInit } from "./calls.js";
-import { context, within } from "./context.js";
+import { currentContext, within } from "./context.js";
 import { Coordinators, refusal, type Reply } from "./coordinators.js";
 import { Deadline } from "./deadline.js";
 import { messageOf, TransactionAbortedError, UsageError, warn } from "./errors.js";
@@ -44,7 +44,7 @@ export class Service<Db> {
 
     /** Throws inside a transaction of this service. */
     requireOutside(message: string): void {
-        const current = context.getStore();
+        const current = currentContext();
         if (current?.owner === this) current.reject(message);
     }
 
@@ -62,9 +62,8 @@ export class Service<Db> {
             // A callback that is still running after an abort must not commit anything either.
             if (scope.state === "running" || scope.busy) throw scope.misuse(`${message} ${INDEPENDENT_WORK}`);
         };
-        const { id, independent, unusedQueries } = scope;
         const result = await scope.inTime(
-            within({ id, owner: this, reject, independent, unusedQueries }, async () => {
+            within({ owner: this, reject, independent: scope.independent }, async () => {
                 scope.busy = true;
                 try {
                     const value = await work({

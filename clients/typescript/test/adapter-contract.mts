@@ -16,10 +16,6 @@ export interface Library<Db> {
     strays: ((id: string) => PromiseLike<unknown>)[];
     /** The library's own calls that are not allowed in a branch. */
     forbidden?: ((db: Db) => unknown)[];
-    /** The ways to build a write that runs only once it is awaited. */
-    lazyWrites?: ((db: Db, id: string) => PromiseLike<unknown>)[];
-    /** Correct code that builds a query without awaiting that query itself. */
-    indirectUses?: ((db: Db, id: string) => unknown)[];
     close(): Promise<unknown>;
 }
 
@@ -179,34 +175,11 @@ export function adapterContract<Db>(name: string, site: Site, library: Library<D
                 });
             }));
 
-        it("aborts if a lazy write is never awaited", { skip: !library.lazyWrites }, async () => {
-            for (const write of library.lazyWrites ?? []) {
-                const forget = async (db: Db) => void write(db, randomUUID());
-                await assertAborts(/never awaited/, forget);
-                await assertAborts(/never awaited/, (db) => nested(db, forget));
-            }
+        it("commits if the callback returns a query without awaiting it", async () => {
+            const id = randomUUID();
+            await assent.transaction(({ db }) => add(db, id));
+            await site.assertPresent(id);
         });
-
-        it(
-            "commits if a lazy query is returned, used indirectly or only a read",
-            { skip: !library.lazyWrites },
-            async () => {
-                for (const use of [...(library.lazyWrites ?? []), ...(library.indirectUses ?? [])])
-                    await assent.transaction(({ db, id }) => use(db, id));
-            },
-        );
-
-        it("commits if a nested transaction fails before it awaits a lazy write", { skip: !library.lazyWrites }, () =>
-            assent.transaction(({ db, id }) =>
-                caught(() =>
-                    nested(db, async (inner) => {
-                        const writes = library.lazyWrites?.map((write) => write(inner, id)) ?? [];
-                        await raw(inner, "SELECT no_such_column");
-                        await Promise.all(writes);
-                    }),
-                ),
-            ),
-        );
 
         it("rejects a query after the end", async () => {
             const { db, id } = await assent.transaction((tx) => tx);

@@ -10,7 +10,6 @@ import { prisma } from "@assent/client/prisma";
 import { typeorm } from "@assent/client/typeorm";
 import { PrismaMariaDb } from "@prisma/adapter-mariadb";
 import { PrismaPg } from "@prisma/adapter-pg";
-import { eq } from "drizzle-orm";
 import { mysqlTable, varchar } from "drizzle-orm/mysql-core";
 import { drizzle as drizzleMysql } from "drizzle-orm/mysql2";
 import { drizzle as drizzlePg } from "drizzle-orm/node-postgres";
@@ -95,21 +94,6 @@ async function savepoint<Db extends { query(sql: string): Promise<unknown> }>(
                 .then(() => db.query.item.findFirst()),
         raw: (db, sql) => db.execute(sql),
         nested: (db, work) => db.transaction(work),
-        lazyWrites: [
-            (db, id) => db.insert(item).values({ id }),
-            (db, id) => db.update(item).set({ id }).where(eq(item.id, id)),
-            (db, id) => db.with().delete(item).where(eq(item.id, id)),
-            (db, id) => db.execute(insert(id)),
-        ],
-        indirectUses: [
-            (db) => void db.select().from(item),
-            (db, id) => db.insert(item).values({ id }).toSQL(),
-            (db, id) => db.insert(item).values({ id }).prepare("add").execute(),
-            (db, id) => {
-                const added = db.$with("added").as(db.insert(item).values({ id }).returning());
-                return db.with(added).select().from(added);
-            },
-        ],
         strays: [(id) => orm.insert(item).values({ id }), (id) => orm.transaction((db) => db.execute(insert(id)))],
         close: () => pool.end(),
     });
@@ -123,16 +107,6 @@ async function savepoint<Db extends { query(sql: string): Promise<unknown> }>(
         add: (db, id) => db.insert(item).values({ id }),
         raw: (db, sql) => db.execute(sql),
         nested: (db, work) => db.transaction(work),
-        lazyWrites: [
-            (db, id) => db.insert(item).values({ id }),
-            (db, id) => db.update(item).set({ id }).where(eq(item.id, id)),
-            (db, id) => db.with().delete(item).where(eq(item.id, id)),
-        ],
-        indirectUses: [
-            (db) => void db.select().from(item),
-            (db, id) => db.insert(item).values({ id }).toSQL(),
-            (db, id) => db.insert(item).values({ id }).prepare().execute(),
-        ],
         strays: [(id) => orm.insert(item).values({ id })],
         close: () => pool.end(),
     });
@@ -154,21 +128,6 @@ for (const [site, source] of sources) {
             (id) => builder.transaction((db) => db("ts_item").insert({ id })),
         ],
         forbidden: [(db) => db.commit(), (db) => db.rollback(), (db) => db.executionPromise],
-        lazyWrites: [
-            (db, id) => db("ts_item").insert({ id }),
-            (db, id) => db("ts_item").where({ id }).clone().update({ id }),
-            (db, id) => db("ts_item").where({ id }).delete(),
-            (db, id) => db.raw(insert(id)),
-            (db, id) => builder("ts_item").insert({ id }).transacting(db),
-        ],
-        indirectUses: [
-            (db) => void [db("ts_item").select(), db.raw("now()")],
-            (db, id) => db("ts_item").insert({ id }).clone(),
-            (db, id) => db.raw(db("ts_item").insert({ id }).toString()),
-            (db, id) => db.raw("?", [db.raw(insert(id))]),
-            (db, id) => db.batchInsert("ts_item", [{ id }]),
-            (db, id) => site.postgres && db.with("added", db("ts_item").insert({ id }, "id")).from("added"),
-        ],
         close: () => builder.destroy(),
     });
 
@@ -197,12 +156,6 @@ for (const [site, source] of sources) {
             (id) => base.$transaction([base.item.create({ data: { id } })]),
             (id) => extended.$transaction((db) => db.item.create({ data: { id } })),
         ],
-        lazyWrites: [
-            (db, id) => db.item.create({ data: { id } }),
-            (db, id) => db.item.deleteMany({ where: { id } }),
-            (db, id) => db.$executeRaw`INSERT INTO ts_item VALUES (${id})`,
-        ],
-        indirectUses: [(db) => void db.item.findMany(), (db, id) => Promise.all([db.item.create({ data: { id } })])],
         close: () => base.$disconnect(),
     });
 }

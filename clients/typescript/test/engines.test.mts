@@ -16,7 +16,7 @@ async function createTable(t: { after(hook: () => unknown): void }, engine: stri
     t.after(() => site.query("DROP TABLE ts_legacy"));
 }
 
-for (const engine of ["MyISAM", "MEMORY", "Aria"]) {
+for (const engine of ["MyISAM", "MEMORY"]) {
     it(`aborts and names the table after a write to a table of ${engine}`, async (t) => {
         await createTable(t, engine);
         let id = "";
@@ -53,35 +53,6 @@ for (const engine of ["MyISAM", "Aria"]) {
             return id;
         });
         await site.assertPresent(id);
-    });
-}
-
-for (const [route, sql] of [
-    ["a statement", "INSERT INTO ts_legacy VALUES (2)"],
-    ["a view", "INSERT INTO ts_view VALUES (2)"],
-    ["a trigger", "INSERT INTO ts_audited VALUES (2)"],
-    ["a function", "SELECT ts_write()"],
-] as const) {
-    it(`aborts if ${route} writes to a MyISAM table after a read of an Aria table`, async (t) => {
-        await createTable(t, "MyISAM");
-        const write = "INSERT INTO ts_legacy VALUES (2)";
-        for (const [object, definition] of [
-            ["TABLE ts_rates", "ENGINE = Aria SELECT 1 AS id"],
-            ["TABLE ts_audited", "(id int)"],
-            ["VIEW ts_view", "AS SELECT id FROM ts_legacy"],
-            ["FUNCTION ts_write", `() RETURNS int BEGIN ${write}; RETURN 1; END`],
-        ]) {
-            await site.query(`CREATE ${object} ${definition}`);
-            t.after(() => site.query(`DROP ${object}`));
-        }
-        await site.query(`CREATE TRIGGER ts_audit AFTER INSERT ON ts_audited FOR EACH ROW ${write}`);
-        await assert.rejects(
-            assent.transaction(async ({ db }) => {
-                await db.query("SELECT * FROM ts_rates");
-                await db.query(sql);
-            }),
-            { name: "UsageError", message: /cannot roll back.*Aria.*ts_legacy.*InnoDB/ },
-        );
     });
 }
 

@@ -37,7 +37,6 @@ app.post(
         if (mode.startsWith("send")) tx.response.status(201).json({ done: true });
         await db.query(insert(tx.id));
         if (mode === "status") return tx.response.status(422).json({ done: false });
-        if (mode === "nothing") tx.response.end();
         if (mode === "stream") tx.response.write("early");
         return act(mode.replace("send-", ""), tx, server.url, fastifyUrl);
     }),

@@ -7,7 +7,7 @@ import { postgres } from "@assent/client/pg";
 import express, { type ErrorRequestHandler } from "express";
 import createFastify from "fastify";
 import pg from "pg";
-import { coordinator, insert, POST, serve, Site } from "./support.mjs";
+import { coordinator, ignore, insert, POST, serve, Site } from "./support.mjs";
 
 const site = await Site.open("BETA");
 const pool = new pg.Pool({ connectionString: site.url });
@@ -17,12 +17,6 @@ const initiator = new Assent({ coordinators: coordinator });
 const slowErrorHandler: ErrorRequestHandler = (error, _, response, next) =>
     void setTimeout(() => (response.headersSent ? next() : response.status(500).send(String(error))), 300);
 const app = express();
-app.post("/callback", (request, response, next) =>
-    expressBranch(assent, async (_, db, { id }) => {
-        await db.query(insert(id));
-        setTimeout(() => next(new Error("Declined")), 1000);
-    })(request, response, next),
-);
 app.post(
     "/next",
     expressBranch(assent, async (request, db, { id }) => {
@@ -34,12 +28,7 @@ app.post(
 const server = await serve(app.use(slowErrorHandler));
 
 const fastify = createFastify({ forceCloseConnections: true });
-fastify.post(
-    "/callback",
-    fastifyBranch(assent, (_request, _db, { reply }) => {
-        setTimeout(() => reply.send(new Error("Declined")), 1000);
-    }),
-);
+fastify.post("/nothing", fastifyBranch(assent, ignore));
 fastify.post(
     "/reply",
     fastifyBranch(assent, async (_, db, { id, reply }) => {
@@ -59,10 +48,8 @@ const fastifyUrl = await fastify.listen({ port: 0, host: "127.0.0.1" });
 after(() => Promise.all([server.close(), fastify.close(), pool.end(), site.close()]));
 
 for (const [condition, url, expected] of [
-    ["an Express handler leaves its response to a callback", `${server.url}/callback`, /without a response/],
     ["an Express handler passes an error to next", `${server.url}/next`, /Declined/],
-    ["a Fastify handler leaves its response to a callback", `${fastifyUrl}/callback`, /without a response/],
-    ["a Fastify handler returns an unsent reply", `${fastifyUrl}/reply`, /without a response/],
+    ["a Fastify handler returns an unsent reply", `${fastifyUrl}/reply`, /without sending it/],
     ["a Fastify handler sends an error during the prepare", `${fastifyUrl}/preparing`, /Declined/],
 ] as const) {
     it(`aborts if ${condition}`, async () => {
@@ -78,3 +65,7 @@ for (const [condition, url, expected] of [
         await site.assertAbsent(id);
     });
 }
+
+it("commits if a Fastify handler that is not async returns nothing", async () => {
+    assert.equal((await initiator.transaction((tx) => tx.fetch(`${fastifyUrl}/nothing`, POST))).status, 200);
+});

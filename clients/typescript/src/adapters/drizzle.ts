@@ -1,17 +1,7 @@
-import { types } from "node:util";
 import type { Database } from "../database.js";
 import { UsageError } from "../errors.js";
-import { replace } from "../intercept.js";
-import { expectCall } from "../lazy-writes.js";
 import { mysql } from "./mysql2.js";
 import { postgres } from "./pg.js";
-
-/** The methods that can follow one which does not complete a write. */
-const NEXT_METHODS: Record<string, string[]> = {
-    with: ["insert", "update", "delete"],
-    insert: ["values", "select"],
-    update: ["set"],
-};
 
 /** Structural, because Drizzle's ESM and CommonJS declarations are incompatible with each other. */
 interface Drizzle<Tx> {
@@ -29,11 +19,8 @@ export function drizzle<Tx>(instance: Drizzle<Tx>): Database<Tx> {
     }
     const pool: Database<unknown> = kind === "NodePgSession" ? postgres(session.client) : mysql(session.client);
     return {
-        ...pool,
-        watchWrites(tx) {
-            watchMethods(tx as object, ["insert", "update", "delete", "execute", "with"], "db");
-            return tx;
-        },
+        driver: pool.driver,
+        watch: (check) => pool.watch(check),
         async borrow() {
             const lease = await pool.borrow();
             return {
@@ -50,18 +37,4 @@ export function drizzle<Tx>(instance: Drizzle<Tx>): Database<Tx> {
             };
         },
     };
-}
-
-/** Follows a chain of calls to its query, which counts as used once it is executed or its SQL is read. */
-function watchMethods(builder: object, names: string[], chain: string): void {
-    for (const name of names) {
-        replace(builder, name, (original) => (...args) => {
-            const result = original.apply(builder, args) as object;
-            const description = `${chain}.${name}()`;
-            const next = NEXT_METHODS[name];
-            if (next) watchMethods(result, next, description);
-            else if (!types.isPromise(result)) expectCall(result, ["execute", "getSQL", "prepare"], () => description);
-            return result;
-        });
-    }
 }

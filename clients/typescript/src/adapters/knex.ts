@@ -1,22 +1,7 @@
 import type { Knex } from "knex";
-import { context } from "../context.js";
 import type { Database } from "../database.js";
 import { UsageError } from "../errors.js";
 import { type Method, replace } from "../intercept.js";
-import { describeRawWrite, expectCall } from "../lazy-writes.js";
-
-const WRITES: unknown[] = ["insert", "update", "del", "truncate"];
-
-/** The internals of a query builder or a raw query. */
-interface Query {
-    client: { transacting?: boolean };
-    sql?: unknown;
-    _method?: string;
-    _single?: { table?: unknown };
-}
-
-/** The function that marks each query as used. */
-const markers = new WeakMap<Query, () => void>();
 
 /** Adapts a Knex instance that uses `pg` or `mysql2`. In a transaction, `db` is a Knex transaction. */
 export function knex(instance: Knex): Database<Knex.Transaction> {
@@ -32,8 +17,6 @@ export function knex(instance: Knex): Database<Knex.Transaction> {
         );
     }
     const { pool } = client;
-    // A query of the instance joins a transaction through transacting(db).
-    watchQueries(client);
     return {
         driver,
         // The copies that withUserParams() makes have their own client, but share the pool.
@@ -81,7 +64,6 @@ export function knex(instance: Knex): Database<Knex.Transaction> {
 /** Watches the client of a transaction. Each nested transaction has a client of its own. */
 function watchTransaction(transaction: Knex.Transaction, onCancel: () => void): void {
     const client = transaction.client as Knex.Client;
-    watchQueries(client);
     replace(client, "cancelQuery", (cancel) => (...args) => {
         onCancel();
         return cancel.apply(client, args);
@@ -93,43 +75,4 @@ function watchTransaction(transaction: Knex.Transaction, onCancel: () => void): 
         };
         return begin.call(client, watched, ...rest);
     });
-}
-
-/** A query counts as used once it is copied or compiled, which includes its use in another query. */
-function watchQueries(client: Knex.Client): void {
-    for (const name of ["queryBuilder", "raw"]) {
-        replace(
-            client,
-            name,
-            (create) =>
-                function (...args) {
-                    return watchQuery(create.apply(this, args) as Query);
-                },
-        );
-    }
-    replace(
-        client,
-        "queryCompiler",
-        (create) =>
-            function (query, ...rest) {
-                markers.get(query as Query)?.();
-                return create.call(this, query, ...rest);
-            },
-    );
-}
-
-function watchQuery(query: Query): Query {
-    if (!context.getStore()) return query;
-    if ("clone" in query) replace(query, "clone", (clone) => () => watchQuery(clone.call(query) as Query));
-    const used = expectCall(query, ["then", "toSQL", "clone"], () => describeWrite(query));
-    markers.set(query, used);
-    return query;
-}
-
-function describeWrite(query: Query): string | undefined {
-    if (!query.client.transacting) return undefined;
-    if (typeof query.sql === "string") return describeRawWrite(query.sql);
-    if (!WRITES.includes(query._method)) return undefined;
-    const table = query._single?.table;
-    return `Knex's ${query._method}()${typeof table === "string" ? ` on ${table}` : ""}`;
 }

@@ -1,9 +1,7 @@
 import { AsyncLocalStorage } from "node:async_hooks";
-import { types } from "node:util";
 import type { Database, Lease } from "../database.js";
 import { UsageError } from "../errors.js";
 import { checkBefore, replace } from "../intercept.js";
-import { expectUse } from "../lazy-writes.js";
 import { MAX_TIMEOUT } from "../options.js";
 
 /** The client of an interactive transaction. */
@@ -11,9 +9,6 @@ export type PrismaTransaction<Client> = Omit<Client, "$connect" | "$disconnect" 
 
 const EXTENSION =
     "If a client extension uses the global client, pass a client without it to prisma(), and run its statements on db.";
-
-/** A raw query counts as a write, because it can have RETURNING or call a function. */
-const WRITE = /^(?:(?:create|update|upsert|delete)(?:Many(?:AndReturn)?)?$|\$(?:execute|query)Raw)/;
 
 interface Internals {
     _engineConfig?: { adapter?: { adapterName: string }; transactionOptions?: { isolationLevel?: string } };
@@ -76,7 +71,6 @@ export function prisma<Client extends { $connect(): Promise<void> }>(
                 if (action === "start" && !(options as { newTxId?: string }).newTxId) check(EXTENSION);
             });
         },
-        watchWrites: (db) => watchWrites(db, "db"),
         async borrow() {
             await client.$connect();
             if (!adapter)
@@ -88,31 +82,6 @@ export function prisma<Client extends { $connect(): Promise<void> }>(
             return { ...lease(internals, connection, handover), quit };
         },
     };
-}
-
-/** Returns a view of a client or one of its models. A write counts as used once any member of its result is read. */
-function watchWrites<T extends object>(owner: T, path: string): T {
-    return new Proxy(owner, {
-        get(_, name) {
-            const member: unknown = Reflect.get(owner, name);
-            if (typeof name !== "string") return member;
-            if (member && typeof member === "object" && "findMany" in member)
-                return watchWrites(member, `${path}.${name}`);
-            if (typeof member !== "function" || !WRITE.test(name)) return member;
-            return (...args: unknown[]) => {
-                const query: unknown = member.apply(owner, args);
-                // An extension can replace the method with one that is not lazy.
-                if (!query || typeof query !== "object" || types.isPromise(query)) return query;
-                const used = expectUse(() => `${path}.${name}()`);
-                return new Proxy(query, {
-                    get(_, key): unknown {
-                        used();
-                        return Reflect.get(query, key);
-                    },
-                });
-            };
-        },
-    });
 }
 
 function lease(

@@ -1,19 +1,19 @@
 import type { Request, RequestHandler, Response } from "express";
 import type { Assent } from "../assent.js";
-import { BranchRejectedError, messageOf, UsageError } from "../errors.js";
+import { BranchRejectedError, messageOf } from "../errors.js";
 import { replace } from "../intercept.js";
 import type { BranchOptions } from "../options.js";
 import { failBranch } from "../participant.js";
 import type { Transaction } from "../service.js";
-import { markHeaders, NO_RESPONSE, problem, PROBLEM_JSON } from "./failure.js";
+import { markHeaders, problem, PROBLEM_JSON } from "./failure.js";
 import { HeldResponse } from "./held-response.js";
 import { unpack } from "./web-response.js";
 
 /**
  * Makes an Express route a branch of the caller's transaction.
  *
- * The handler returns a value to send as JSON, or responds through `tx.response`. In both cases, the response is
- * held until the branch is prepared. An error or a status of 400 or above rolls the branch back.
+ * The handler returns a value to send as JSON, or responds through `tx.response`. Otherwise the body is empty. The
+ * response is held until the branch is prepared. An error or a status of 400 or above rolls the branch back.
  */
 export function branch<Db, Params = Record<string, string>>(
     assent: Assent<Db>,
@@ -49,8 +49,6 @@ export function branch<Db, Params = Record<string, string>>(
                             response.json(result);
                         held.keepErrorStatus();
                         if (passed) throw passed;
-                        if (!held.body && !response.headersSent && response.statusCode < 400)
-                            throw new UsageError(NO_RESPONSE);
                     },
                     options,
                 )

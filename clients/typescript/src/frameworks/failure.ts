@@ -3,10 +3,6 @@ import type { BranchRejectedError } from "../errors.js";
 
 export const PROBLEM_JSON = "application/problem+json";
 
-export const NO_RESPONSE =
-    "The handler ended without a response, so a callback could still report an error after the commit. " +
-    "Await all work, throw errors, and then respond or return a value, such as {}.";
-
 export function problem({ status, code, message }: BranchRejectedError): string {
     return JSON.stringify({ type: `urn:assent:problem:${code}`, title: code, status, detail: message });
 }

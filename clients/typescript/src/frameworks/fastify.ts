@@ -4,9 +4,13 @@ import { BranchRejectedError, UsageError } from "../errors.js";
 import type { BranchOptions } from "../options.js";
 import { failBranch } from "../participant.js";
 import type { Transaction } from "../service.js";
-import { markHeaders, NO_RESPONSE, problem, PROBLEM_JSON } from "./failure.js";
+import { markHeaders, problem, PROBLEM_JSON } from "./failure.js";
 import { HeldResponse } from "./held-response.js";
 import { unpack } from "./web-response.js";
+
+const UNSENT_REPLY =
+    "The handler returned its reply without sending it, but a branch cannot wait for a later response. " +
+    "Await all work, and then send the reply, return a payload or return nothing.";
 
 /**
  * Makes a Fastify route a branch of the caller's transaction.
@@ -44,12 +48,10 @@ export function branch<Db, Route extends RouteGenericInterface = RouteGenericInt
                 request.raw,
                 reply.raw,
                 async (tx) => {
-                    const returned = handler(request, tx.db, { ...tx, reply: holding });
-                    const result = await returned;
-                    // In these two cases, Fastify would wait for a later send().
-                    const deferred = returned === undefined || result === holding;
-                    if (deferred && !held.body && !reply.raw.headersSent && reply.statusCode < 400)
-                        failure ??= new UsageError(NO_RESPONSE);
+                    const result = await handler(request, tx.db, { ...tx, reply: holding });
+                    // Returning the reply tells Fastify to wait for a later send().
+                    if (result === holding && !held.body && !reply.raw.headersSent && reply.statusCode < 400)
+                        failure ??= new UsageError(UNSENT_REPLY);
                     if (result instanceof Response) hold(await unpack(result, reply));
                     else hold(result === holding ? undefined : result);
                     if (failure) throw failure;
