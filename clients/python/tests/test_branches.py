@@ -187,7 +187,9 @@ def test_serves_more_callers_than_connections(service: Service, counter: Counter
 
 @pytest.mark.only("async")
 @pytest.mark.parametrize("turns", [0, 1])
-def test_unawaited_task_aborts(service: Service, beta: Assent[Any], counter: Counter, turns: int) -> None:
+def test_task_that_still_uses_the_branch_aborts(
+    service: Service, beta: Assent[Any], counter: Counter, turns: int
+) -> None:
     tasks = []
 
     async def late() -> None:
@@ -200,7 +202,7 @@ def test_unawaited_task_aborts(service: Service, beta: Assent[Any], counter: Cou
         for _ in range(turns):
             await asyncio.sleep(0)
 
-    with pytest.raises(TransactionAbortedError, match="late was still running"), beta.transaction() as tx:
+    with pytest.raises(TransactionAbortedError, match=r"still running|had ended"), beta.transaction() as tx:
         service.call(tx.http, work)
     assert counter.values() == [0, 0]
 

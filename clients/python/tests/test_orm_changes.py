@@ -26,21 +26,13 @@ def other() -> Iterator[Session]:
         yield session
 
 
-@pytest.mark.parametrize("detached", [False, True])
-def test_change_outside_the_branch_aborts(alpha: Assent[Any], other: Session, counter: Counter, detached: bool) -> None:
-    row = other.get_one(Row, counter.id)
-    if detached:
-        other.close()
-    with pytest.raises(TransactionAbortedError, match=r"Row\.value"), alpha.transaction() as tx:
+def test_change_to_an_object_that_another_session_has_loaded_aborts(
+    alpha: Assent[Any], other: Session, counter: Counter
+) -> None:
+    with pytest.raises(TransactionAbortedError, match="outside the branch"), alpha.transaction() as tx:
         tx.db.execute(text(counter.add))
-        row.value += 10
+        other.get_one(Row, counter.id).value += 10
     assert counter.values() == [0, 0]
-
-
-def test_delete_in_another_session_aborts(alpha: Assent[Any], other: Session, counter: Counter) -> None:
-    row = other.get_one(Row, counter.id)
-    with pytest.raises(TransactionAbortedError, match="outside the branch"), alpha.transaction():
-        other.delete(row)
 
 
 @pytest.mark.parametrize("method", ["add", "merge"])

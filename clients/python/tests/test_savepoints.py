@@ -119,20 +119,15 @@ def test_rollbacks_around_a_released_savepoint_with_a_call_commit(
 
 
 @pytest.mark.only("async")
-@pytest.mark.parametrize("change", ["statement", "object"])
 def test_rollback_that_undoes_a_concurrent_change_aborts(
-    service: Service, http: httpx.Client, counter: Counter, change: str
+    service: Service, http: httpx.Client, counter: Counter
 ) -> None:
     async def work() -> None:
-        row = await service.assent.db.get(Row, counter.id) if service.library == "sqlalchemy" else None
         opened = asyncio.Event()
 
         async def write() -> None:
             await opened.wait()
-            if row and change == "object":
-                row.value += 1
-            else:
-                await service.execute(counter.add)
+            await service.execute(counter.add)
 
         task = asyncio.create_task(write())
         with suppress(KeyError):
@@ -177,22 +172,6 @@ async def insert_duplicate(service: Service, counter: Counter) -> None:
     else:
         service.assent.db.add(Row(id=counter.id, value=0))
         await done(service.assent.db.flush())
-
-
-@pytest.mark.only("orm", "sqlalchemy")
-def test_error_caught_inside_a_block_that_has_written_aborts(
-    service: Service, beta: Assent[Any], counter: Counter
-) -> None:
-    async def work() -> None:
-        async with service.savepoint():
-            await service.execute(counter.add)
-            with suppress(IntegrityError, exc.IntegrityError):
-                await insert_duplicate(service, counter)
-
-    with pytest.raises(TransactionAbortedError, match="discarded its earlier writes"), beta.transaction() as tx:
-        tx.db.execute(counter.add)
-        service.call(tx.http, work)
-    assert counter.values() == [0, 0]
 
 
 @pytest.mark.only("orm", "sqlalchemy")

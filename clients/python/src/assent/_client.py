@@ -10,14 +10,13 @@ import httpx
 from ._branch import LocalBranch, Participant
 from ._coordinators import Coordinators, Secret, base_url
 from ._database import AsyncDatabase, BlockingDatabase, Database
-from ._deferred import block, track_methods, watch_coroutines
+from ._deferred import block
 from ._errors import UsageError
 from ._headers import PARTICIPANT_ID
-from ._held_coroutines import BlockVariables, needs_transaction
 from ._http import AsyncPropagatingTransport, PropagatingTransport
 from ._initiator import Initiation, TransactionOptions
 from ._runtime import AsyncRuntime, BlockingRuntime, Runtime, run_blocking, uninterrupted
-from ._scope import Context, Scope, check_tasks, context, current_scope, using
+from ._scope import Context, Scope, context, current_scope, using
 
 _NO_PARTICIPANT = "To use its own database, the client needs all of `participant`, `resolver` and `database`."
 
@@ -178,17 +177,11 @@ class AsyncAssent[D](Client[D, httpx.AsyncClient]):
             await initiation.finish(None)
             initiation.after_commit()
 
-        variables = BlockVariables()
         await initiation.begin(self._name, options)
         try:
             await initiation.open_branch()
             with self.working(initiation.scope, initiation.branch):
                 yield self.current
-                handles = [self.http, self.db] if initiation.branch else [self.http]
-                initiation.scope.coroutines.update(
-                    held for held in variables.unstarted() if needs_transaction(held, handles, [self, self.current])
-                )
-                check_tasks(initiation.scope)
         except BaseException as error:
             await uninterrupted(initiation.finish(error))
             raise
@@ -200,7 +193,4 @@ class AsyncAssent[D](Client[D, httpx.AsyncClient]):
 
     def _http_client(self, scope: Scope) -> httpx.AsyncClient:
         transport = AsyncPropagatingTransport(scope, self._runtime.transport())
-        return track_methods(httpx.AsyncClient(transport=transport, timeout=None))
-
-
-watch_coroutines()
+        return httpx.AsyncClient(transport=transport, timeout=None)

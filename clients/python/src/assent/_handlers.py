@@ -8,7 +8,6 @@ from ._client import Assent, Client
 from ._errors import RejectedError
 from ._participant import Call
 from ._runtime import run_blocking
-from ._scope import check_tasks, current_scope
 
 
 def check_client(client: Any, kind: type = Client) -> None:
@@ -43,7 +42,5 @@ def run_blocking_handler(
 
 
 async def await_handler(handler: Callable[[], Awaitable[Any]]) -> Any:
-    result = await handler()
-    if scope := current_scope():
-        check_tasks(scope)
-    return result
+    """Gives `async_to_sync` a coroutine function, which a partial of a decorated handler may not be."""
+    return await handler()

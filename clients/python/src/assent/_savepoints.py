@@ -10,7 +10,6 @@ from contextvars import ContextVar
 from dataclasses import dataclass, replace
 
 _COMMAND = re.compile(r"(savepoint|release|rollback)\b.*\s(\S+)", re.DOTALL)
-_READS = re.compile(r"[\s(]*(select|show|set|reset|lock)\b|with\b(?!.*\b(insert|update|delete|merge)\b)", re.DOTALL)
 
 _OVERLAP = (
     "A savepoint rolled back after another task or thread had used the same connection, which can undo the wrong "
@@ -20,17 +19,11 @@ _LATE = (
     "A task or thread that was started in a savepoint continued its work after the rollback. "
     "Wait for it inside the savepoint, for example with asyncio.TaskGroup."
 )
-_HIDDEN = (
-    "The application caught an error inside `atomic` or `begin_nested`, so the block discarded its earlier writes "
-    "without an exception. Catch the error outside the block, or give the failing statement its own savepoint."
-)
 
 
 @dataclass(eq=False)
 class Savepoint:
     name: str
-    # The number of the branch's writes that precede the savepoint.
-    writes: int
     # A call that another service's branch has served since the savepoint was set.
     call: str | None = None
 
@@ -49,15 +42,12 @@ class Savepoints:
         self._open: list[Savepoint] = []
         self._shared: set[Savepoint] = set()
         self._undone: set[Savepoint] = set()
-        self._writes = 0
-        self._undid_write = False
 
     def record_statement(self, statement: str) -> None:
         """Records a successful statement, given in lowercase without quotes, comments or outer whitespace."""
         with self._lock:
             if not (command := _COMMAND.fullmatch(statement)):
                 self.record_use()
-                self._writes += not _READS.match(statement)
             elif command[1] == "savepoint":
                 self.begin(command[2])
             elif savepoint := next((entry for entry in reversed(self._open) if entry.name == command[2]), None):
@@ -86,7 +76,7 @@ class Savepoints:
     def begin(self, name: str) -> Savepoint:
         with self._lock:
             self.record_use()
-            return self._push(Savepoint(name, self._writes))
+            return self._push(Savepoint(name))
 
     def release(self, savepoint: Savepoint) -> None:
         with self._lock:
@@ -100,18 +90,11 @@ class Savepoints:
                 self._reject_call(savepoint.call)
             if savepoint in self._shared:
                 self._reject(_OVERLAP)
-            self._undid_write = self._writes > savepoint.writes
-            self._writes = savepoint.writes
             self.release(savepoint)
             # Only the tasks that were started in the savepoint keep the old entry.
             self._undone.add(savepoint)
             _enclosing.set(_enclosing.get() - {savepoint})
             return self._push(replace(savepoint))
-
-    def record_hidden_rollback(self) -> None:
-        """Records that the library did not report the latest rollback, because its block ended normally."""
-        if self._undid_write:
-            self._reject(_HIDDEN)
 
     def _push(self, savepoint: Savepoint) -> Savepoint:
         self._open.append(savepoint)

@@ -1,16 +1,11 @@
 """The state of a transaction in this process, and the context through which application code reaches it."""
 
-import asyncio
-import inspect
 import threading
 import time
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager
 from contextvars import ContextVar
 from dataclasses import dataclass
-from types import CoroutineType
-from typing import Any
-from weakref import WeakSet
 
 from ._errors import TransactionAbortedError, UsageError
 from ._headers import Branch
@@ -34,7 +29,6 @@ class Scope:
         self.lock = threading.RLock()
         # Each check runs when the handler returns and when the scope ends. The key is the object that it examines.
         self.checks: dict[object, Callable[[], None]] = {}
-        self.coroutines: WeakSet[CoroutineType[Any, Any, Any]] = WeakSet()
         self._deadline = time.monotonic() + timeout
         self._operations = 0
 
@@ -49,9 +43,6 @@ class Scope:
 
     def misuse(self, message: str) -> UsageError:
         return self.fail(UsageError(message))
-
-    def never_awaited(self, coroutine: "CoroutineType[Any, Any, Any]") -> None:
-        self.misuse(f"{coroutine.__qualname__}() was never awaited, so it did not run. Add `await`.")
 
     def abort(self, message: str, reason: str = "INITIATOR") -> TransactionAbortedError:
         return self.fail(TransactionAbortedError(self.id, message, reason))
@@ -126,20 +117,3 @@ def using[T](variable: ContextVar[T], value: T) -> Iterator[None]:
 def independent() -> AbstractContextManager[None]:
     """Permits writes on other connections and tasks that take effect regardless of the transaction's outcome."""
     return using(context, INDEPENDENT)
-
-
-def check_tasks(scope: Scope) -> None:
-    """Fails the scope if the current block or handler has left a task running or a call unstarted."""
-    own = context.get()
-    unstarted = {call for call in scope.coroutines if inspect.getcoroutinestate(call) == inspect.CORO_CREATED}
-    for task in asyncio.all_tasks() - {asyncio.current_task()}:
-        # The event loop closes abandoned generators in tasks that have no coroutine.
-        coroutine = task.get_coro()
-        unstarted -= {coroutine}
-        if task.get_context().get(context) is own and inspect.iscoroutine(coroutine) and not task.cancelling():
-            scope.misuse(
-                f"The task {coroutine.__qualname__} was still running at the end of the transaction. "
-                "Await it, or create it in `with independent():` if it is unrelated."
-            )
-    for call in unstarted:
-        scope.never_awaited(call)

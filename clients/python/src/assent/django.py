@@ -5,7 +5,7 @@ import inspect
 from collections.abc import Callable, Sequence
 from contextlib import AsyncExitStack
 from typing import Any, cast
-from weakref import WeakKeyDictionary, WeakSet
+from weakref import WeakKeyDictionary
 
 from asgiref.sync import async_to_sync
 from django.db import DEFAULT_DB_ALIAS, OperationalError, connections, transaction
@@ -26,8 +26,6 @@ from ._statements import Session, blocking_guard, ended_by_application, first_va
 __all__ = ["AssentMiddleware", "Django", "branch"]
 
 _owners: WeakKeyDictionary[BaseDatabaseWrapper, Scope] = WeakKeyDictionary()
-# The connections on which the application has requested a rollback with `set_rollback`.
-_rolling_back: WeakSet[BaseDatabaseWrapper] = WeakSet()
 
 
 class Django(BlockingDatabase[BaseDatabaseWrapper]):
@@ -35,6 +33,7 @@ class Django(BlockingDatabase[BaseDatabaseWrapper]):
 
     def __init__(self, using: str = DEFAULT_DB_ALIAS) -> None:
         self.using = using
+        connection_created.connect(_on_connect)
 
     async def begin(self, scope: Scope, cleanup: AsyncExitStack) -> LocalTransaction[BaseDatabaseWrapper]:
         connection = connections[self.using]
@@ -61,10 +60,6 @@ class _Transaction(LocalTransaction[BaseDatabaseWrapper]):
         def reject() -> None:
             raise ended_by_application(scope)
 
-        def set_rollback(rollback: bool) -> None:
-            type(connection).set_rollback(connection, rollback)
-            (_rolling_back.add if rollback else _rolling_back.discard)(connection)
-
         self.db = connection
         self._scope = scope
         self._prepared = False
@@ -76,9 +71,6 @@ class _Transaction(LocalTransaction[BaseDatabaseWrapper]):
         for method in ("commit", "rollback", "close"):
             setattr(connection, method, reject)
             cleanup.callback(delattr, connection, method)
-        connection.set_rollback = set_rollback
-        cleanup.callback(delattr, connection, "set_rollback")
-        cleanup.callback(_rolling_back.discard, connection)
         cleanup.push_async_callback(self._discard)
 
     async def _discard(self) -> None:
@@ -107,6 +99,7 @@ class AssentMiddleware:
 
     def __init__(self, get_response: Callable[[HttpRequest], HttpResponseBase]) -> None:
         self._get_response = get_response
+        connection_created.connect(_on_connect)
 
     def __call__(self, request: HttpRequest) -> HttpResponseBase:
         try:
@@ -179,22 +172,6 @@ def _guard_connection(connection: BaseDatabaseWrapper) -> None:
 
 
 def _guard_connections() -> None:
-    """Covers the connections that this thread opened before the module was imported."""
+    """Covers the connections that this thread opened before the adapter or the middleware was created."""
     for connection in connections.all(initialized_only=True):
         _guard_connection(connection)
-
-
-def _exit_atomic(block: Any, error_type: object, *details: object) -> None:
-    """Detects a block that rolls back without an exception, as it does after the application has caught an error."""
-    connection = transaction.get_connection(block.using)
-    marked = connection.needs_rollback
-    _original_exit(block, error_type, *details)
-    if marked and not connection.needs_rollback and (owner := _owners.get(connection)):
-        if not error_type and connection not in _rolling_back:
-            owner.savepoints.record_hidden_rollback()
-        _rolling_back.discard(connection)
-
-
-_original_exit = transaction.Atomic.__exit__
-transaction.Atomic.__exit__ = _exit_atomic
-connection_created.connect(_on_connect)

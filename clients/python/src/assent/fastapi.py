@@ -18,7 +18,7 @@ from starlette.types import ASGIApp, Message, Receive, Scope, Send
 from . import _scope
 from ._client import Assent, AsyncAssent
 from ._errors import RejectedError
-from ._handlers import await_handler, check_client, run_blocking_handler, run_handler
+from ._handlers import check_client, run_blocking_handler, run_handler
 from ._participant import PROBLEM_TYPE, Call, problem_body
 from ._runtime import run_blocking, uninterrupted
 
@@ -83,7 +83,7 @@ async def _serve(assent: Assent[Any] | AsyncAssent[Any], handler: Callable[[], A
     if isinstance(assent, Assent):
         result = await uninterrupted(anyio.to_thread.run_sync(run_blocking_handler, call, assent, handler, _problem))
     else:
-        result = await run_handler(call, assent, lambda: await_handler(handler), _problem)
+        result = await run_handler(call, assent, handler, _problem)
     if isinstance(result, StreamingResponse | FileResponse):
         raise call.reject_streaming()
     if call.scope and (tasks.tasks or (isinstance(result, Response) and result.background)):

@@ -13,7 +13,6 @@ from psycopg.rows import tuple_row
 from psycopg_pool import AsyncConnectionPool, ConnectionPool, PoolTimeout, TooManyRequests
 
 from ._database import AsyncDatabase, BlockingDatabase, LocalTransaction, discard, no_connection
-from ._deferred import tracked
 from ._forks import require_own_pool
 from ._scope import Scope, current_scope
 from ._statements import Session, blocking_guard, ended_by_application, guard
@@ -216,12 +215,10 @@ class _BlockingCursor(_GuardedCursor):
 
 
 class _AsyncCursor(_GuardedCursor):
-    @tracked
     async def execute(self, query: Any, *args: Any, **kwargs: Any) -> Any:
         async with self._guard(query):
             return await self._base.execute(query, *args, **kwargs)
 
-    @tracked
     async def executemany(self, query: Any, *args: Any, **kwargs: Any) -> Any:
         async with self._guard(query):
             return await self._base.executemany(query, *args, **kwargs)

@@ -1,6 +1,6 @@
 """Branches in a SQLAlchemy session.
 
-Importing this module adds listeners to all engines and sessions. Outside a distributed transaction, they only replace
+The first adapter adds listeners to all engines and sessions. Outside a distributed transaction, they only replace
 the psycopg connections that a worker has inherited through a fork.
 """
 
@@ -18,7 +18,6 @@ from sqlalchemy.orm.attributes import instance_state
 
 from . import _statements
 from ._database import AsyncDatabase, BlockingDatabase, LocalTransaction, discard, no_connection, require_postgresql
-from ._deferred import track_methods
 from ._errors import UsageError
 from ._forks import is_inherited, record_process
 from ._orm_changes import branch_sessions, has_changes, watch_changes
@@ -50,6 +49,7 @@ class SQLAlchemy[S: Session](BlockingDatabase[S]):
                 "`db.session`. For an async_sessionmaker, use AsyncSQLAlchemy."
             )
         _check_bind(sessions.session_factory if isinstance(sessions, scoped_session) else sessions)
+        _add_listeners()
         self._sessions = sessions
 
     async def begin(self, scope: Scope, cleanup: AsyncExitStack) -> LocalTransaction[S]:
@@ -72,10 +72,11 @@ class AsyncSQLAlchemy[S: AsyncSession](AsyncDatabase[S]):
         if not isinstance(sessions, async_sessionmaker):
             raise TypeError("AsyncSQLAlchemy needs `async_sessionmaker(engine)`. For a sessionmaker, use SQLAlchemy.")
         _check_bind(sessions)
+        _add_listeners()
         self._sessions = sessions
 
     async def begin(self, scope: Scope, cleanup: AsyncExitStack) -> LocalTransaction[S]:
-        session = track_methods(self._sessions(close_resets_only=False))
+        session = self._sessions(close_resets_only=False)
         return await _Transaction(session, session.run_sync, scope, shared=False).begin(cleanup)
 
 
@@ -268,8 +269,10 @@ def _replace_inherited(connection: object, record: Any, proxy: Any) -> None:
         raise exc.DisconnectionError("The connection belongs to the parent process.")
 
 
-event.listen(Pool, "connect", lambda _, record: record_process(record.info))
-event.listen(Pool, "checkout", _replace_inherited)
-for _method in ("do_execute", "do_execute_no_params", "do_executemany"):
-    event.listen(Engine, _method, functools.partial(_guard_statement, _method))
-watch_changes()
+@functools.cache
+def _add_listeners() -> None:
+    event.listen(Pool, "connect", lambda _, record: record_process(record.info))
+    event.listen(Pool, "checkout", _replace_inherited)
+    for method in ("do_execute", "do_execute_no_params", "do_executemany"):
+        event.listen(Engine, method, functools.partial(_guard_statement, method))
+    watch_changes()
