@@ -8,6 +8,9 @@ export interface CallInit extends RequestInit {
     optional?: boolean;
 }
 
+export const SAFE_METHODS = ["GET", "HEAD", "OPTIONS"];
+
+const REDIRECTS = [301, 302, 303, 307, 308];
 const MAX_HINT = 4096;
 
 /** Sends a business call exactly once, and records its branches or its failure in the scope. */
@@ -19,6 +22,7 @@ export async function call(scope: Scope, input: string | URL | Request, init: Ca
         const request = new Request(input, { ...init, redirect: "manual" });
         description = `${request.method} ${request.url.replace(/[?#].*/, "")}`;
         propagate(scope, request.headers);
+        if (init.optional) request.headers.set("assent-optional", "?1");
         scope.shared = true;
         const sent = { description, joined: false, undone: false };
         scope.calls.push(sent);
@@ -27,13 +31,14 @@ export async function call(scope: Scope, input: string | URL | Request, init: Ca
         sent.joined = reported > 0;
         const veto = scope.branches.veto();
         if (veto) scope.fail(new TransactionAbortedError(scope.id, veto));
-        if (init.optional) return response;
+        const redirected = REDIRECTS.includes(response.status) && response.headers.has("location");
+        if (init.optional || (SAFE_METHODS.includes(request.method) && !redirected)) return response;
         if (!response.ok) {
             scope.abort(
                 "INITIATOR",
                 `${description} responded with ${response.status}. ${await problemDetail(response)}`.trim(),
             );
-        } else if (reported === 0 && !["GET", "HEAD", "OPTIONS"].includes(request.method)) {
+        } else if (reported === 0) {
             throw scope.misuse(
                 `${description} reported no branch, so its work is not part of the transaction and may have committed alone. ` +
                     "Make the route a branch, and let gateways pass the Assent- headers. If the call need not write, pass optional: true.",

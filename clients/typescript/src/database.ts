@@ -26,6 +26,8 @@ export interface Lease<Db> {
     onAbandon?(listener: (error: unknown, canceling?: boolean) => void): void;
     /** Runs the library's before-commit hooks. */
     flush?(): Promise<void>;
+    /** Runs the library's after-commit listeners, after the release. It is absent if there are none. */
+    readonly afterCommit?: (() => Promise<void>) | undefined;
     /** Sends COM_QUIT for the driver `mariadb`, whose borrowed connections have no method for that. */
     quit?(): void;
     /** Returns the connection to the pool, which must discard it if it is closed. */

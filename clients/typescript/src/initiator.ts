@@ -8,6 +8,7 @@ import {
     HeuristicOutcomeError,
     OutcomeUnknownError,
     TransactionAbortedError,
+    messageOf,
     warn,
 } from "./errors.js";
 import type { LocalBranch } from "./local-branch.js";
@@ -47,7 +48,11 @@ export async function initiate<Db, T>(
     const scope = new Scope(id, new Deadline(timeout), { protocol, waiting: [], branches: "" });
     const { result, local } = await prepare(service, scope, options, work);
     const reply = await commit(service, scope, new Deadline(commitTimeout));
-    if (local?.used) await awaitVisibility(service, scope, reply);
+    if (local?.used && !(await awaitVisibility(service, scope, reply))) return result;
+    // An exception would tell the caller that the transaction has failed.
+    await local?.afterCommit?.().catch((error: unknown) => {
+        warn(`Transaction ${id} committed, but an after-commit listener failed: ${messageOf(error)}`);
+    });
     return result;
 }
 

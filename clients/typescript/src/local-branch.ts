@@ -64,6 +64,10 @@ export class LocalBranch<Db> {
         return this.guard.used;
     }
 
+    get afterCommit(): (() => Promise<void>) | undefined {
+        return this.connection.lease.afterCommit;
+    }
+
     async open(): Promise<Db> {
         const db = await this.connection.lease.open(this.guard.view, (message) => this.scope.misuse(message));
         return this.savepoints.watch(db);

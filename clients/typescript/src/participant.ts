@@ -1,5 +1,6 @@
 import type { IncomingHttpHeaders, ServerResponse } from "node:http";
 import { type Member, vetoHeader } from "./branches.js";
+import { SAFE_METHODS } from "./calls.js";
 import { refusal } from "./coordinators.js";
 import { BranchRejectedError, messageOf } from "./errors.js";
 import { scopeOf } from "./incoming.js";
@@ -76,6 +77,8 @@ async function runBranch<Db, T>(
     try {
         // A rejection here requests no abort, because this can be a duplicate of a call that succeeded.
         local = await service.enter(scope, options.isolation);
+        const { method = "", headers } = response.req;
+        report.vetoesServerError = SAFE_METHODS.includes(method) && headers["assent-optional"] !== "?1";
         scope.check();
         const result = await service.run(scope, local, work);
         if (response.statusCode >= 400 && response.statusCode !== initialStatus && !response.headersSent) {
@@ -95,6 +98,7 @@ async function runBranch<Db, T>(
         await local?.prepare();
         scope.check();
         report.prepared = true;
+        if (local?.afterCommit) service.warnOfSkippedHooks();
         // The abort succeeds unless the initiator has already committed.
         scope.onLateWork = (message) => void report.fail(message);
         return result;
@@ -126,6 +130,8 @@ async function enlist(service: Service<unknown>, scope: Scope, member: Member): 
  */
 class Report {
     prepared = false;
+    /** Whether a status of 500 or above needs a NO vote, because the caller would not abort for the status alone. */
+    vetoesServerError = false;
     private reason: string | undefined;
 
     constructor(
@@ -150,7 +156,7 @@ class Report {
                 void this.fail(scope.failure?.message ?? `The service responded with status ${Number(status)}.`);
                 if (this.prepared && Number(status) < 400) status = 500;
             }
-            const header = this.header();
+            const header = this.header(Number(status));
             if (header) response.appendHeader("Assent-Branch", header);
             return writeHead.call(response, status, ...rest);
         });
@@ -165,10 +171,10 @@ class Report {
         await this.service.abort(this.scope, `${this.service.name ?? "A called service"}: ${reason}`);
     }
 
-    private header(): string {
+    private header(status: number): string {
         const { branches, failure } = this.scope;
         if (this.reason === undefined) return branches.header();
-        if (!this.scope.shared) return "";
+        if (!this.scope.shared && !(this.vetoesServerError && status >= 500)) return "";
         // A service without a database votes in the name of a branch that it called.
         const [called] = branches.members();
         const { id, endpoint } = this.service.participant ?? { id: called?.participant, endpoint: called?.endpoint };

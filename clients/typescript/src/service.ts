@@ -13,7 +13,7 @@ export interface Transaction<Db> {
     readonly id: string;
     /** The database library's own transaction object. */
     readonly db: Db;
-    /** Calls another service in the transaction. A status other than 2xx, or a lost response, aborts the transaction. */
+    /** Calls another service in the transaction. A lost response or a failed write aborts the transaction. */
     readonly fetch: (input: string | URL | Request, init?: CallInit) => Promise<Response>;
 }
 
@@ -29,6 +29,7 @@ export class Service<Db> {
     readonly coordinators: Coordinators;
     readonly name: string | undefined;
     readonly participant: Participant<Db> | undefined;
+    private warnedOfHooks = false;
 
     constructor(options: AssentOptions<Db>) {
         rejectUnknown(options, ["coordinators", "participant", "database", "name", "secret"]);
@@ -81,6 +82,15 @@ export class Service<Db> {
         // A query that was not awaited needs this turn to travel through its ORM to the guard.
         await nextTurn();
         return result;
+    }
+
+    warnOfSkippedHooks(): void {
+        if (this.warnedOfHooks) return;
+        this.warnedOfHooks = true;
+        warn(
+            "After-commit listeners do not run for a branch, because it commits after its request has ended. " +
+                "If they have work to do there, write it to an outbox table in the branch.",
+        );
     }
 
     /** Requests abort. If no coordinator responds, the transaction aborts at its deadline. */

@@ -160,7 +160,7 @@ for (const [site, source] of sources) {
     });
 }
 
-it("applies TypeORM's isolation level and before-commit hooks, and rejects after-commit hooks", async (t) => {
+it("applies TypeORM's isolation level and its hooks before and after the commit", async (t) => {
     const source = await dataSource(alpha);
     t.after(() => source.destroy());
     const assent = alpha.assent(typeorm(source));
@@ -171,8 +171,17 @@ it("applies TypeORM's isolation level and before-commit hooks, and rejects after
             return id;
         }),
     );
-    source.subscribers.push({ afterTransactionCommit: ignore });
-    await assert.rejects(assent.transaction(ignore), /afterTransactionCommit/);
+    const found: boolean[] = [];
+    source.subscribers.splice(0, Infinity, {
+        async afterTransactionCommit({ manager, queryRunner }) {
+            found.push(await manager.existsBy(Item, { id: queryRunner.data["id"] }));
+        },
+    });
+    await assent.transaction(async ({ db, id }) => {
+        await db.insert(Item, { id });
+        db.queryRunner!.data["id"] = id;
+    });
+    assert.deepEqual(found, [true]);
 });
 
 it("explains a statement that MariaDB refuses because it would commit", async (t) => {

@@ -7,7 +7,7 @@ from collections.abc import Awaitable, Callable, Sequence
 from contextlib import AsyncExitStack
 from dataclasses import dataclass
 
-from ._database import Database, LocalTransaction, sqlstate
+from ._database import Callback, Database, LocalTransaction, sqlstate
 from ._errors import RejectedError
 from ._headers import Branch
 from ._scope import Context, Scope, context, using
@@ -44,7 +44,7 @@ class LocalBranch[D]:
         self._cleanup = AsyncExitStack()
         # Both IDs have been validated, and can contain no quote.
         self._arguments = f"'{scope.id}', '{participant.id}'"
-        self.callbacks: Sequence[Callable[[], object]] = ()
+        self.callbacks: Sequence[Callback] = ()
 
     @property
     def db(self) -> D:

@@ -3,10 +3,20 @@
 from abc import ABC, abstractmethod
 from collections.abc import Awaitable, Callable, Sequence
 from contextlib import AsyncExitStack
+from dataclasses import dataclass
 from typing import Any
 
 from ._errors import RejectedError, UsageError
 from ._scope import Scope
+
+
+@dataclass(frozen=True)
+class Callback:
+    """A function that the library would call after a commit."""
+
+    run: Callable[[], object]
+    # Whether the transaction's own code has added it. A listener for all transactions may have nothing to do.
+    requested: bool
 
 
 class LocalTransaction[D](ABC):
@@ -30,7 +40,7 @@ class LocalTransaction[D](ABC):
         """Writes the changes that the library holds in memory."""
         return
 
-    async def before_prepare(self) -> Sequence[Callable[[], object]]:
+    async def before_prepare(self) -> Sequence[Callback]:
         """Does the library's work before a commit, and returns the callbacks that it would run afterwards."""
         return ()
 

@@ -10,7 +10,7 @@ import httpx
 from ._headers import Branch, format_duration, parse_branches, quote
 from ._scope import Scope
 
-_SAFE_METHODS = ("GET", "HEAD", "OPTIONS")
+SAFE_METHODS = ("GET", "HEAD", "OPTIONS")
 
 
 class PropagatingTransport(httpx.BaseTransport):
@@ -65,10 +65,14 @@ def _describe(request: httpx.Request) -> str:
     return f"{request.method} {request.url.copy_with(userinfo=b'', query=None)}"
 
 
+def _is_optional(request: httpx.Request) -> bool:
+    return bool(request.extensions.get("assent_optional"))
+
+
 @contextmanager
 def _call(scope: Scope, request: httpx.Request) -> Iterator[Callable[[httpx.Response], httpx.Response]]:
     with scope.operation():
-        # This also stops a redirect or a retry, because the response that causes one has failed the scope.
+        # This also stops a redirect or a retry, unless the call that caused it was optional.
         if scope.failure:
             raise scope.failure
         scope.require_time()
@@ -77,6 +81,10 @@ def _call(scope: Scope, request: httpx.Request) -> Iterator[Callable[[httpx.Resp
         request.headers["Assent-Timeout"] = format_duration(remaining)
         # The Spring SDK then sends Assent-Branch even if the call used no branch.
         request.headers["Assent-Path"] = "unproven"
+        request.headers.pop("Assent-Optional", None)
+        if _is_optional(request):
+            request.headers["Assent-Optional"] = "?1"
+        scope.shared = True
         if scope.protocol:
             request.headers["Assent-Protocol"] = scope.protocol
         if scope.waiting:
@@ -101,9 +109,17 @@ def _record(
                 _merge(scope, branch)
     except ValueError as error:
         scope.abort(f"The Assent-Branch header of {_describe(request)} is invalid: {error}.")
+    if not _is_optional(request):
+        _require_success(scope, request, response)
+    response.stream = _Body(scope, response.stream)
+    return response
+
+
+def _require_success(scope: Scope, request: httpx.Request, response: httpx.Response) -> None:
+    header = response.headers.get("Assent-Branch")
     if response.has_redirect_location:
         scope.abort(f"{_describe(request)} was redirected. Call the final URL, and check its trailing slash.")
-    elif request.method not in _SAFE_METHODS:
+    elif request.method not in SAFE_METHODS:
         if not response.is_success:
             hint = " A Python or Node.js participant accepts one call in a transaction."
             repeated = response.status_code == 409 and scope.branches and not header
@@ -112,10 +128,9 @@ def _record(
             scope.abort(
                 f"{_describe(request)} responded without Assent-Branch, so its work may have committed separately. "
                 "Make the route a branch and let gateways pass the Assent headers. Use another HTTP client for a "
-                "service that does not take part."
+                "service that does not take part. If the call need not write, pass "
+                "extensions={'assent_optional': True}."
             )
-    response.stream = _Body(scope, response.stream)
-    return response
 
 
 def _merge(scope: Scope, branch: Branch) -> None:

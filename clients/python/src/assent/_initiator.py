@@ -173,7 +173,7 @@ class Initiation[D]:
     def after_commit(self) -> None:
         for callback in self.branch.callbacks if self.branch and self._visible else ():
             try:
-                callback()
+                callback.run()
             except Exception:
                 # An exception would tell the caller that the transaction has failed.
                 log.exception("Transaction %s committed, but one of its callbacks failed", self.scope.id)

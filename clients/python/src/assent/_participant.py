@@ -1,5 +1,6 @@
 """The handling of an incoming call, independent of the web framework."""
 
+import functools
 import json
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager, suppress
@@ -17,6 +18,7 @@ from ._errors import (
     UsageError,
 )
 from ._headers import MAX_BRANCH_HEADER, TRANSACTION_ID, parse_duration, parse_list, unquote
+from ._http import SAFE_METHODS
 from ._initiator import DEFAULT_TIMEOUT, describe, request_abort
 from ._scope import Context, Scope, context, using
 
@@ -32,13 +34,15 @@ class Call:
     The branch stays open until the response is complete, so a failure to serialize the result rolls it back.
     """
 
-    def __init__(self, header: Callable[[str], str | None]) -> None:
+    def __init__(self, method: str, header: Callable[[str], str | None]) -> None:
         """Raises RejectedError if a header is malformed."""
         self.scope = _scope_of(header)
         self.client: Client[Any, Any] | None = None
         self.header: str | None = None
         self._branch: LocalBranch[Any] | None = None
         self._succeeded = False
+        self._reads = method in SAFE_METHODS
+        self._optional = header("Assent-Optional") == "?1"
 
     @staticmethod
     def current(setup: str) -> "Call":
@@ -101,9 +105,15 @@ class Call:
             scope.abort(f"The handler responded with status {outcome}.")
         if self.client and self._branch:
             await self._finish_branch(self.client, self._branch, scope)
+            if scope.failure and (scope.shared or not self._caller_can_continue(outcome)):
+                await self._refuse(self.client, scope)
         scope.end()
         self._succeeded = successful and not scope.failure
         return self._rejection(scope) if isinstance(outcome, int) and self.hides_failure(outcome) else None
+
+    def _caller_can_continue(self, outcome: int | BaseException) -> bool:
+        """Returns whether the transaction can commit without this call, provided that nothing remains of its work."""
+        return self._optional or (self._reads and isinstance(outcome, int) and 400 <= outcome < 500)
 
     def hides_failure(self, status: int) -> bool:
         """Returns whether a response, such as that of an error handler, would report failed work as a success."""
@@ -127,19 +137,20 @@ class Call:
 
     async def _finish_branch(self, client: Client[Any, Any], branch: LocalBranch[Any], scope: Scope) -> None:
         async def enlist() -> None:
-            if branch.callbacks:
+            if any(callback.requested for callback in branch.callbacks):
                 raise UsageError(
-                    "A branch cannot have on_commit callbacks or after_commit listeners, because it commits after "
+                    "A branch cannot add on_commit callbacks or after_commit listeners, because it commits after "
                     "its request has ended. Write the work to an outbox table in the branch instead."
                 )
+            if branch.callbacks:
+                _warn_of_skipped_listeners(client.require_participant().id)
+            scope.shared = True
             self.header = ", ".join(entry.to_header() for entry in scope.branches.values())
             if len(self.header) > MAX_BRANCH_HEADER:
                 raise UsageError("The Assent-Branch header would exceed 6 KiB. Call fewer services from one branch.")
             await _enlist(client, scope)
 
         await branch.finish(enlist)
-        if scope.failure:
-            await self._refuse(client, scope)
 
     async def _refuse(self, client: Client[Any, Any], scope: Scope) -> None:
         # A call that never entered the branch, such as a duplicate, must not vote for the call that did.
@@ -148,6 +159,15 @@ class Call:
             self.header = replace(own, refused=True, reason=describe(scope.failure), deadlock=deadlock).to_header()
             with suppress(HeuristicOutcomeError):  # A late call, whose work the transaction does not include.
                 await request_abort(client.coordinators, scope)
+
+
+@functools.lru_cache(maxsize=64)
+def _warn_of_skipped_listeners(participant: str) -> None:
+    log.warning(
+        "after_commit listeners do not run for a branch of %s, because it commits after its request has ended. "
+        "If they have work to do there, write it to an outbox table in the branch.",
+        participant,
+    )
 
 
 def problem_body(error: RejectedError) -> str:

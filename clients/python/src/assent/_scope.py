@@ -26,6 +26,8 @@ class Scope:
         self.savepoints = Savepoints()
         self.failure: BaseException | None = None
         self.ended = False
+        # Whether another service or a coordinator may know of this work, so that a local rollback cannot undo it.
+        self.shared = False
         self.lock = threading.RLock()
         # Each check runs when the handler returns and when the scope ends. The key is the object that it examines.
         self.checks: dict[object, Callable[[], None]] = {}

@@ -14,7 +14,7 @@ from django.db.backends.signals import connection_created
 from django.http import HttpRequest, HttpResponse, HttpResponseBase
 
 from ._client import Assent
-from ._database import BlockingDatabase, LocalTransaction, discard, no_connection, require_postgresql
+from ._database import BlockingDatabase, Callback, LocalTransaction, discard, no_connection, require_postgresql
 from ._errors import RejectedError, UsageError
 from ._forks import is_inherited, record_process, require_own_pool
 from ._handlers import await_handler, check_client, run_blocking_handler
@@ -85,13 +85,13 @@ class _Transaction(LocalTransaction[BaseDatabaseWrapper]):
         await self.query(f"{sql}; BEGIN READ ONLY")
         self._prepared = True
 
-    async def before_prepare(self) -> Sequence[Callable[[], object]]:
+    async def before_prepare(self) -> Sequence[Callback]:
         if self.db.needs_rollback:
             raise self._scope.abort(
                 "Django marked the branch for rollback, after `set_rollback` or a caught SQL error. "
                 "Use a savepoint (`atomic`) around a statement that may fail."
             )
-        return [callback for _, callback, _ in self.db.run_on_commit]
+        return [Callback(callback, requested=True) for _, callback, _ in self.db.run_on_commit]
 
 
 class AssentMiddleware:
@@ -103,7 +103,7 @@ class AssentMiddleware:
 
     def __call__(self, request: HttpRequest) -> HttpResponseBase:
         try:
-            call = Call(request.headers.get)
+            call = Call(request.method, request.headers.get)
         except RejectedError as error:
             return _problem(error)
         _guard_connections()

@@ -141,7 +141,7 @@ class _BranchMiddleware:
             return await self.app(scope, receive, send)
         headers = Headers(scope=scope)
         try:
-            call = Call(lambda name: ", ".join(headers.getlist(name)) if name in headers else None)
+            call = Call(scope["method"], lambda name: ", ".join(headers.getlist(name)) if name in headers else None)
         except RejectedError as error:
             return await _problem(error)(scope, receive, send)
         scope[_CALLS].append(call)

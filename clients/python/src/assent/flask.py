@@ -62,7 +62,7 @@ def branch[F: Callable[..., Any]](assent: Assent[Any]) -> Callable[[F], F]:
 def _serve(app: WSGIApplication, environ: WSGIEnvironment, start_response: StartResponse) -> Iterable[bytes]:
     """Applies the rules until the teardown has ended, and holds the response so that a violation still aborts."""
     try:
-        call = environ[_CALL] = Call(EnvironHeaders(environ).get)
+        call = environ[_CALL] = Call(environ["REQUEST_METHOD"], EnvironHeaders(environ).get)
     except RejectedError as error:
         return _problem(error)(environ, start_response)
     if not call.scope:

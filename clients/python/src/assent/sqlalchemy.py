@@ -17,7 +17,15 @@ from sqlalchemy.orm import Session, scoped_session, sessionmaker
 from sqlalchemy.orm.attributes import instance_state
 
 from . import _statements
-from ._database import AsyncDatabase, BlockingDatabase, LocalTransaction, discard, no_connection, require_postgresql
+from ._database import (
+    AsyncDatabase,
+    BlockingDatabase,
+    Callback,
+    LocalTransaction,
+    discard,
+    no_connection,
+    require_postgresql,
+)
 from ._errors import UsageError
 from ._forks import is_inherited, record_process
 from ._orm_changes import branch_sessions, has_changes, watch_changes
@@ -118,6 +126,7 @@ class _Transaction[S](LocalTransaction[S]):
                 '`engine.execution_options(isolation_level="READ COMMITTED")`.'
             )
         _end_local_role(self._connection)
+        self._earlier_listeners = list(session.dispatch.after_commit)
         branch_sessions[session] = self._scope
         _owners[self._connection] = self._scope
         vars(session)["connection"] = functools.partial(connection_with_options, session, self._connection, self._scope)
@@ -173,11 +182,14 @@ class _Transaction[S](LocalTransaction[S]):
     async def flush(self) -> None:
         await self._run(_flush)
 
-    async def before_prepare(self) -> Sequence[Callable[[], object]]:
-        def step(session: Session) -> list[Callable[[], object]]:
+    async def before_prepare(self) -> Sequence[Callback]:
+        def step(session: Session) -> list[Callback]:
             session.dispatch.before_commit(session)
             _flush(session)
-            return [functools.partial(listener, session) for listener in session.dispatch.after_commit]
+            return [
+                Callback(functools.partial(listener, session), requested=listener not in self._earlier_listeners)
+                for listener in session.dispatch.after_commit
+            ]
 
         return list(await self._run(step))
 

@@ -1,4 +1,4 @@
-import type { DataSource, EntityManager } from "typeorm";
+import type { DataSource, EntityManager, QueryRunner } from "typeorm";
 import type { Database } from "../database.js";
 import { UsageError } from "../errors.js";
 import { checkBefore } from "../intercept.js";
@@ -9,7 +9,6 @@ export function typeorm(source: DataSource): Database<EntityManager> {
     if (!["postgres", "mysql", "mariadb"].includes(type)) {
         throw new UsageError(`typeorm() needs a DataSource of type postgres, mysql or mariadb. Its type is ${type}.`);
     }
-    rejectAfterCommitHooks(source);
     return {
         driver: type === "postgres" ? "pg" : "mysql2",
         isolation: source.options.isolationLevel,
@@ -17,7 +16,6 @@ export function typeorm(source: DataSource): Database<EntityManager> {
         async borrow() {
             if (!source.isInitialized)
                 throw new UsageError("The DataSource is not initialized. Await its initialize().");
-            rejectAfterCommitHooks(source);
             // The application receives a second runner, whose release() cannot return the connection to the pool.
             const owner = source.createQueryRunner("master");
             const runner = source.createQueryRunner("master");
@@ -28,18 +26,22 @@ export function typeorm(source: DataSource): Database<EntityManager> {
                     return runner.manager;
                 },
                 flush: () => runner.broadcaster.broadcast("BeforeTransactionCommit"),
+                get afterCommit() {
+                    const listens = source.subscribers.some((subscriber) => "afterTransactionCommit" in subscriber);
+                    return listens ? () => broadcastCommit(source, runner) : undefined;
+                },
                 release: () => owner.release(),
             };
         },
     };
 }
 
-function rejectAfterCommitHooks(source: DataSource): void {
-    const subscriber = source.subscribers.find((candidate) => "afterTransactionCommit" in candidate);
-    if (subscriber) {
-        throw new UsageError(
-            `The subscriber ${subscriber.constructor.name} has afterTransactionCommit, which cannot run because ` +
-                "the resolver commits a branch. Write a row to an outbox table in beforeTransactionCommit instead.",
-        );
+/** Gives the subscribers a runner that can still query, with the data that they left in the branch's runner. */
+async function broadcastCommit(source: DataSource, branch: QueryRunner): Promise<void> {
+    const runner = Object.assign(source.createQueryRunner("master"), { data: branch.data });
+    try {
+        await runner.broadcaster.broadcast("AfterTransactionCommit");
+    } finally {
+        await runner.release();
     }
 }
