@@ -33,7 +33,7 @@ final class ConfigurationCheck {
     private static final Pattern FOREIGN = Pattern.compile(String.join(
             "|",
             // The SDK and tests
-            "(?i:assent[._](actions|cache|coordinators|enabled|files|initiator|participant|test)([._\\[].*)?)",
+            "(?i:assent[._](actions|cache|coordinators|enabled|files|initiator|participant|propagation|test)([._\\[].*)?)",
             "(?i:assent[._]security[._](client.?secret(.?file)?|require.?signature|ssl.?bundle))",
             // The command-line tool and scripts
             "ASSENT_(ENDPOINTS|TIMEOUT|SECRET|(SECRET|CA|CERT|KEY)_FILE)",
