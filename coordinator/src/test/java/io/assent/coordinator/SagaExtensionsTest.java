@@ -180,7 +180,7 @@ class SagaExtensionsTest {
     void longReasonIsCutBetweenCharacters() {
         String saga = lra.start("");
 
-        cancel(saga, "exception x" + "%F0%9F%98%80".repeat(300));
+        cancel(saga, "exception x" + "%f0%9F%98%80".repeat(300));
 
         assertThat(lra.view(saga).text("/saga/cancelReason")).isEqualTo("x" + "\uD83D\uDE00".repeat(255));
     }

@@ -1,8 +1,5 @@
 package io.assent.protocol.saga;
 
-import java.net.URLDecoder;
-import java.nio.charset.StandardCharsets;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Why a top-level saga was cancelled. It is for display only.
@@ -30,11 +27,8 @@ public record CancelReason(Cause cause, String text) {
         OPERATOR
     }
 
-    /** Parses an application's cause and its percent-encoded text. Accepts any value, so that no cancellation fails. */
-    public static CancelReason parse(@Nullable String header) {
-        if (header == null) {
-            return NONE;
-        }
+    /** Parses an application's cause and its text. Accepts any value, so that no cancellation fails. */
+    public static CancelReason parse(String header) {
         String[] parts = header.strip().split(" +", 2);
         Cause cause = switch (parts[0]) {
             case "exception" -> Cause.EXCEPTION;
@@ -42,16 +36,8 @@ public record CancelReason(Cause cause, String text) {
             case "hidden-step" -> Cause.HIDDEN_STEP;
             default -> Cause.REQUESTED;
         };
-        String text = parts.length == 1 ? "" : decode(parts[1]);
+        String text = parts.length == 1 ? "" : parts[1];
         int length = Math.min(SagaLimits.REASON, text.codePointCount(0, text.length()));
         return new CancelReason(cause, text.substring(0, text.offsetByCodePoints(0, length)));
-    }
-
-    private static String decode(String text) {
-        try {
-            return URLDecoder.decode(text, StandardCharsets.UTF_8);
-        } catch (IllegalArgumentException e) {
-            return text;
-        }
     }
 }

@@ -22,6 +22,8 @@ import io.assent.protocol.saga.Scope;
 import io.swagger.v3.oas.annotations.Hidden;
 import jakarta.servlet.http.HttpServletRequest;
 import java.net.URI;
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
 import java.util.Collections;
 import java.util.Objects;
 import java.util.Optional;
@@ -237,11 +239,20 @@ final class LraController {
         return end(id, Ending.CANCEL, request);
     }
 
+    private static CancelReason reasonOf(HttpServletRequest request) {
+        String header = Objects.requireNonNullElse(request.getHeader(LraHeaders.REASON), "");
+        try {
+            return CancelReason.parse(URLDecoder.decode(header, StandardCharsets.UTF_8));
+        } catch (IllegalArgumentException e) {
+            return CancelReason.parse(header); // No cancellation fails because of its reason.
+        }
+    }
+
     private ResponseEntity<?> end(String id, Ending ending, HttpServletRequest request) {
         boolean cancel = ending == Ending.CANCEL;
         long waitUntil = System.nanoTime() + SagaRouting.CALLBACK_WAIT.toNanos();
         String data = LinkReader.dataOf(request);
-        CancelReason reason = CancelReason.parse(request.getHeader(LraHeaders.REASON));
+        CancelReason reason = reasonOf(request);
         String sender = Optional.ofNullable(request.getHeader(LraHeaders.PARTICIPANT_LINK))
                 .flatMap(LinkReader::parse)
                 .map(Links::identity)
