@@ -417,7 +417,7 @@
                             <includes>
                                 <include>**/autoconfigure/*Test</include>
                                 <include>**/propagation/*Test</include>
-                                <include>**/peer/*Test</include>
+                                <include>**/xa/http/*Test</include>
                                 <include>H2*Test</include>
                                 <include>Redis*Test</include>
                                 <include>ApplicationCoexistenceTest</include>
@@ -456,7 +456,8 @@
                                 <include>IgnoredFailureTest</include>
                                 <include>SagaOnOtherThreadsTest</include>
                                 <include>UnreadResponseTest</include>
-                                <include>LostSagaTest</include>
+                                <include>UnjoinedCallTest</include>
+                                <include>CallBoundaryTest</include>
                                 <include>ReactiveChainTest</include>
                                 <include>RejectedCallTest</include>
                                 <include>SpringBoot*Test</include>
