@@ -1,6 +1,5 @@
 package io.assent.protocol.saga;
 
-
 /**
  * Why a top-level saga was cancelled. It is for display only.
  *
