@@ -48,8 +48,8 @@ final class StubCoordinator implements AutoCloseable {
         /** If set, the status of every response about the saga, as from a proxy. */
         volatile int rejection;
 
-        /** If set, the coordinator behaves like a release without the strict close. */
-        volatile boolean lacksStrictClose;
+        /** If not zero, the status of a strict close. A release without that route responds with 404. */
+        volatile int strictCloseRejection;
 
         volatile String reason = "";
 
@@ -148,8 +148,8 @@ final class StubCoordinator implements AutoCloseable {
 
     /** Rejects the request if the saga has a participant without the initiator's token. */
     private Answer closeStrictly(Lra saga, HttpExchange exchange) {
-        if (saga.lacksStrictClose) {
-            return new Answer(404, "No such route.");
+        if (saga.strictCloseRejection != 0) {
+            return new Answer(saga.strictCloseRejection, "No such route.");
         }
         String token =
                 exchange.getRequestHeaders().getFirst(LraHeaders.RECEIPTS).substring(0, 8);

@@ -71,7 +71,15 @@ class UnjoinedCallTest extends HotelFixture {
     @Test
     void failedCallCancelsTheSagaIfTheCoordinatorCannotCheckIt() {
         assertCancelled("the coordinator is too old", () -> {
-            coordinator.last().lacksStrictClose = true;
+            coordinator.last().strictCloseRejection = 404;
+            bookAndIgnoreAFailedMail();
+        });
+    }
+
+    @Test
+    void failedCallCancelsTheSagaAndNamesTheStatusIfAProxyRejectsTheCheck() {
+        assertCancelled("responded with status 403 instead of checking", () -> {
+            coordinator.last().strictCloseRejection = 403;
             bookAndIgnoreAFailedMail();
         });
     }

@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -249,6 +250,22 @@ class OrdinarySagaIT extends ShopFixture {
         });
 
         assertThat(items()).isEqualTo("stubborn");
+    }
+
+    @Test
+    void attemptThatFailsOnAnInterruptedThreadCompensatesOnlyItsOwnStepsAndKeepsTheInterrupt() throws Exception {
+        work.saga(() -> {
+            assertThatThrownBy(() -> sagas.attempt(() -> {
+                        book("stubborn");
+                        Thread.currentThread().interrupt();
+                        throw new CancellationException();
+                    }))
+                    .isInstanceOf(CancellationException.class);
+            assertThat(Thread.interrupted()).isTrue();
+            book("room");
+        });
+
+        assertThat(items()).isEqualTo("room");
     }
 
     @Test

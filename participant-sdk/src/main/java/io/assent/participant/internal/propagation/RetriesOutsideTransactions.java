@@ -14,7 +14,10 @@ import org.apache.hc.core5.util.TimeValue;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpStatus;
 
-/** An Apache HttpClient retry strategy that never retries a call that may write in a transaction, and delegates for all others. */
+/**
+ * An Apache HttpClient retry strategy that does not retry a call that may have written in a transaction, and delegates
+ * for all others. A response with status 429 and no branch shows that nothing was written.
+ */
 public final class RetriesOutsideTransactions implements HttpRequestRetryStrategy {
 
     private final HttpRequestRetryStrategy delegate;

@@ -15,6 +15,7 @@ import io.assent.participant.saga.SagaPropagation;
 import io.assent.participant.saga.SagaStatus;
 import io.assent.participant.saga.Sagas;
 import io.assent.protocol.api.LraHeaders;
+import io.assent.protocol.saga.SagaLimits;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -40,8 +41,6 @@ public final class LraClient implements Sagas {
     private static final String BASE = "/lra-coordinator/";
     private static final String HIDDEN_STEP = "hidden-step";
     private static final int MAX_NAME_LENGTH = 128;
-    private static final int MAX_KEY_LENGTH = 128;
-    private static final int MAX_REASON_LENGTH = 256;
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
     private static final Duration MIN_TIMEOUT = Duration.ofMillis(100);
     private static final Duration MAX_TIMEOUT = Duration.ofDays(365);
@@ -97,7 +96,7 @@ public final class LraClient implements Sagas {
             SagaTask.requireNotAbandoned(parent);
         }
         String target = BASE + "start?ClientID=" + encode(name) + "&TimeLimit=" + timeout.toMillis()
-                + (key.isBlank() ? "" : "&Key=" + encode(cut(key, MAX_KEY_LENGTH)))
+                + (key.isBlank() ? "" : "&Key=" + encode(cut(key, SagaLimits.KEY)))
                 + (parent == null ? "" : "&ParentLRA=" + encode(parent.url()));
         Reply reply = requests.send(new Request(HttpMethod.POST, target, Map.of(), false));
         if (parent != null && isTooLate(reply)) {
@@ -204,9 +203,13 @@ public final class LraClient implements Sagas {
             LOG.warn("Failed to cancel a saga. If it is still active, its timeout will cancel it: saga={}", saga, e);
             failure.addSuppressed(e);
         } finally {
-            if (interrupted) {
-                Thread.currentThread().interrupt();
-            }
+            restoreInterrupt(interrupted);
+        }
+    }
+
+    private static void restoreInterrupt(boolean interrupted) {
+        if (interrupted) {
+            Thread.currentThread().interrupt();
         }
     }
 
@@ -231,14 +234,17 @@ public final class LraClient implements Sagas {
 
     /** A strict close has a route of its own, so that a coordinator without its check does not close the saga. */
     private SagaStatus requestClose(SagaContext saga, Map<String, String> receipts, List<Doubt> doubts) {
-        Reply reply = requestEnd(saga, doubts.isEmpty() ? "close" : "strict-close", receipts);
+        Reply reply = requestEnd(saga, "close", doubts.isEmpty() ? "close" : "strict-close", receipts);
         if (reply.status() == HttpStatus.CONFLICT.value()) {
             throw cancelBecause(saga, Doubt.ofRefusal(reply.body(), doubts));
         }
         if (doubts.isEmpty() || parse(reply).isPresent()) {
             return statusOf(saga, "close", reply);
         }
-        Doubt doubt = doubts.getFirst().unverified("the coordinator is too old to check whether it has reached a step");
+        String failure = reply.status() == HttpStatus.NOT_FOUND.value()
+                ? "the coordinator is too old to check"
+                : "the coordinator's URL responded with status " + reply.status() + " instead of checking";
+        Doubt doubt = doubts.getFirst().unverified(failure + " whether it has reached a step");
         try {
             throw cancelBecause(saga, doubt);
         } catch (SagaEndedException closed) {
@@ -262,7 +268,7 @@ public final class LraClient implements Sagas {
     /** Cancels the saga with a reason for operators. */
     void cancel(SagaContext saga, String cause, String text) {
         Map<String, String> reason =
-                Map.of(LraHeaders.REASON, (cause + " " + encode(cut(text, MAX_REASON_LENGTH))).strip());
+                Map.of(LraHeaders.REASON, (cause + " " + encode(cut(text, SagaLimits.REASON))).strip());
         SagaStatus status = end(saga, "cancel", () -> statusAfter(saga, "cancel", reason));
         if (status.isClosed()) {
             throw new SagaEndedException(
@@ -274,6 +280,7 @@ public final class LraClient implements Sagas {
     /** Waits while a cancelled saga is being compensated. Returns false if a step is or may be left in effect. */
     boolean awaitCompensations(SagaContext saga) {
         Deadline until = Deadline.in(requests.timeout());
+        boolean interrupted = Thread.interrupted(); // An interrupt may be the reason why the work has failed.
         try {
             SagaStatus status = status(saga.url()).orElse(null);
             while (status == SagaStatus.CANCELLING && !until.isOver()) {
@@ -282,11 +289,13 @@ public final class LraClient implements Sagas {
             }
             return status != SagaStatus.CANCELLING && status != SagaStatus.FAILED_TO_CANCEL;
         } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+            interrupted = true;
             return false;
         } catch (CoordinatorUnavailableException | SagaException e) {
             LOG.warn("Failed to get the status of a cancelled saga: saga={}", saga, e);
             return false;
+        } finally {
+            restoreInterrupt(interrupted);
         }
     }
 
@@ -338,14 +347,14 @@ public final class LraClient implements Sagas {
     }
 
     private SagaStatus statusAfter(SagaContext saga, String operation, Map<String, String> headers) {
-        return statusOf(saga, operation, requestEnd(saga, operation, headers));
+        return statusOf(saga, operation, requestEnd(saga, operation, operation, headers));
     }
 
-    private Reply requestEnd(SagaContext saga, String operation, Map<String, String> headers) {
+    private Reply requestEnd(SagaContext saga, String operation, String route, Map<String, String> headers) {
         try {
-            return requests.send(new Request(HttpMethod.PUT, BASE + saga.id() + "/" + operation, headers, true));
+            return requests.send(new Request(HttpMethod.PUT, BASE + saga.id() + "/" + route, headers, true));
         } catch (CoordinatorUnavailableException e) {
-            throw unknown(saga, operation.replace("strict-", ""), String.valueOf(e.getMessage()), e);
+            throw unknown(saga, operation, String.valueOf(e.getMessage()), e);
         }
     }
 
