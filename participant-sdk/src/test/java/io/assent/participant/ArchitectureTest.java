@@ -30,6 +30,7 @@ class ArchitectureTest {
     private static final String SPRING = "io.assent.participant.internal.xa.spring";
     private static final String ACTION_API = "io.assent.participant.action";
     private static final String ACTION = "io.assent.participant.internal.action";
+    private static final String JOURNAL = ACTION + ".journal";
     private static final String JDBC = "io.assent.participant.internal.jdbc..";
     private static final String XA = "io.assent.participant.internal.xa..";
     private static final String VALUE = "io.assent.participant.internal.value";
@@ -114,6 +115,7 @@ class ArchitectureTest {
             "actions reach the database only through their journal",
             ROOT,
             ACTION_API,
+            JOURNAL,
             VALUE,
             BRANCH,
             SPRING,
@@ -123,7 +125,14 @@ class ArchitectureTest {
 
     @ArchTest
     static final ArchRule FILES_DO_NOT_DEPEND_ON_BRANCHES = HouseRules.arrow(
-            ROOT + ".internal.file", "files need no access to a branch", ROOT, ROOT + ".file", API, ACTION_API, ACTION);
+            ROOT + ".internal.file",
+            "files need no access to a branch",
+            ROOT,
+            ROOT + ".file",
+            API,
+            ACTION_API,
+            ACTION,
+            JOURNAL);
 
     @ArchTest
     static final ArchRule CACHES_DO_NOT_DEPEND_ON_BRANCHES = HouseRules.arrow(
@@ -142,7 +151,7 @@ class ArchitectureTest {
             .that(are(HouseRules.MAIN_CODE))
             .and(resideInAnyPackage("..saga..", JDBC, HTTP + "..", VALUE, ADVICE))
             .should()
-            .dependOnClassesThat(resideInAnyPackage(XA, ACTION))
+            .dependOnClassesThat(resideInAnyPackage(XA, ACTION, JOURNAL))
             .because("a step commits in a local transaction, and needs only the shared packages");
 
     @ArchTest

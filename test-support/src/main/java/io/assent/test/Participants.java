@@ -1,7 +1,7 @@
 package io.assent.test;
 
 import io.assent.participant.internal.action.ActionWorker;
-import io.assent.participant.internal.action.PendingAction;
+import io.assent.participant.internal.action.journal.PendingAction;
 import io.assent.participant.internal.xa.branch.BranchRegistry;
 import io.assent.protocol.TransactionId;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.assent.test;
 
 import io.assent.participant.Deadline;
-import io.assent.participant.internal.action.PendingAction;
+import io.assent.participant.internal.action.journal.PendingAction;
 import io.assent.participant.saga.SagaStatus;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.TransactionId;

@@ -1,9 +1,9 @@
 package io.assent.participant.autoconfigure;
 
 import io.assent.participant.file.TransactionalFiles;
-import io.assent.participant.internal.action.ActionJournal;
 import io.assent.participant.internal.action.ActionProperties;
 import io.assent.participant.internal.action.ActionRunner;
+import io.assent.participant.internal.action.journal.ActionJournal;
 import io.assent.participant.internal.file.FileChanges;
 import io.assent.participant.internal.file.FileRoot;
 import io.assent.participant.internal.file.StagedFiles;

@@ -7,7 +7,7 @@ import io.assent.participant.action.ActionHandler;
 import io.assent.participant.action.Actions;
 import io.assent.participant.action.PermanentActionException;
 import io.assent.participant.internal.action.ActionInterceptor;
-import io.assent.participant.internal.action.PendingAction;
+import io.assent.participant.internal.action.journal.PendingAction;
 import io.assent.participant.internal.xa.branch.ParticipantMessages;
 import io.assent.protocol.Member;
 import io.assent.protocol.SystemTest;

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.participant.file.TransactionalFiles;
 import io.assent.participant.internal.action.ActionInterceptor;
-import io.assent.participant.internal.action.ActionJournal;
 import io.assent.participant.internal.action.ActionWorker;
 import io.assent.participant.internal.action.ConfirmationGate;
+import io.assent.participant.internal.action.journal.ActionJournal;
 import io.assent.participant.internal.file.FileChanges;
 import io.assent.participant.internal.xa.branch.CommitGate;
 import io.assent.protocol.TransactionId;

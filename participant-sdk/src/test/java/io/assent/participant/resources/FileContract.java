@@ -9,7 +9,7 @@ import io.assent.participant.TransactionContext;
 import io.assent.participant.file.FileConflictException;
 import io.assent.participant.file.TransactionalFiles;
 import io.assent.participant.internal.action.ActionInterceptor;
-import io.assent.participant.internal.action.PendingAction;
+import io.assent.participant.internal.action.journal.PendingAction;
 import io.assent.protocol.FullTierTest;
 import io.assent.protocol.Vote;
 import java.io.IOException;

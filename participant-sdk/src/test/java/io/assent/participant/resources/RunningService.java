@@ -14,7 +14,7 @@ import io.assent.participant.Deadline;
 import io.assent.participant.initiator.DistributedTransactional;
 import io.assent.participant.internal.action.ActionInterceptor;
 import io.assent.participant.internal.action.ActionWorker;
-import io.assent.participant.internal.action.PendingAction;
+import io.assent.participant.internal.action.journal.PendingAction;
 import io.assent.participant.parity.InProcessCoordinator;
 import io.assent.participant.server.DatabaseServer;
 import io.assent.protocol.Member;

@@ -1,7 +1,9 @@
 package io.assent.participant.internal.action;
 
 import io.assent.participant.action.PermanentActionException;
-import io.assent.participant.internal.action.ActionJournal.Payload;
+import io.assent.participant.internal.action.journal.ActionJournal;
+import io.assent.participant.internal.action.journal.ActionJournal.Payload;
+import io.assent.participant.internal.action.journal.PendingAction;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;

@@ -2,6 +2,8 @@ package io.assent.participant.internal.action;
 
 import io.assent.participant.CoordinatorClient;
 import io.assent.participant.Deadline;
+import io.assent.participant.internal.action.journal.ActionJournal;
+import io.assent.participant.internal.action.journal.PendingAction;
 import io.assent.participant.internal.value.JsonCodec;
 import io.assent.protocol.api.ActionReport;
 import java.time.Duration;

@@ -1,6 +1,6 @@
 package io.assent.participant.internal.action;
 
-import io.assent.participant.internal.action.ActionJournal.Backlog;
+import io.assent.participant.internal.action.journal.ActionJournal.Backlog;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

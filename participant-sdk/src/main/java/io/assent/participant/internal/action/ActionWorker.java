@@ -1,6 +1,8 @@
 package io.assent.participant.internal.action;
 
-import io.assent.participant.internal.action.ActionJournal.Backlog;
+import io.assent.participant.internal.action.journal.ActionJournal;
+import io.assent.participant.internal.action.journal.ActionJournal.Backlog;
+import io.assent.participant.internal.action.journal.PendingAction;
 import io.assent.participant.internal.xa.branch.BranchDrain;
 import io.assent.participant.internal.xa.branch.BranchRegistry;
 import io.assent.protocol.TransactionId;

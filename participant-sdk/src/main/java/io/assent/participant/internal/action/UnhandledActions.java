@@ -1,6 +1,8 @@
 package io.assent.participant.internal.action;
 
 import io.assent.participant.Deadline;
+import io.assent.participant.internal.action.journal.ActionJournal;
+import io.assent.participant.internal.action.journal.PendingAction;
 import io.assent.participant.internal.xa.branch.CommitGate;
 import io.assent.protocol.message.Reply;
 import java.time.Duration;

@@ -1,7 +1,7 @@
 package io.assent.participant.internal.file;
 
 import io.assent.participant.StartupRefusedException;
-import io.assent.participant.internal.action.ActionJournal;
+import io.assent.participant.internal.action.journal.ActionJournal;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

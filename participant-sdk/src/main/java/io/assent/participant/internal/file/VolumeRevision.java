@@ -1,6 +1,6 @@
 package io.assent.participant.internal.file;
 
-import io.assent.participant.internal.action.ActionJournal;
+import io.assent.participant.internal.action.journal.ActionJournal;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;

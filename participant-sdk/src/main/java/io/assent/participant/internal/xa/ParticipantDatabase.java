@@ -5,7 +5,7 @@ import io.assent.participant.Ledger;
 import io.assent.participant.ResourceBranch;
 import io.assent.participant.StartupRefusedException;
 import io.assent.participant.facts.Dialect;
-import io.assent.participant.internal.action.ActionJournal;
+import io.assent.participant.internal.action.journal.ActionJournal;
 import io.assent.participant.internal.jdbc.LocalTransactions;
 import io.assent.participant.internal.jdbc.Schema;
 import io.assent.participant.internal.jdbc.SqlAccess;
@@ -189,7 +189,7 @@ public final class ParticipantDatabase implements AutoCloseable {
                 resource,
                 ledger,
                 branch -> BranchSession.forUnit(branch, traits),
-                new DatabaseJournal(pool.spares(), dialect, traits, resource.records(), ledger),
+                new ActionJournal(pool.spares(), dialect, traits, resource.records(), ledger),
                 new DatabaseWaits(resource, traits, locks),
                 new SqlAccess(dialect, traits.tablePrefix(), onApplicationPool(), dataSource::transactionConnection));
     }

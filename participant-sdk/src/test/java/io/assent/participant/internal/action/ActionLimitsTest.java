@@ -6,7 +6,8 @@ import static org.awaitility.Awaitility.await;
 import static org.mockito.Mockito.mock;
 import static org.mockito.Mockito.when;
 
-import io.assent.participant.internal.action.ActionJournal.Backlog;
+import io.assent.participant.internal.action.journal.ActionJournal;
+import io.assent.participant.internal.action.journal.ActionJournal.Backlog;
 import io.assent.participant.internal.xa.branch.BranchRegistry;
 import io.assent.protocol.TransactionId;
 import java.time.Duration;

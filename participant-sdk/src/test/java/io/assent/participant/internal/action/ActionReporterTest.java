@@ -10,6 +10,8 @@ import static org.mockito.Mockito.mock;
 import static org.mockito.Mockito.when;
 
 import io.assent.participant.CoordinatorClient;
+import io.assent.participant.internal.action.journal.ActionJournal;
+import io.assent.participant.internal.action.journal.PendingAction;
 import io.assent.participant.internal.value.JsonCodec;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.ActionReport;

@@ -4,8 +4,8 @@ import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import io.assent.participant.Applications;
 import io.assent.participant.action.ActionHandler;
 import io.assent.participant.action.Actions;
-import io.assent.participant.internal.action.ActionJournal;
-import io.assent.participant.internal.action.PendingAction;
+import io.assent.participant.internal.action.journal.ActionJournal;
+import io.assent.participant.internal.action.journal.PendingAction;
 import io.assent.participant.server.DatabaseServer;
 import io.assent.protocol.TransactionId;
 import java.nio.file.Path;
@@ -176,6 +176,7 @@ class ActionApplication {
                     return bean;
                 }
                 ProxyFactory proxy = new ProxyFactory(bean);
+                proxy.setProxyTargetClass(true);
                 proxy.addAdvice((MethodInterceptor) call -> {
                     List<TransactionId> subject = transactionsIn(call.getArguments());
                     String method = call.getMethod().getName();

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.participant.action.Actions;
 import io.assent.participant.internal.action.ActionWorker;
-import io.assent.participant.internal.action.PendingAction;
+import io.assent.participant.internal.action.journal.PendingAction;
 import io.assent.participant.internal.xa.branch.ActionApplication.Charge;
 import io.assent.participant.internal.xa.branch.ActionApplication.Payment;
 import io.assent.protocol.Member;

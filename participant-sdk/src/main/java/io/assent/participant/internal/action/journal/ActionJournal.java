@@ -1,8 +1,6 @@
-package io.assent.participant.internal.xa;
+package io.assent.participant.internal.action.journal;
 
 import io.assent.participant.facts.Dialect;
-import io.assent.participant.internal.action.ActionJournal;
-import io.assent.participant.internal.action.PendingAction;
 import io.assent.participant.internal.jdbc.LocalTransactions;
 import io.assent.participant.internal.jdbc.dialect.DatabaseTraits;
 import io.assent.participant.internal.jdbc.pool.XaSession;
@@ -32,12 +30,17 @@ import org.springframework.dao.DataAccessResourceFailureException;
 import org.springframework.dao.DuplicateKeyException;
 
 /**
- * An {@link ActionJournal} in the tables {@code assent_action} and {@code assent_action_result}.
+ * The durable record of a participant's actions in the tables {@code assent_action} and {@code assent_action_result},
+ * which all of its instances share.
+ *
+ * <p>An action's intent is written outside its branch, and so survives any outcome (rule R1). Its result is written
+ * inside the branch, and so is visible if and only if that work has committed (R2).
  *
  * <p>Everything but the result is written through the spare connections of the SDK's pool, which neither branches nor
  * the application can take. No branch locks an intent, so a branch that waits for a spare connection cannot deadlock.
+ * This class is thread-safe, reads only committed data, and reports failures as a {@link DataAccessException}.
  */
-final class DatabaseJournal implements ActionJournal {
+public class ActionJournal {
 
     private static final Duration LOCK_TIMEOUT = Duration.ofSeconds(5);
     private static final int MAX_ERROR_LENGTH = 500;
@@ -55,12 +58,49 @@ final class DatabaseJournal implements ActionJournal {
     private final String results;
     private final String fromBoth;
 
+    /** An action that is about to be attempted. The argument is JSON. */
+    public record Intent(
+            TransactionId transaction,
+            UUID id,
+            String handler,
+            String argument,
+            Instant createdAt,
+            Instant nextAttemptAt) {}
+
+    /**
+     * The JSON values of an action.
+     *
+     * @param result the result, or null if none is visible
+     */
+    public record Payload(String argument, @Nullable String result) {}
+
+    /**
+     * The actions of one handler.
+     *
+     * @param pending the number of actions that have not failed permanently
+     * @param retrying the number of pending actions that have had an unsuccessful attempt
+     * @param oldest the creation time of the oldest action, whether pending or failed
+     */
+    public record Backlog(String handler, long pending, long retrying, long failed, Instant oldest) {}
+
+    /**
+     * The actions that have failed at least once or have no handler.
+     *
+     * @param total their number, including those that are not listed
+     * @param failed the number of those that have failed permanently
+     */
+    public record Troubled(List<PendingAction> oldest, long total, long failed) {
+
+        /** The result for a journal without such actions. */
+        public static final Troubled NONE = new Troubled(List.of(), 0, 0);
+    }
+
     /**
      * Creates the journal of one participant.
      *
      * @param dataSource provides connections that belong to no branch
      */
-    DatabaseJournal(
+    public ActionJournal(
             DataSource dataSource,
             Dialect dialect,
             DatabaseTraits traits,
@@ -76,7 +116,13 @@ final class DatabaseJournal implements ActionJournal {
                 + " r ON r.transaction_id = a.transaction_id AND r.action_id = a.action_id";
     }
 
-    @Override
+    /**
+     * Durably writes the intent in a separate transaction. Fails if the branch no longer accepts work.
+     *
+     * @param lockKey a key that no other intent may have at the same time (rule R7), or null
+     * @throws DuplicateKeyException if another intent has the key
+     * @throws CannotAcquireLockException after a lock timeout or a deadlock
+     */
     public void writeIntent(BranchAccess branch, Intent intent, @Nullable String lockKey) {
         String insert = "INSERT INTO " + intents
                 + " (transaction_id, action_id, handler_name, argument_json, created_at, next_attempt_at, lock_key)"
@@ -103,13 +149,13 @@ final class DatabaseJournal implements ActionJournal {
         });
     }
 
-    @Override
+    /** Returns the transaction whose intent has the key. */
     public Optional<TransactionId> holderOf(String lockKey) {
         String query = "SELECT transaction_id FROM " + intents + " WHERE lock_key = ?";
         return read(connection -> Sql.text(connection, query, lockKey)).map(TransactionId::parse);
     }
 
-    @Override
+    /** Returns the IDs of the handler's actions, in any state. */
     public Set<UUID> idsOf(String handler) {
         String query = "SELECT action_id FROM " + intents + " WHERE handler_name = ?";
         return read(connection -> Sql.column(connection, 0, query, handler)).stream()
@@ -117,7 +163,11 @@ final class DatabaseJournal implements ActionJournal {
                 .collect(Collectors.toSet());
     }
 
-    @Override
+    /**
+     * Returns a value that all instances share, after storing the initial one if there is none yet.
+     *
+     * @param initial supplies at most 64 ASCII characters
+     */
     public String sharedValue(String name, Supplier<String> initial) {
         try {
             return ledger.computeIfAbsent(name, initial);
@@ -126,7 +176,7 @@ final class DatabaseJournal implements ActionJournal {
         }
     }
 
-    @Override
+    /** Replaces an existing shared value if the given one sorts after it. */
     public void raiseSharedValue(String name, String value) {
         try {
             ledger.raise(name, value);
@@ -135,7 +185,7 @@ final class DatabaseJournal implements ActionJournal {
         }
     }
 
-    @Override
+    /** Writes the result inside the branch. */
     public void writeResult(BranchAccess branch, Intent intent, String result) {
         try (Connection connection = ((BranchSession) branch).open(null)) {
             Sql.execute(
@@ -149,7 +199,10 @@ final class DatabaseJournal implements ActionJournal {
         }
     }
 
-    @Override
+    /**
+     * Returns true only if every branch that the transaction opened before this call has ended (rule R3). May wait for
+     * about a second if a branch is open.
+     */
     public boolean hasBranchEnded(TransactionId transaction) {
         try {
             return records.hasEnded(transaction);
@@ -158,12 +211,12 @@ final class DatabaseJournal implements ActionJournal {
         }
     }
 
-    @Override
+    /** Returns the actions of the transaction. */
     public List<PendingAction> ofTransaction(TransactionId transaction) {
         return select(0, " WHERE a.transaction_id = ? ORDER BY a.created_at", transaction.toString());
     }
 
-    @Override
+    /** Returns the handler's actions that have not failed and whose next attempt is due, longest overdue first. */
     public List<PendingAction> due(String handler, Instant now, int limit) {
         return select(
                 limit,
@@ -173,12 +226,12 @@ final class DatabaseJournal implements ActionJournal {
                 millis(now));
     }
 
-    @Override
+    /** Returns the oldest actions, in any state. */
     public List<PendingAction> oldest(int limit) {
         return select(limit, " ORDER BY a.created_at");
     }
 
-    @Override
+    /** Counts the actions that have failed at least once or belong to one of these handlers, and lists the oldest. */
     public Troubled troubled(List<String> unknownHandlers, int limit) {
         String[] names = unknownHandlers.toArray(String[]::new);
         String condition =
@@ -200,7 +253,7 @@ final class DatabaseJournal implements ActionJournal {
     private List<PendingAction> select(int limit, String condition, String... values) {
         String query = "SELECT a.transaction_id, a.action_id, a.handler_name, r.action_id, a.created_at, a.attempts,"
                 + " a.next_attempt_at, a.failed, a.last_error" + fromBoth + condition;
-        return read(connection -> Sql.rows(connection, limit, DatabaseJournal::pendingAction, query, values));
+        return read(connection -> Sql.rows(connection, limit, ActionJournal::pendingAction, query, values));
     }
 
     private static PendingAction pendingAction(ResultSet row) throws SQLException {
@@ -216,7 +269,7 @@ final class DatabaseJournal implements ActionJournal {
                 row.getString(9));
     }
 
-    @Override
+    /** Returns the backlog of each handler that has actions. */
     public List<Backlog> backlogs() {
         return read(connection -> Sql.rows(
                 connection,
@@ -232,7 +285,7 @@ final class DatabaseJournal implements ActionJournal {
                         + " GROUP BY handler_name"));
     }
 
-    @Override
+    /** Sets the next attempt time of the transaction's actions that have had no attempt. */
     public void postpone(TransactionId transaction, Instant nextAttemptAt) {
         String update =
                 "UPDATE " + intents + " SET next_attempt_at = " + NUMBER + " WHERE transaction_id = ? AND attempts = 0";
@@ -241,7 +294,11 @@ final class DatabaseJournal implements ActionJournal {
                 connection -> Sql.execute(connection, update, millis(nextAttemptAt), transaction.toString()));
     }
 
-    @Override
+    /**
+     * Counts an attempt, and reads the intent and the result together (rule R4).
+     *
+     * @return the values, or empty if the action has meanwhile been claimed, completed or marked as failed
+     */
     public Optional<Payload> claim(PendingAction action, Instant nextAttemptAt) {
         String transaction = action.transaction().toString();
         String id = action.id().toString();
@@ -254,33 +311,28 @@ final class DatabaseJournal implements ActionJournal {
             if (Sql.execute(connection, update, millis(nextAttemptAt), transaction, id, attempts) == 0) {
                 return Optional.empty();
             }
-            return Sql.rows(connection, 0, DatabaseJournal::payload, query, transaction, id).stream()
+            Sql.RowReader<Payload> payload = row -> new Payload(row.getString(1), row.getString(2));
+            return Sql.rows(connection, 0, payload, query, transaction, id).stream()
                     .findFirst();
         });
     }
 
-    private static Payload payload(ResultSet row) throws SQLException {
-        return new Payload(row.getString(1), row.getString(2));
-    }
-
-    @Override
+    /** Records the error of an attempt. An action that has failed permanently stays failed. */
     public void recordFailure(PendingAction action, String error, boolean permanent) {
         String printable =
                 error.substring(0, Math.min(error.length(), MAX_ERROR_LENGTH)).replaceAll("[^ -~]", "?");
         String update = "UPDATE " + intents + " SET last_error = ?" + (permanent ? ", failed = 1" : "") + BY_KEY
                 + " AND failed = 0";
-        write(
-                "record the failure of an action",
-                connection -> Sql.execute(
-                        connection,
-                        update,
-                        printable,
-                        action.transaction().toString(),
-                        action.id().toString()));
+        String[] values = {
+            printable, action.transaction().toString(), action.id().toString()
+        };
+        write("record the failure of an action", connection -> Sql.execute(connection, update, values));
     }
 
-    /** Deletes only a result that exists, because InnoDB would otherwise lock a gap into which branches insert. */
-    @Override
+    /**
+     * Deletes the intent and any result atomically (rule R5). It deletes only a result that exists, because InnoDB would
+     * otherwise lock a gap into which branches insert.
+     */
     public void delete(PendingAction action, boolean hasResult) {
         String[] key = {action.transaction().toString(), action.id().toString()};
         write(

@@ -1,4 +1,4 @@
-package io.assent.participant.internal.action;
+package io.assent.participant.internal.action.journal;
 
 import io.assent.protocol.TransactionId;
 import java.time.Instant;
@@ -26,7 +26,7 @@ public record PendingAction(
         @Nullable String lastError) {
 
     /** Returns whether confirm or cancel may start now, provided that the branch has ended. */
-    boolean mayAttemptAt(Instant now) {
+    public boolean mayAttemptAt(Instant now) {
         return !failed && (attempts == 0 || !nextAttemptAt.isAfter(now));
     }
 }
