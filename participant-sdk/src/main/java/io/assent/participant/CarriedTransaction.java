@@ -1,6 +1,5 @@
 package io.assent.participant;
 
-import io.assent.protocol.AbortReason;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -84,7 +83,7 @@ public final class CarriedTransaction {
         if (writtenHost != null) {
             String message = "A call to " + writtenHost + " succeeded, but " + task + " then failed or timed out, and"
                     + " the call cannot be undone on its own. Retry the whole transaction";
-            ContextState.of(context).setRollbackOnly(new AbortReason(AbortReason.Code.INITIATOR, null, message));
+            ContextState.of(context).abort(message);
         }
     }
 }

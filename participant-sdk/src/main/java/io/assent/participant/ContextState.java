@@ -8,7 +8,6 @@ import io.assent.protocol.TransactionId;
 import io.assent.protocol.Vote;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
@@ -19,7 +18,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -36,15 +34,15 @@ import org.springframework.transaction.support.TransactionSynchronization;
 public final class ContextState {
 
     private final ReentrantLock beginLock = new ReentrantLock();
-    private final Protocol protocol;
+    final Protocol protocol;
     private final Duration timeout;
     private final boolean repeatableCalls;
     private final @Nullable Supplier<TransactionId> begin;
     private final @Nullable ReceivedCall call;
     private final ContextBranches branches = new ContextBranches();
-    private volatile @Nullable TransactionId id;
+    volatile @Nullable TransactionId id;
     private volatile @Nullable Deadline deadline;
-    private volatile @Nullable AbortReason rollbackOnly;
+    volatile @Nullable AbortReason rollbackOnly;
     private final Set<String> activeParticipants = new ConcurrentSkipListSet<>();
     private final Queue<Runnable> beforeResponse = new ConcurrentLinkedQueue<>();
     private final Queue<Runnable> afterCommit = new ConcurrentLinkedQueue<>();
@@ -160,6 +158,11 @@ public final class ContextState {
 
     synchronized void setRollbackOnly(String message) {
         rollbackDeliberate = rollbackDeliberate || rollbackOnly == null;
+        abort(message);
+    }
+
+    /** Marks the transaction rollback-only for a reason that the application has not asked for. */
+    public void abort(@Nullable String message) {
         setRollbackOnly(new AbortReason(AbortReason.Code.INITIATOR, null, message));
     }
 
@@ -263,11 +266,6 @@ public final class ContextState {
     /** Records the branches in which the initiating service itself has worked. */
     public void workedLocally(List<BranchMember> members) {
         branches.addReported(members).ifPresent(this::setRollbackOnly);
-    }
-
-    /** Returns the tokens, by participant id, of the branches reported in responses from the given host. */
-    public Map<String, String> tokensAt(String host) {
-        return liveAt(host).stream().collect(Collectors.toMap(LiveMember::participant, LiveMember::token));
     }
 
     /** Returns the live branches reported in responses from the given host. */
@@ -384,12 +382,9 @@ public final class ContextState {
     /** Marks the transaction rollback-only if a call is in flight, because a commit could miss its work. */
     public synchronized void rejectCallsInFlight() {
         if (callsInFlight > 0 && !repeatableCalls) {
-            setRollbackOnly(new AbortReason(
-                    AbortReason.Code.INITIATOR,
-                    null,
-                    "A call on another thread was still in flight when the method finished. Wait for it"
-                            + " with join() or block(), or leave a host that takes no part out of"
-                            + " assent.propagation.hosts"));
+            abort("A call on another thread was still in flight when the method finished. Wait for it"
+                    + " with join() or block(), or leave a host that takes no part out of"
+                    + " assent.propagation.hosts");
         }
     }
 

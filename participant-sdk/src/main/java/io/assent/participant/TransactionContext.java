@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -79,7 +80,7 @@ public final class TransactionContext {
 
     /** Returns the transaction's commit protocol. */
     public Protocol protocol() {
-        return state.protocol();
+        return state.protocol;
     }
 
     /**
@@ -95,7 +96,7 @@ public final class TransactionContext {
 
     /** Returns the transaction id, or empty if the transaction has not begun. */
     public Optional<TransactionId> idIfBegun() {
-        return state.idIfBegun();
+        return Optional.ofNullable(state.id);
     }
 
     /** Returns whether this service initiates the transaction, rather than having received it with a request. */
@@ -110,7 +111,7 @@ public final class TransactionContext {
 
     /** Returns the remaining time, which is never negative. Until the transaction has begun, this is the timeout. */
     public Duration timeLeft() {
-        return state.timeLeft();
+        return deadline().left();
     }
 
     /**
@@ -129,7 +130,7 @@ public final class TransactionContext {
 
     /** Returns the reason why the transaction is rollback-only, or empty if it can still commit. */
     public Optional<AbortReason> rollbackOnlyReason() {
-        return state.rollbackOnlyReason();
+        return Optional.ofNullable(state.rollbackOnly);
     }
 
     /**
@@ -274,7 +275,7 @@ public final class TransactionContext {
      */
     @Deprecated
     public Map<String, String> tokensAt(String host) {
-        return state.tokensAt(host);
+        return state.liveAt(host).stream().collect(Collectors.toMap(LiveMember::participant, LiveMember::token));
     }
 
     /**

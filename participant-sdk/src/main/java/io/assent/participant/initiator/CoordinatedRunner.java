@@ -5,7 +5,6 @@ import io.assent.participant.CoordinatorClient;
 import io.assent.participant.Deadline;
 import io.assent.participant.LocalBranches;
 import io.assent.participant.TransactionContext;
-import io.assent.protocol.AbortReason;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.BeginRequest;
 import io.micrometer.observation.Observation;
@@ -72,9 +71,7 @@ final class CoordinatedRunner implements TransactionRunner {
             return work.run(context);
         } catch (Throwable failure) {
             if (settings.rollbackOn().test(failure)) {
-                ContextState.of(context)
-                        .setRollbackOnly(new AbortReason(
-                                AbortReason.Code.INITIATOR, null, settings.name() + " failed: " + failure));
+                ContextState.of(context).abort(settings.name() + " failed: " + failure);
             }
             throw failure;
         } finally {

@@ -42,8 +42,7 @@ record LocalOnlyRunner(Supplier<Optional<PlatformTransactionManager>> manager) i
             result = work.run(context);
         } catch (Throwable failure) {
             if (settings.rollbackOn().test(failure)) {
-                ContextState.of(context)
-                        .setRollbackOnly(new AbortReason(AbortReason.Code.INITIATOR, null, failure.toString()));
+                ContextState.of(context).abort(failure.toString());
             }
             throw failure;
         } finally {

@@ -8,7 +8,6 @@ import io.assent.participant.internal.action.journal.ActionJournal;
 import io.assent.participant.internal.action.journal.ActionJournal.Intent;
 import io.assent.participant.internal.xa.spring.ActionUnits;
 import io.assent.participant.internal.xa.spring.ActionUnits.WritingUnit;
-import io.assent.protocol.AbortReason;
 import io.assent.protocol.TransactionId;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -86,11 +85,7 @@ public final class JournaledActions implements ActionRunner {
         } catch (RuntimeException e) {
             TransactionContext context = TransactionContext.current();
             if (context != null) {
-                ContextState.of(context)
-                        .setRollbackOnly(new AbortReason(
-                                AbortReason.Code.INITIATOR,
-                                null,
-                                "the action \"" + named.name() + "\" was not recorded: " + e));
+                ContextState.of(context).abort("the action \"" + named.name() + "\" was not recorded: " + e);
             }
             throw e;
         }

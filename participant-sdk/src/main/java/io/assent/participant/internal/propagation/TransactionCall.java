@@ -49,6 +49,7 @@ final class TransactionCall extends OutgoingCall {
     private final Propagator propagator;
     private final ProvenPaths paths;
     private final TransactionContext context;
+    private final ContextState state;
     private final @Nullable CarriedTransaction carried;
     private final TransactionContext.Scope inFlight;
     private final AtomicBoolean closed = new AtomicBoolean();
@@ -79,6 +80,7 @@ final class TransactionCall extends OutgoingCall {
         this.propagator = propagator;
         this.paths = propagator.paths();
         this.context = origin.context();
+        this.state = ContextState.of(context);
         this.carried = origin.carried();
         this.inFlight = origin.inFlight();
         this.uri = uri;
@@ -116,14 +118,9 @@ final class TransactionCall extends OutgoingCall {
             uri = other != null && failsOver ? other : uri;
             return failsOver;
         }
-        if (awaitingResponse
-                && mayWrite()
-                && carried == null
-                && !ContextState.of(context).repeatableCalls()) {
-            abort(
-                    AbortReason.Code.INITIATOR,
-                    "A " + method + " request to " + host + " ended without a response (" + failure + "). Retry the"
-                            + " whole transaction, or leave a host that takes no part out of assent.propagation.hosts");
+        if (awaitingResponse && mayWrite() && carried == null && !state.repeatableCalls()) {
+            state.abort("A " + method + " request to " + host + " ended without a response (" + failure + "). Retry the"
+                    + " whole transaction, or leave a host that takes no part out of assent.propagation.hosts");
         }
         return false;
     }
@@ -145,7 +142,7 @@ final class TransactionCall extends OutgoingCall {
         }
         reported.ifPresent(header -> recordBranches(header, success));
         if (wrote) {
-            ContextState.of(context).wroteRemotely(host);
+            state.wroteRemotely(host);
         }
         if (lines.isEmpty() && proven && success) {
             onMissingHeader();
@@ -211,15 +208,9 @@ final class TransactionCall extends OutgoingCall {
         }
         headers.set(Headers.RESEND, "?1");
         // The called service may pass the transaction on to any of the branches.
-        String live = BranchField.writeLive(ContextState.of(context).live());
-        setOrRemove(
-                headers,
-                Headers.BRANCHES,
-                live.isEmpty() ? BranchField.writeLive(ContextState.of(context).liveAt(host)) : live);
-        setOrRemove(
-                headers,
-                Headers.WAITING,
-                BranchField.writeParticipants(ContextState.of(context).waiting()));
+        String live = BranchField.writeLive(state.live());
+        setOrRemove(headers, Headers.BRANCHES, live.isEmpty() ? BranchField.writeLive(state.liveAt(host)) : live);
+        setOrRemove(headers, Headers.WAITING, BranchField.writeParticipants(state.waiting()));
     }
 
     private static void setOrRemove(HttpHeaders headers, String name, String value) {
@@ -232,9 +223,9 @@ final class TransactionCall extends OutgoingCall {
 
     private void recordBranches(BranchField.Answer header, boolean success) {
         if (header.refusal() != null) {
-            ContextState.of(context).setRollbackOnly(header.refusal());
+            state.setRollbackOnly(header.refusal());
         }
-        ContextState.of(context).answered(host, header.members());
+        state.answered(host, header.members());
         updatePath(success, header.ended());
     }
 
@@ -242,8 +233,7 @@ final class TransactionCall extends OutgoingCall {
         try {
             return Optional.of(BranchField.readAnswer(lines));
         } catch (MalformedBranchFieldException e) {
-            abort(
-                    AbortReason.Code.INITIATOR,
+            state.abort(
                     "The response from " + host + " has an invalid " + Headers.BRANCH + " header: " + e.getMessage());
             return Optional.empty();
         }
@@ -260,7 +250,7 @@ final class TransactionCall extends OutgoingCall {
         if (!ended) {
             paths.remove(path);
         } else if (success && context.isInitiated()) {
-            ContextState.of(context).afterCommit(new MarkProven(paths, path));
+            state.afterCommit(new MarkProven(paths, path));
         } else if (success) {
             paths.add(path);
         }
@@ -289,6 +279,6 @@ final class TransactionCall extends OutgoingCall {
     }
 
     private void abort(AbortReason.Code code, String message) {
-        ContextState.of(context).setRollbackOnly(new AbortReason(code, null, message));
+        state.setRollbackOnly(new AbortReason(code, null, message));
     }
 }

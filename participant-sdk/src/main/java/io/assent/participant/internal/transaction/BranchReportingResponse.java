@@ -9,7 +9,6 @@ import io.assent.participant.ReceivedCall;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.http.InterceptedResponse;
 import io.assent.participant.internal.http.ProblemResponse;
-import io.assent.protocol.AbortReason;
 import io.assent.protocol.Vote;
 import io.assent.protocol.api.Headers;
 import jakarta.servlet.http.HttpServletRequest;
@@ -101,8 +100,7 @@ final class BranchReportingResponse extends InterceptedResponse {
         List<BranchMember> members = members();
         if (isCommitted()) {
             if (!headerValue(members).equals(reportedValue)) {
-                ContextState.of(context)
-                        .setRollbackOnly(reason("the response was committed before the request's work had finished"));
+                ContextState.of(context).abort("the response was committed before the request's work had finished");
                 enlistment.abort();
             }
             return;
@@ -126,7 +124,7 @@ final class BranchReportingResponse extends InterceptedResponse {
     /** Rolls back work whose commit cannot be guaranteed, and ensures that the response is an error. */
     private void rollBackAndReject(int status, ProblemResponse problem) throws IOException {
         local.rollBack(context);
-        ContextState.of(context).setRollbackOnly(reason(problem.detail()));
+        ContextState.of(context).abort(problem.detail());
         if (status >= SC_BAD_REQUEST) {
             setBranchHeader(members());
             return;
@@ -135,10 +133,6 @@ final class BranchReportingResponse extends InterceptedResponse {
         setBranchHeader(members());
         problem.write(request, (HttpServletResponse) getResponse());
         replaced = true;
-    }
-
-    private static AbortReason reason(@Nullable String message) {
-        return new AbortReason(AbortReason.Code.INITIATOR, null, message);
     }
 
     /**

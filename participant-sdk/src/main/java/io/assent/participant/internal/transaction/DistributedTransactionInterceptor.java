@@ -12,7 +12,6 @@ import io.assent.participant.internal.advice.MethodCache;
 import io.assent.participant.internal.advice.RollbackOnlyBridge;
 import io.assent.participant.internal.advice.SpringTransactions;
 import io.assent.participant.internal.advice.TransactionalInvoker;
-import io.assent.protocol.AbortReason;
 import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
@@ -110,7 +109,7 @@ public final class DistributedTransactionInterceptor implements MethodIntercepto
         String problem = "The @DistributedTransactional method " + settings.name() + " returned a "
                 + ClassUtils.getShortName(result.getClass()) + " before its work was done, so the transaction would"
                 + " commit without that work. Wait for the result in the method, and return the value.";
-        ContextState.of(context).setRollbackOnly(new AbortReason(AbortReason.Code.INITIATOR, null, problem));
+        ContextState.of(context).abort(problem);
         throw new IllegalTransactionStateException(problem);
     }
 

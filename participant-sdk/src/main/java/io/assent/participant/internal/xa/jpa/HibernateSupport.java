@@ -4,7 +4,6 @@ import io.assent.participant.ContextState;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.jdbc.OrmSupport;
 import io.assent.participant.internal.xa.spring.UnitOfWorkTracker;
-import io.assent.protocol.AbortReason;
 import jakarta.persistence.EntityManagerFactory;
 import java.util.Arrays;
 import java.util.Optional;
@@ -283,7 +282,7 @@ public final class HibernateSupport implements OrmSupport {
                 WATCHED.set(before);
             }
             Optional<String> unsaved = snapshots.firstUnsavedChange();
-            unsaved.ifPresent(change -> ContextState.of(context).setRollbackOnly(unsaved(change)));
+            unsaved.ifPresent(change -> ContextState.of(context).abort(unsaved(change)));
             if (session != null && (unsaved.isPresent() || snapshots.affects(session))) {
                 clearUnlessCommitted(context, resource);
             }
@@ -299,22 +298,16 @@ public final class HibernateSupport implements OrmSupport {
             copies.refresh(session);
         } catch (RuntimeException e) {
             ContextState.of(context)
-                    .setRollbackOnly(new AbortReason(
-                            AbortReason.Code.INITIATOR,
-                            null,
-                            "The request's entities could not be refreshed. Add @Transactional to the method. Cause: "
-                                    + e));
+                    .abort("The request's entities could not be refreshed. Add @Transactional to the method. Cause: "
+                            + e);
         } finally {
             session.getJdbcCoordinator().getLogicalConnection().manualDisconnect();
         }
     }
 
-    private static AbortReason unsaved(String change) {
-        return new AbortReason(
-                AbortReason.Code.INITIATOR,
-                null,
-                change + " was modified outside a local transaction and never saved. @DistributedTransactional has no"
-                        + " persistence context: call save(), or add @Transactional to the method. If the change is"
-                        + " not meant to be saved, set assent.participant.check-unsaved-entities=false");
+    private static String unsaved(String change) {
+        return change + " was modified outside a local transaction and never saved. @DistributedTransactional has no"
+                + " persistence context: call save(), or add @Transactional to the method. If the change is"
+                + " not meant to be saved, set assent.participant.check-unsaved-entities=false";
     }
 }

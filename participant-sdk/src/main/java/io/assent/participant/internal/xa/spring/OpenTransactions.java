@@ -2,7 +2,6 @@ package io.assent.participant.internal.xa.spring;
 
 import io.assent.participant.ContextState;
 import io.assent.participant.TransactionContext;
-import io.assent.protocol.AbortReason;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import org.slf4j.Logger;
@@ -44,11 +43,8 @@ final class OpenTransactions {
     private static void rollBack(Entry entry, TransactionContext context) {
         if (!entry.status().isReadOnly()) {
             ContextState.of(context)
-                    .setRollbackOnly(new AbortReason(
-                            AbortReason.Code.INITIATOR,
-                            null,
-                            "a local transaction was begun with getTransaction() and never completed. Commit it or"
-                                    + " roll it back on every path, or use a TransactionTemplate"));
+                    .abort("a local transaction was begun with getTransaction() and never completed. Commit it or"
+                            + " roll it back on every path, or use a TransactionTemplate");
         }
         try {
             entry.manager().rollback(entry.status());
