@@ -144,11 +144,7 @@ public final class TransactionContext {
     }
 
     static void restore(@Nullable TransactionContext before) {
-        if (before == null) {
-            CURRENT.remove();
-        } else {
-            CURRENT.set(before);
-        }
+        CURRENT.set(before);
     }
 
     /**

@@ -132,10 +132,8 @@ final class CoordinatedRunner implements TransactionRunner {
     private <T extends @Nullable Object> T runInLocalScope(
             TransactionContext context, DistributedTransactions.Work<T> work) throws Throwable {
         TransactionContext.Scope entered = local.enter(context);
-        try {
+        try (entered) {
             return work.run(context);
-        } finally {
-            entered.close();
         }
     }
 

@@ -114,15 +114,13 @@ final class TransactionCompletion {
         }
         try {
             TransactionContext.Scope entered = local.enter(context);
-            try {
+            try (entered) {
                 // A callback may register further ones.
                 for (int next = 0; next < state.synchronizations().size(); ) {
                     List<TransactionSynchronization> all = state.synchronizations();
                     sorted(all.subList(next, all.size())).forEach(callback -> callback.beforeCommit(false));
                     next = all.size();
                 }
-            } finally {
-                entered.close();
             }
         } catch (RuntimeException | Error e) {
             abortIfVictim(e);
@@ -139,7 +137,7 @@ final class TransactionCompletion {
             return;
         }
         TransactionContext.Scope entered = local.enter(context);
-        try {
+        try (entered) {
             for (TransactionSynchronization callback : sorted(state.synchronizations())) {
                 try {
                     callback.beforeCompletion();
@@ -147,8 +145,6 @@ final class TransactionCompletion {
                     LOG.error("A beforeCompletion callback failed: transaction={}", context.idIfBegun(), e);
                 }
             }
-        } finally {
-            entered.close();
         }
     }
 

@@ -40,22 +40,14 @@ public final class SagaBinding {
 
     private static SagaContext.Scope replace(@Nullable SagaBinding binding) {
         SagaBinding before = CURRENT.get();
-        store(binding);
-        return () -> store(before);
+        CURRENT.set(binding);
+        return () -> CURRENT.set(before);
     }
 
     /** Replaces the current thread's saga without a scope. A suspension outlasts the attempt to clear it. */
     static void set(@Nullable SagaContext saga) {
         if (saga != null || !isSuspended()) {
-            store(saga == null ? null : new SagaBinding(saga));
-        }
-    }
-
-    private static void store(@Nullable SagaBinding binding) {
-        if (binding == null) {
-            CURRENT.remove();
-        } else {
-            CURRENT.set(binding);
+            CURRENT.set(saga == null ? null : new SagaBinding(saga));
         }
     }
 }

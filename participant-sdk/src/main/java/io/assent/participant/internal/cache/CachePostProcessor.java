@@ -121,13 +121,11 @@ public final class CachePostProcessor implements BeanPostProcessor {
         }
         // The cache may decorate a listed one, which withholds its native cache from a transaction.
         TransactionContext.Scope suspended = TransactionContext.suspend();
-        try {
+        try (suspended) {
             VersionedCache cache =
                     new VersionedCache(parts.values(), versions, invalidations(parts.manager(), parts.name()));
             CacheChecks.checkSettings(cache, active);
             return TypedCache.of(cache);
-        } finally {
-            suspended.close();
         }
     }
 

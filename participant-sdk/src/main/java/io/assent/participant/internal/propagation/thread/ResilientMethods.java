@@ -177,6 +177,6 @@ public final class ResilientMethods implements SmartInstantiationAwareBeanPostPr
     private static SagaContext.Scope advise(@Nullable FutureCall call) {
         FutureCall before = ADVISED.get();
         ADVISED.set(call);
-        return before == null ? ADVISED::remove : () -> ADVISED.set(before);
+        return () -> ADVISED.set(before);
     }
 }

@@ -276,11 +276,7 @@ public final class HibernateSupport implements OrmSupport {
         }
         WATCHED.set(snapshots);
         return () -> {
-            if (before == null) {
-                WATCHED.remove();
-            } else {
-                WATCHED.set(before);
-            }
+            WATCHED.set(before);
             Optional<String> unsaved = snapshots.firstUnsavedChange();
             unsaved.ifPresent(change -> ContextState.of(context).abort(unsaved(change)));
             if (session != null && (unsaved.isPresent() || snapshots.affects(session))) {

@@ -31,7 +31,7 @@ public final class InheritedFilters implements BeanPostProcessor {
     static TransactionContext.Scope from(SessionImplementor session) {
         SessionImplementor before = SET_ASIDE.get();
         SET_ASIDE.set(session);
-        return before == null ? SET_ASIDE::remove : () -> SET_ASIDE.set(before);
+        return () -> SET_ASIDE.set(before);
     }
 
     @Override

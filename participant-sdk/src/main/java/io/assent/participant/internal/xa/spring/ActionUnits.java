@@ -69,11 +69,9 @@ public record ActionUnits(UnitOfWorkTracker units, OrmSupport orm) {
         }
         Scope withoutUnit = units.suspend();
         Scope withoutContext = TransactionContext.suspend();
-        try {
+        try (withoutUnit;
+                withoutContext) {
             return call.get();
-        } finally {
-            withoutContext.close();
-            withoutUnit.close();
         }
     }
 
@@ -118,14 +116,12 @@ public record ActionUnits(UnitOfWorkTracker units, OrmSupport orm) {
                 .filter(participant -> participant.hasChanges(context))
                 .toList();
         Scope entered = units.enterMethod(context);
-        try {
+        try (entered) {
             for (BranchWork participant : changed.isEmpty() ? all.subList(0, 1) : changed) {
                 Optional<UnitOfWork> open = units.activeUnitOf(participant);
                 Object unused =
                         open.isPresent() ? work.apply(writingUnit(action, open)) : inNewUnit(action, participant, work);
             }
-        } finally {
-            entered.close();
         }
     }
 
@@ -190,15 +186,13 @@ public record ActionUnits(UnitOfWorkTracker units, OrmSupport orm) {
                         "without a default transaction manager",
                         "Run it in a @Transactional method that names the manager of the participant's database."));
         Scope suspended = RequestResources.suspend(manager, orm);
-        try {
+        try (suspended) {
             TransactionStatus status = manager.getTransaction(TransactionDefinition.withDefaults());
             try {
                 return work.apply(writingUnit(action, units.active()));
             } finally {
                 manager.commit(status);
             }
-        } finally {
-            suspended.close();
         }
     }
 

@@ -64,10 +64,8 @@ public final class BranchInterceptor implements MethodInterceptor {
         checkCallSite(units, context, method, branchWork);
 
         TransactionContext.Scope shared = RequestResources.share(method.manager(), orm.get());
-        try {
+        try (shared) {
             return invokeInUnit(invocation, method, context, branchWork);
-        } finally {
-            shared.close();
         }
     }
 

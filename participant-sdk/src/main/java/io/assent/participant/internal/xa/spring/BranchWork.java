@@ -337,10 +337,8 @@ public final class BranchWork {
         if (!rolledBack.isEmpty()) {
             // As after a local rollback, a transaction that a callback begins is independent.
             TransactionContext.Scope independent = units.enterIndependentScope();
-            try {
+            try (independent) {
                 rolledBack.afterCompletion(TransactionSynchronization.STATUS_ROLLED_BACK);
-            } finally {
-                independent.close();
             }
         }
         return alive;

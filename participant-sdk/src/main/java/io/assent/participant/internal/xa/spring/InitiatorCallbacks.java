@@ -75,11 +75,9 @@ final class InitiatorCallbacks implements TransactionSynchronization {
             return;
         }
         TransactionContext.Scope suspended = TransactionContext.suspend();
-        try {
+        try (suspended) {
             CompletionCallbacks.run(
                     List.of(callbacks), status, context.idIfBegun().orElse(null));
-        } finally {
-            suspended.close();
         }
     }
 }

@@ -64,10 +64,8 @@ public final class LocalTransactionInterceptor extends StaticMethodMatcherPointc
         TransactionContext.Scope scope = isIndependent(attribute, invocation.getMethod(), type)
                 ? enterIndependentScope()
                 : units.requestIsolation(SpringTransactions.isolationOf(attribute));
-        try {
+        try (scope) {
             return invocation.proceed();
-        } finally {
-            scope.close();
         }
     }
 

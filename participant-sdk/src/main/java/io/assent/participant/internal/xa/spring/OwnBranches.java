@@ -88,10 +88,8 @@ public record OwnBranches(
 
     private static Scope closingBoth(TransactionContext.Scope first, TransactionContext.Scope second) {
         return () -> {
-            try {
+            try (second) {
                 first.close();
-            } finally {
-                second.close();
             }
         };
     }

@@ -111,10 +111,8 @@ public final class ProgrammaticTransactions extends BranchListener implements Me
         Scope isolation = !nested && definition.getIsolationLevel() == TransactionDefinition.ISOLATION_DEFAULT
                 ? () -> {}
                 : units.requestIsolation(SpringTransactions.isolationOf(definition));
-        try {
+        try (isolation) {
             units.beginning().ifPresentOrElse(this::beginUnit, () -> rejectIfUnobservable(definition.isReadOnly()));
-        } finally {
-            isolation.close();
         }
     }
 

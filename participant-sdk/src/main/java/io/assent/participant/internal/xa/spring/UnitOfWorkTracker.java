@@ -164,7 +164,7 @@ public final class UnitOfWorkTracker {
                 endCompletedUnit();
                 List.copyOf(scope.reads.keySet()).forEach(BranchReadLease::close);
             } finally {
-                restore(before);
+                THREAD_SCOPE.set(before);
             }
         };
     }
@@ -194,7 +194,7 @@ public final class UnitOfWorkTracker {
     Scope suspend() {
         ThreadScope before = THREAD_SCOPE.get();
         THREAD_SCOPE.remove();
-        return () -> restore(before);
+        return () -> THREAD_SCOPE.set(before);
     }
 
     /** Ends a unit whose transaction manager has completed its transaction but has kept the connection. */
@@ -351,14 +351,6 @@ public final class UnitOfWorkTracker {
                         || participants().all().stream().anyMatch(own -> own.hasChangedCached(scope.context, part)));
     }
 
-    private void restore(@Nullable ThreadScope before) {
-        if (before == null) {
-            THREAD_SCOPE.remove();
-        } else {
-            THREAD_SCOPE.set(before);
-        }
-    }
-
     /** Returns the innermost unit that has begun on this thread, even if it is suspended. */
     Optional<UnitOfWork> current() {
         ThreadScope scope = THREAD_SCOPE.get();
@@ -403,13 +395,7 @@ public final class UnitOfWorkTracker {
         }
         IndependentScope before = INDEPENDENT_SCOPE.get();
         INDEPENDENT_SCOPE.set(new IndependentScope(context, current().orElse(null)));
-        return () -> {
-            if (before == null) {
-                INDEPENDENT_SCOPE.remove();
-            } else {
-                INDEPENDENT_SCOPE.set(before);
-            }
-        };
+        return () -> INDEPENDENT_SCOPE.set(before);
     }
 
     /** Returns whether {@link #enterIndependentScope} applies to this thread's current work. */
