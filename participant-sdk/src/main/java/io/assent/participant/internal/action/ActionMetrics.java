@@ -9,14 +9,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /** Publishes {@code assent.participant.actions} by state, and {@code assent.participant.actions.age}. */
-public final class ActionMetrics implements MeterBinder {
-
-    private final List<ActionWorker> workers;
-
-    /** Creates the binder for the participants of one service. */
-    public ActionMetrics(List<ActionWorker> workers) {
-        this.workers = List.copyOf(workers);
-    }
+public record ActionMetrics(List<ActionWorker> workers) implements MeterBinder {
 
     @Override
     public void bindTo(MeterRegistry registry) {

@@ -18,8 +18,11 @@ import org.slf4j.LoggerFactory;
 /**
  * Acknowledges COMMIT only after all committed actions of the transaction have been confirmed (rule R6). Until then,
  * the coordinator reports the transaction as COMMITTING and retries the message.
+ *
+ * @param maxWait how long one review waits for the confirmations of a transaction
  */
-public final class ConfirmationGate implements CommitGate {
+public record ConfirmationGate(ActionJournal journal, ActionWorker worker, Set<String> dataHandlers, Duration maxWait)
+        implements CommitGate {
 
     /** Short, because the request that carries the COMMIT waits too. */
     private static final Duration MAX_WAIT = Duration.ofSeconds(1);
@@ -28,11 +31,6 @@ public final class ConfirmationGate implements CommitGate {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
     private static final Logger LOG = LoggerFactory.getLogger(ConfirmationGate.class);
 
-    private final ActionJournal journal;
-    private final ActionWorker worker;
-    private final Set<String> dataHandlers;
-    private final Duration maxWait;
-
     /**
      * Creates the gate for one participant.
      *
@@ -40,14 +38,6 @@ public final class ConfirmationGate implements CommitGate {
      */
     public ConfirmationGate(ActionJournal journal, ActionWorker worker, Set<String> dataHandlers) {
         this(journal, worker, dataHandlers, MAX_WAIT);
-    }
-
-    /** Creates a gate that waits at most {@code maxWait} for the confirmations of a transaction. */
-    public ConfirmationGate(ActionJournal journal, ActionWorker worker, Set<String> dataHandlers, Duration maxWait) {
-        this.journal = journal;
-        this.worker = worker;
-        this.dataHandlers = dataHandlers;
-        this.maxWait = maxWait;
     }
 
     @Override

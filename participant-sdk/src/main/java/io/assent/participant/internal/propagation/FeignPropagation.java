@@ -29,20 +29,13 @@ import org.springframework.util.ClassUtils;
 import org.springframework.web.util.UriComponentsBuilder;
 
 /** Propagates the current transaction and saga in calls of an OpenFeign client. */
-public final class FeignPropagation implements Capability, Ordered {
+public record FeignPropagation(Propagator propagator) implements Capability, Ordered {
 
     private static final boolean LOAD_BALANCER = ClassUtils.isPresent(
                     "org.springframework.cloud.client.loadbalancer.LoadBalancerClient",
                     FeignPropagation.class.getClassLoader())
             && ClassUtils.isPresent(
                     "org.springframework.cloud.openfeign.FeignClient", FeignPropagation.class.getClassLoader());
-
-    private final Propagator propagator;
-
-    /** Creates the capability. */
-    public FeignPropagation(Propagator propagator) {
-        this.propagator = propagator;
-    }
 
     /** The first capability wraps the client most closely, and so sees every attempt. */
     @Override

@@ -8,15 +8,7 @@ import org.springframework.http.HttpStatusCode;
 import org.springframework.http.client.ClientHttpResponse;
 
 /** A response whose body comes from another source. */
-final class ReplacedBodyResponse implements ClientHttpResponse {
-
-    private final ClientHttpResponse original;
-    private final InputStreamSource body;
-
-    ReplacedBodyResponse(ClientHttpResponse original, InputStreamSource body) {
-        this.original = original;
-        this.body = body;
-    }
+record ReplacedBodyResponse(ClientHttpResponse original, InputStreamSource body) implements ClientHttpResponse {
 
     @Override
     public HttpStatusCode getStatusCode() throws IOException {

@@ -18,14 +18,7 @@ import org.springframework.http.HttpStatus;
  * An Apache HttpClient retry strategy that does not retry a call that may have written in a transaction, and delegates
  * for all others. A response with status 429 and no branch shows that nothing was written.
  */
-public final class RetriesOutsideTransactions implements HttpRequestRetryStrategy {
-
-    private final HttpRequestRetryStrategy delegate;
-
-    /** Creates a strategy that delegates for calls outside transactions. */
-    public RetriesOutsideTransactions(HttpRequestRetryStrategy delegate) {
-        this.delegate = delegate;
-    }
+public record RetriesOutsideTransactions(HttpRequestRetryStrategy delegate) implements HttpRequestRetryStrategy {
 
     @Override
     public boolean retryRequest(HttpRequest request, IOException failure, int attempts, HttpContext context) {

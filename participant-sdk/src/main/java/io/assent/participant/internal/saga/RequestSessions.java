@@ -12,19 +12,10 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * entities until the request ends, whereas the callbacks of a saga run on other threads. They need connections of the
  * same pool, and change the rows of those entities. A thread that has a transaction is left alone.
  */
-public final class RequestSessions {
+public record RequestSessions(Supplier<OrmSupport> orm, BooleanSupplier hasSteps) {
 
     /** For a caller that has no database. */
     static final RequestSessions NONE = new RequestSessions(() -> OrmSupport.NONE, () -> false);
-
-    private final Supplier<OrmSupport> orm;
-    private final BooleanSupplier hasSteps;
-
-    /** Creates the access for one application. Without steps, it has no callbacks and its contexts are left alone. */
-    public RequestSessions(Supplier<OrmSupport> orm, BooleanSupplier hasSteps) {
-        this.orm = orm;
-        this.hasSteps = hasSteps;
-    }
 
     /** Returns their connections to the pool, before the thread waits for work that needs one. */
     void releaseConnections() {

@@ -11,15 +11,7 @@ import org.springframework.cloud.client.circuitbreaker.CircuitBreaker;
 import org.springframework.cloud.client.circuitbreaker.CircuitBreakerFactory;
 
 /** Runs the work of a Spring Cloud circuit breaker, which usually has a thread pool, in its caller's saga and transaction. */
-public final class PropagatingCircuitBreaker implements CircuitBreaker {
-
-    private final CircuitBreaker delegate;
-    private final String id;
-
-    private PropagatingCircuitBreaker(CircuitBreaker delegate, String id) {
-        this.delegate = delegate;
-        this.id = id;
-    }
+public record PropagatingCircuitBreaker(CircuitBreaker delegate, String id) implements CircuitBreaker {
 
     /** Returns the advisor that decorates the circuit breakers of every factory. The factory keeps its executors. */
     public static Advisor advisor() {

@@ -20,14 +20,7 @@ import java.util.Objects;
 import org.springframework.web.context.request.async.WebAsyncUtils;
 
 /** Binds the saga of an incoming request to the thread that handles it, and reports the request's effects. */
-public final class SagaFilter implements Filter {
-
-    private final SagaHeaderOwnership ownership;
-
-    /** Creates the filter. */
-    public SagaFilter(SagaHeaderOwnership ownership) {
-        this.ownership = ownership;
-    }
+public record SagaFilter(SagaHeaderOwnership ownership) implements Filter {
 
     @Override
     public void doFilter(ServletRequest request, ServletResponse response, FilterChain chain)

@@ -15,17 +15,10 @@ import org.springframework.util.ClassUtils;
  * Intercepts every {@code DataSource} of the application at its connection pool. This post-processor runs before all
  * others, so tenant selectors, lazy proxies and SQL loggers end up in front of the interception and apply in a branch.
  */
-public final class DataSourcePostProcessor implements BeanPostProcessor, PriorityOrdered {
+public record DataSourcePostProcessor(UnitOfWorkTracker units) implements BeanPostProcessor, PriorityOrdered {
 
     private static final boolean SPRING_JDBC = ClassUtils.isPresent(
             "org.springframework.jdbc.datasource.DelegatingDataSource", DataSourcePostProcessor.class.getClassLoader());
-
-    private final UnitOfWorkTracker units;
-
-    /** Creates the post-processor for one application. */
-    public DataSourcePostProcessor(UnitOfWorkTracker units) {
-        this.units = units;
-    }
 
     @Override
     public int getOrder() {

@@ -17,16 +17,9 @@ import org.springframework.orm.jpa.AbstractEntityManagerFactoryBean;
  * Copies the Hibernate filters of a request's session to the sessions that replace it while the SDK has set it aside.
  * A filter that selects the tenant would otherwise be lost, and the work would reach the rows of other tenants.
  */
-public final class InheritedFilters implements BeanPostProcessor {
+public record InheritedFilters(UnitOfWorkTracker units) implements BeanPostProcessor {
 
     private static final ThreadLocal<@Nullable SessionImplementor> SET_ASIDE = new ThreadLocal<>();
-
-    private final UnitOfWorkTracker units;
-
-    /** Creates the post-processor for one application. */
-    public InheritedFilters(UnitOfWorkTracker units) {
-        this.units = units;
-    }
 
     static TransactionContext.Scope from(SessionImplementor session) {
         SessionImplementor before = SET_ASIDE.get();
