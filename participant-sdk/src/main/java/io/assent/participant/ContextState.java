@@ -93,10 +93,6 @@ public final class ContextState {
         return context.state;
     }
 
-    Protocol protocol() {
-        return protocol;
-    }
-
     TransactionId id() {
         requireNotEnded();
         TransactionId known = id;
@@ -129,10 +125,6 @@ public final class ContextState {
         }
     }
 
-    Optional<TransactionId> idIfBegun() {
-        return Optional.ofNullable(id);
-    }
-
     boolean isInitiated() {
         return call == null;
     }
@@ -145,10 +137,6 @@ public final class ContextState {
     Deadline deadline() {
         Deadline known = deadline;
         return known != null ? known : Deadline.in(timeout);
-    }
-
-    Duration timeLeft() {
-        return deadline().left();
     }
 
     /** Returns whether the transaction can still commit after a call has received no response. */
@@ -175,10 +163,6 @@ public final class ContextState {
 
     boolean isRollbackOnly() {
         return rollbackOnly != null;
-    }
-
-    Optional<AbortReason> rollbackOnlyReason() {
-        return Optional.ofNullable(rollbackOnly);
     }
 
     /** Returns whether the transaction is rollback-only because it is the victim of a deadlock between services. */

@@ -132,8 +132,10 @@ final class CoordinatedRunner implements TransactionRunner {
     private <T extends @Nullable Object> T runInLocalScope(
             TransactionContext context, DistributedTransactions.Work<T> work) throws Throwable {
         TransactionContext.Scope entered = local.enter(context);
-        try (entered) {
+        try {
             return work.run(context);
+        } finally {
+            entered.close(); // Its failure must replace an exception that would let the transaction commit.
         }
     }
 
