@@ -104,12 +104,8 @@ public final class ActionAutoConfiguration {
         }
 
         private static ActionJournal journal(ParticipantBeans own) throws SQLException {
-            ParticipantProperties properties = own.properties();
             ParticipantDatabase.Opened tables = own.get(ParticipantDatabase.Opened.class);
-            if (properties.schema() != Schema.CREATE) {
-                DatabaseInitializers.runAll(own.beanFactory()); // A migration may create the tables.
-            }
-            own.get(ParticipantDatabase.class).prepareJournal(properties.schema(), properties.fallbackUrl() != null);
+            DatabaseConfiguration.prepareTables(own, Schema.ACTION_TABLES, "Actions");
             return tables.journal();
         }
 

@@ -3,6 +3,7 @@ package io.assent.participant.autoconfigure;
 import io.assent.participant.BranchResource;
 import io.assent.participant.Ledger;
 import io.assent.participant.StartupRefusedException;
+import io.assent.participant.internal.jdbc.Schema;
 import io.assent.participant.internal.saga.SagaMethods;
 import io.assent.participant.internal.xa.ParticipantDatabase;
 import io.assent.participant.internal.xa.branch.BranchRecovery;
@@ -65,6 +66,16 @@ final class DatabaseConfiguration {
             DatabaseInitializers.runAll(own.beanFactory());
         }
         return database.open(own.properties().schema());
+    }
+
+    /** Creates or validates the tables of a feature. See {@link ParticipantDatabase#prepareTables}. */
+    static void prepareTables(ParticipantBeans own, Schema.Tables tables, String records) throws SQLException {
+        ParticipantProperties properties = own.properties();
+        if (properties.schema() != Schema.CREATE) {
+            DatabaseInitializers.runAll(own.beanFactory()); // A migration may create the tables.
+        }
+        own.get(ParticipantDatabase.class)
+                .prepareTables(properties.schema(), tables, records, properties.fallbackUrl() != null);
     }
 
     private static NamedBeanHolder<DataSource> findDataSource(

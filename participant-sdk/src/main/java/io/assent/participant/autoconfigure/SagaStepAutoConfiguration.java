@@ -1,8 +1,6 @@
 package io.assent.participant.autoconfigure;
 
-import io.assent.participant.StartupRefusedException;
 import io.assent.participant.internal.advice.SpringTransactions;
-import io.assent.participant.internal.jdbc.Schema;
 import io.assent.participant.internal.saga.LraClient;
 import io.assent.participant.internal.saga.SagaObserver;
 import io.assent.participant.internal.saga.StepCallbacks;
@@ -17,8 +15,6 @@ import java.net.URI;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -42,8 +38,6 @@ import org.springframework.security.web.SecurityFilterChain;
 @ConditionalOnBean(BranchWork.class)
 public final class SagaStepAutoConfiguration {
 
-    private static final Logger LOG = LoggerFactory.getLogger(SagaStepAutoConfiguration.class);
-
     @Bean
     @Lazy
     StepRunner assentStepRunner(
@@ -55,7 +49,7 @@ public final class SagaStepAutoConfiguration {
         List<StepTable> tables = new ArrayList<>();
         for (ParticipantBeans own : ParticipantBeans.all(beans)) {
             tables.add(table(own));
-            prepareTable(own);
+            DatabaseConfiguration.prepareTables(own, StepTable.SCHEMA, "Saga steps");
         }
         return new StepRunner(
                 () -> beans.getBean(StepCatalog.class),
@@ -64,24 +58,6 @@ public final class SagaStepAutoConfiguration {
                 new CallerContext(beans),
                 new SpringTransactions(context),
                 observer.getIfAvailable(() -> SagaObserver.NONE));
-    }
-
-    private static void prepareTable(ParticipantBeans own) throws SQLException {
-        ParticipantDatabase database = own.get(ParticipantDatabase.class);
-        if (database.isEmbedded() && own.properties().fallbackUrl() != null) {
-            throw new StartupRefusedException(
-                    "Saga steps are recorded in an embedded H2 database, which the instances behind"
-                            + " assent.participant.fallback-url cannot read.",
-                    "Remove the property and give each instance its own participant ID, or use a shared database.");
-        }
-        if (database.isInMemory()) {
-            LOG.warn("Saga steps are recorded in an in-memory database, so a restart loses their compensations."
-                    + " Outside tests, set spring.datasource.url to a durable database.");
-        }
-        if (own.properties().schema() != Schema.CREATE) {
-            DatabaseInitializers.runAll(own.beanFactory()); // A migration may create the table.
-        }
-        database.prepareTables(own.properties().schema(), StepTable.SCHEMA);
     }
 
     /** A saga can outlive this instance, so its callbacks go to the address of all instances if there is one. */

@@ -208,44 +208,26 @@ public final class ParticipantDatabase implements AutoCloseable {
     /**
      * Creates or validates the tables of a feature.
      *
-     * @throws StartupRefusedException if they cannot be created or are missing
-     */
-    public void prepareTables(Schema schema, Schema.Tables tables) throws SQLException {
-        schema.apply(pool.spares(), dialect, tables);
-    }
-
-    /** Returns whether the database runs in this process, so that other instances cannot read it. */
-    public boolean isEmbedded() {
-        return EMBEDDED_H2.matcher(url()).lookingAt();
-    }
-
-    /** Returns whether a restart loses the database. */
-    public boolean isInMemory() {
-        return url().startsWith("jdbc:h2:mem:");
-    }
-
-    private String url() {
-        return Objects.toString(PoolSettings.of(dataSource.target()).url(), "");
-    }
-
-    /**
-     * Creates or validates the tables of the action journal.
-     *
-     * @param hasFallback whether coordinators may send this instance's messages to another instance
+     * @param records names their content in messages, such as "Actions"
+     * @param hasFallback whether coordinators may send this instance's requests to another instance
      * @throws StartupRefusedException if the tables are missing, or other instances could not see them
      */
-    public void prepareJournal(Schema schema, boolean hasFallback) throws SQLException {
-        if (hasFallback && isEmbedded()) {
+    public void prepareTables(Schema schema, Schema.Tables tables, String records, boolean hasFallback)
+            throws SQLException {
+        String url = Objects.toString(PoolSettings.of(dataSource.target()).url(), "");
+        if (hasFallback && EMBEDDED_H2.matcher(url).lookingAt()) {
             throw new StartupRefusedException(
-                    "Actions are stored in an embedded H2 database, which the instances behind"
+                    records + " are stored in an embedded H2 database, which the instances behind"
                             + " assent.participant.fallback-url cannot read.",
                     "Remove the property and give each instance its own participant ID, or use a shared database.");
         }
-        if (isInMemory()) {
-            LOG.warn("Actions are stored in an in-memory database, so a restart loses their confirm and cancel calls."
-                    + " Outside tests, set spring.datasource.url to a durable database.");
+        if (url.startsWith("jdbc:h2:mem:")) {
+            LOG.warn(
+                    "{} are stored in an in-memory database, so a restart leaves them unfinished. Outside tests, set"
+                            + " spring.datasource.url to a durable database.",
+                    records);
         }
-        prepareTables(schema, Schema.ACTION_TABLES);
+        schema.apply(pool.spares(), dialect, tables);
     }
 
     @Override
