@@ -3,6 +3,7 @@ package io.assent.participant.autoconfigure;
 import io.assent.participant.CoordinatorClient;
 import io.assent.participant.internal.http.endpoint.CoordinatorKeys;
 import io.assent.participant.internal.http.endpoint.EndpointAccess;
+import io.assent.participant.internal.saga.http.SagaEndpoint;
 import io.assent.participant.internal.transaction.BranchRejectionAdvice;
 import io.assent.participant.internal.xa.branch.ParticipantMessages;
 import io.assent.participant.internal.xa.http.BranchEndpoint;
@@ -94,7 +95,7 @@ public final class ParticipantWebAutoConfiguration {
         }
     }
 
-    /** Exempts only the participants' endpoints from Spring Security. They authenticate coordinators themselves. */
+    /** Exempts only the SDK's endpoints from Spring Security. They authenticate coordinators themselves. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass({EnableWebSecurity.class, SecurityFilterChain.class})
     @ConditionalOnBean(SecurityFilterChain.class)
@@ -106,8 +107,8 @@ public final class ParticipantWebAutoConfiguration {
             Set<String> paths = ParticipantBeans.all(beans).stream()
                     .map(own -> BranchEndpoint.PATH + own.endpointSuffix())
                     .collect(Collectors.toSet());
-            return new DefaultSecurityFilterChain(
-                    request -> paths.contains(request.getServletPath()) && request.getPathInfo() == null);
+            return new DefaultSecurityFilterChain(request -> SagaEndpoint.PATH.equals(request.getServletPath())
+                    || (paths.contains(request.getServletPath()) && request.getPathInfo() == null));
         }
     }
 }

@@ -14,7 +14,6 @@ import io.assent.participant.internal.propagation.thread.PropagatingCircuitBreak
 import io.assent.participant.internal.propagation.thread.ResilientMethods;
 import io.assent.participant.internal.saga.SagaHeaderOwnership;
 import io.assent.participant.internal.saga.StepCatalog;
-import io.github.resilience4j.spring6.fallback.FallbackDecorators;
 import io.micrometer.observation.ObservationRegistry;
 import org.springframework.aop.Advisor;
 import org.springframework.beans.factory.ObjectProvider;
@@ -26,7 +25,6 @@ import org.springframework.boot.context.properties.EnableConfigurationProperties
 import org.springframework.boot.restclient.RestClientCustomizer;
 import org.springframework.boot.restclient.RestTemplateCustomizer;
 import org.springframework.boot.webclient.WebClientCustomizer;
-import org.springframework.cloud.client.circuitbreaker.CircuitBreakerFactory;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
@@ -68,28 +66,18 @@ final class PropagationConfiguration {
         return new ResilientMethods();
     }
 
-    @Configuration(proxyBeanMethods = false)
+    @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-    @ConditionalOnClass(CircuitBreakerFactory.class)
-    static final class CircuitBreakers {
-
-        @Bean
-        @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-        static Advisor assentCircuitBreakerAdvisor() {
-            return PropagatingCircuitBreaker.advisor();
-        }
+    @ConditionalOnClass(name = "org.springframework.cloud.client.circuitbreaker.CircuitBreakerFactory")
+    static Advisor assentCircuitBreakerAdvisor() {
+        return PropagatingCircuitBreaker.advisor();
     }
 
-    @Configuration(proxyBeanMethods = false)
+    @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-    @ConditionalOnClass(FallbackDecorators.class)
-    static final class Fallbacks {
-
-        @Bean
-        @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-        static Advisor assentFallbackAdvisor() {
-            return FallbackPropagation.advisor();
-        }
+    @ConditionalOnClass(name = "io.github.resilience4j.spring6.fallback.FallbackDecorators")
+    static Advisor assentFallbackAdvisor() {
+        return FallbackPropagation.advisor();
     }
 
     @Configuration(proxyBeanMethods = false)

@@ -15,24 +15,19 @@ import org.springframework.web.servlet.HandlerExceptionResolver;
 /** Binds the saga of an incoming request to its threads, and reports the request's effects in its response. */
 @AutoConfiguration
 @ConditionalOnSdkMode(SdkMode.ACTIVE)
+@ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
 public final class SagaPropagationAutoConfiguration {
 
-    @Configuration(proxyBeanMethods = false)
-    @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
-    static final class Requests {
-
-        @Bean
-        FilterRegistrationBean<SagaFilter> assentSagaFilter(SagaHeaderOwnership ownership) {
-            FilterRegistrationBean<SagaFilter> registration = new FilterRegistrationBean<>(new SagaFilter(ownership));
-            registration.setName("assentSagaFilter");
-            registration.setOrder(InitiatorAutoConfiguration.FILTER_ORDER - 1);
-            registration.setDispatcherTypes(DispatcherType.REQUEST, DispatcherType.ASYNC);
-            return registration;
-        }
+    @Bean
+    FilterRegistrationBean<SagaFilter> assentSagaFilter(SagaHeaderOwnership ownership) {
+        FilterRegistrationBean<SagaFilter> registration = new FilterRegistrationBean<>(new SagaFilter(ownership));
+        registration.setName("assentSagaFilter");
+        registration.setOrder(InitiatorAutoConfiguration.FILTER_ORDER - 1);
+        registration.setDispatcherTypes(DispatcherType.REQUEST, DispatcherType.ASYNC);
+        return registration;
     }
 
     @Configuration(proxyBeanMethods = false)
-    @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
     @ConditionalOnClass(HandlerExceptionResolver.class)
     static final class Controllers {
 

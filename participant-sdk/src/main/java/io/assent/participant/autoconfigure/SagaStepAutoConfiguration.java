@@ -19,18 +19,11 @@ import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
 import org.springframework.boot.web.servlet.ServletRegistrationBean;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
-import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
-import org.springframework.core.Ordered;
-import org.springframework.core.annotation.Order;
-import org.springframework.security.config.annotation.web.configuration.EnableWebSecurity;
-import org.springframework.security.web.DefaultSecurityFilterChain;
-import org.springframework.security.web.SecurityFilterChain;
 
 /** Configures the steps of a participant and the endpoint for their callbacks. Only a service with steps gets a table. */
 @AutoConfiguration(after = {SagaAutoConfiguration.class, ParticipantWebAutoConfiguration.class})
@@ -95,18 +88,5 @@ public final class SagaStepAutoConfiguration {
                 new ServletRegistrationBean<>(new SagaEndpoint(callbacks, participants), SagaEndpoint.PATH + "/*");
         registration.setName("assentSagaEndpoint");
         return registration;
-    }
-
-    /** Exempts the endpoint from Spring Security. It authenticates coordinators itself. */
-    @Configuration(proxyBeanMethods = false)
-    @ConditionalOnClass({EnableWebSecurity.class, SecurityFilterChain.class})
-    @ConditionalOnBean(SecurityFilterChain.class)
-    static final class Security {
-
-        @Bean
-        @Order(Ordered.HIGHEST_PRECEDENCE)
-        SecurityFilterChain assentSagaEndpointSecurity() {
-            return new DefaultSecurityFilterChain(request -> SagaEndpoint.PATH.equals(request.getServletPath()));
-        }
     }
 }
