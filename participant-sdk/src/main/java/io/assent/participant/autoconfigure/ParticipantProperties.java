@@ -1,5 +1,6 @@
 package io.assent.participant.autoconfigure;
 
+import io.assent.participant.internal.http.BaseUrls;
 import io.assent.participant.internal.jdbc.Schema;
 import io.assent.protocol.Member;
 import java.net.URI;

@@ -5,6 +5,7 @@ import io.assent.participant.initiator.DistributedTransactional;
 import java.lang.annotation.Annotation;
 import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
 import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
@@ -101,5 +102,14 @@ public final class AnnotationPointcuts {
     /** Returns whether {@code @DistributedTransactional} applies to the method. */
     public static boolean isDistributed(Method method, Class<?> type) {
         return DISTRIBUTED.getMethodMatcher().matches(method, type);
+    }
+
+    /** Returns whether a class proxy can advise the type. A final method would run on the proxy, whose fields are empty. */
+    public static boolean canBeSubclassed(Class<?> type) {
+        return !Modifier.isFinal(type.getModifiers())
+                && Stream.of(type.getMethods())
+                        .filter(method -> method.getDeclaringClass() != Object.class)
+                        .mapToInt(Method::getModifiers)
+                        .noneMatch(modifiers -> Modifier.isFinal(modifiers) && !Modifier.isStatic(modifiers));
     }
 }

@@ -1,6 +1,9 @@
 package io.assent.participant.internal.http;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import org.jspecify.annotations.Nullable;
+import org.springframework.http.MediaType;
+import org.springframework.util.StringUtils;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -23,4 +26,9 @@ public final class WireJson {
             .build();
 
     private WireJson() {}
+
+    /** Returns whether a response with this content type has problem details. */
+    public static boolean isProblem(@Nullable String contentType) {
+        return StringUtils.startsWithIgnoreCase(contentType, MediaType.APPLICATION_PROBLEM_JSON_VALUE);
+    }
 }

@@ -1,5 +1,7 @@
 package io.assent.participant.internal.propagation;
 
+import io.assent.participant.internal.http.BaseUrls;
+import io.assent.participant.internal.http.WireJson;
 import io.assent.protocol.api.ProblemType;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
@@ -7,11 +9,8 @@ import java.io.SequenceInputStream;
 import java.net.URI;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpHeaders;
-import org.springframework.http.MediaType;
-import org.springframework.util.StringUtils;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
-import tools.jackson.databind.json.JsonMapper;
 
 /**
  * A problem response to a call, such as one that names another instance or reports that the branch is lost.
@@ -24,11 +23,8 @@ record ReceivedProblem(@Nullable ProblemType type, @Nullable URI instanceUrl) {
     /** The maximum number of bytes to read from the body. */
     static final int MAX_BODY_BYTES = 64 * 1024;
 
-    private static final JsonMapper JSON = JsonMapper.builder().build();
-
     static boolean isProblem(HttpHeaders headers) {
-        return StringUtils.startsWithIgnoreCase(
-                headers.getFirst(HttpHeaders.CONTENT_TYPE), MediaType.APPLICATION_PROBLEM_JSON_VALUE);
+        return WireJson.isProblem(headers.getFirst(HttpHeaders.CONTENT_TYPE));
     }
 
     /** Returns the body for the application, given the bytes that have been read from it. */
@@ -47,9 +43,9 @@ record ReceivedProblem(@Nullable ProblemType type, @Nullable URI instanceUrl) {
 
     private static JsonNode problem(byte[] body) {
         try {
-            return JSON.readTree(body);
+            return WireJson.MAPPER.readTree(body);
         } catch (JacksonException e) {
-            return JSON.missingNode();
+            return WireJson.MAPPER.missingNode();
         }
     }
 
@@ -72,11 +68,7 @@ record ReceivedProblem(@Nullable ProblemType type, @Nullable URI instanceUrl) {
 
     /** Allows only a plain base URL and no downgrade from TLS, because the request contains user credentials. */
     private static boolean isSafeTarget(URI holder, URI requested) {
-        boolean http = "http".equalsIgnoreCase(holder.getScheme()) && "http".equalsIgnoreCase(requested.getScheme());
-        return holder.getHost() != null
-                && holder.getRawUserInfo() == null
-                && holder.getRawQuery() == null
-                && holder.getRawFragment() == null
-                && (http || "https".equalsIgnoreCase(holder.getScheme()));
+        return BaseUrls.isValid(holder)
+                && ("https".equalsIgnoreCase(holder.getScheme()) || "http".equalsIgnoreCase(requested.getScheme()));
     }
 }

@@ -1,9 +1,8 @@
 package io.assent.participant.internal.transaction;
 
 import io.assent.participant.TransactionContext;
+import io.assent.participant.internal.advice.AnnotationPointcuts;
 import java.lang.reflect.Method;
-import java.lang.reflect.Modifier;
-import java.util.Arrays;
 import kotlin.coroutines.AbstractCoroutineContextElement;
 import kotlin.coroutines.Continuation;
 import kotlin.coroutines.CoroutineContext;
@@ -31,21 +30,12 @@ public final class CoroutinePropagation extends StaticMethodMatcherPointcut impl
         setClassFilter(type -> AnnotatedElementUtils.hasAnnotation(type, Controller.class));
     }
 
-    /** A final method would run on the proxy, whose fields are empty. */
-    private static boolean canBeProxied(Class<?> type) {
-        return !Modifier.isFinal(type.getModifiers())
-                && Arrays.stream(type.getMethods())
-                        .filter(method -> method.getDeclaringClass() != Object.class)
-                        .mapToInt(Method::getModifiers)
-                        .noneMatch(modifiers -> Modifier.isFinal(modifiers) && !Modifier.isStatic(modifiers));
-    }
-
     @Override
     public boolean matches(Method method, Class<?> targetClass) {
         if (!KotlinDetector.isSuspendingFunction(method)) {
             return false;
         }
-        boolean supported = canBeProxied(targetClass);
+        boolean supported = AnnotationPointcuts.canBeSubclassed(targetClass);
         if (!supported) {
             LOG.warn(
                     "A distributed transaction does not follow {}.{} to other threads, because the class or one of its"

@@ -176,8 +176,7 @@ final class CoordinatorHttp {
     private record Received(HttpResponse<?> head, String body) {
 
         boolean isProblem() {
-            return StringUtils.startsWithIgnoreCase(
-                    header(head, HttpHeaders.CONTENT_TYPE), MediaType.APPLICATION_PROBLEM_JSON_VALUE);
+            return WireJson.isProblem(header(head, HttpHeaders.CONTENT_TYPE));
         }
     }
 

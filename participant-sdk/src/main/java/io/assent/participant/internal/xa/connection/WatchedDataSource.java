@@ -3,6 +3,7 @@ package io.assent.participant.internal.xa.connection;
 import io.assent.participant.DatabaseGuard;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.WorkOutsideBranchException;
+import io.assent.participant.internal.advice.AnnotationPointcuts;
 import io.assent.participant.internal.jdbc.dialect.DatabaseTraits;
 import io.assent.participant.internal.jdbc.pool.DataSourceChain;
 import io.assent.participant.internal.xa.branch.BranchReadLease;
@@ -10,11 +11,8 @@ import io.assent.participant.internal.xa.spring.InterceptedDataSource;
 import io.assent.participant.internal.xa.spring.OutsideWorkErrors;
 import io.assent.participant.internal.xa.spring.UnitOfWorkTracker;
 import io.assent.participant.internal.xa.store.DatabaseLedger;
-import java.lang.reflect.Modifier;
-import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.Arrays;
 import java.util.Optional;
 import javax.sql.DataSource;
 import org.aopalliance.intercept.MethodInterceptor;
@@ -68,20 +66,12 @@ public final class WatchedDataSource {
                 ClassUtils.isVisible(InterceptedDataSource.class, targetLoader); // False for a server's own pool.
         ProxyFactory proxy = new ProxyFactory(target);
         proxy.addInterface(InterceptedDataSource.class);
-        proxy.setProxyTargetClass(visible && canBeSubclassed(target.getClass()));
+        proxy.setProxyTargetClass(visible && AnnotationPointcuts.canBeSubclassed(target.getClass()));
         proxy.addAdvice((MethodInterceptor)
                 call -> "getConnection".equals(call.getMethod().getName())
                         ? watched.connection(call.getArguments())
                         : call.proceed());
         return (DataSource) proxy.getProxy(visible ? targetLoader : InterceptedDataSource.class.getClassLoader());
-    }
-
-    private static boolean canBeSubclassed(Class<?> type) {
-        return !Proxy.isProxyClass(type)
-                && !Modifier.isFinal(type.getModifiers())
-                && Arrays.stream(type.getMethods())
-                        .filter(method -> method.getDeclaringClass() != Object.class)
-                        .noneMatch(method -> Modifier.isFinal(method.getModifiers()));
     }
 
     /** Returns the name of the bean. */

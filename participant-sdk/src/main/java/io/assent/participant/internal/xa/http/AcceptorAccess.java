@@ -1,5 +1,6 @@
 package io.assent.participant.internal.xa.http;
 
+import io.assent.participant.internal.http.BaseUrls;
 import io.assent.participant.internal.xa.http.AcceptorClient.Recipients;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -28,13 +29,9 @@ record AcceptorAccess(Recipients recipients, Supplier<List<URI>> coordinators) {
         } catch (URISyntaxException e) {
             return Optional.empty();
         }
-        boolean http = "http".equalsIgnoreCase(uri.getScheme()) || "https".equalsIgnoreCase(uri.getScheme());
-        boolean plain = uri.getHost() != null
-                && uri.getPort() <= 65_535
-                && uri.getRawUserInfo() == null
-                && uri.getRawQuery() == null
-                && uri.getRawFragment() == null;
-        return http && plain && (isAllowedRecipient(uri) || isCoordinator(uri)) ? Optional.of(uri) : Optional.empty();
+        return Optional.of(uri)
+                .filter(url -> BaseUrls.isValid(url) && url.getPort() <= 65_535)
+                .filter(url -> isAllowedRecipient(url) || isCoordinator(url));
     }
 
     private boolean isAllowedRecipient(URI uri) {
