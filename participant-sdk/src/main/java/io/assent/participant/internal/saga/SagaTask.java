@@ -25,10 +25,6 @@ public final class SagaTask {
     private final SagaWork work;
     private final TaskCalls calls;
 
-    private SagaTask(SagaContext saga, String name) {
-        this(saga, name, true);
-    }
-
     private SagaTask(SagaContext saga, String name, boolean attended) {
         context = SagaContext.of(saga.url());
         work = SagaWork.share(saga, context);
@@ -42,14 +38,14 @@ public final class SagaTask {
      * @param name its name in messages, such as "the circuit breaker hotel"
      */
     public static SagaTask begin(SagaContext saga, String name) {
-        SagaTask task = new SagaTask(saga, name);
+        SagaTask task = beginOptional(saga, name);
         task.work.unfinishedTasks().add(task.calls);
         return task;
     }
 
     /** Begins a task that the saga need not wait for, because it may never run or an enclosing one accounts for it. */
     public static SagaTask beginOptional(SagaContext saga, String name) {
-        return new SagaTask(saga, name);
+        return new SagaTask(saga, name, true);
     }
 
     /**
@@ -62,18 +58,18 @@ public final class SagaTask {
 
     /** Begins an optional task within this one. */
     public SagaTask beginPart() {
-        return new SagaTask(context, calls.name);
+        return beginOptional(context, calls.name);
     }
 
     /** Runs the work on this thread, as a task if the thread has a saga. An exception abandons the task. */
     public static @Nullable Object runBlocking(String name, ThrowingCall work) throws Throwable {
         SagaContext saga = SagaContext.current();
-        return saga == null ? work.run() : new SagaTask(saga, name).run(work);
+        return saga == null ? work.run() : beginOptional(saga, name).run(work);
     }
 
     /** Runs the work on this thread. An exception abandons the task. */
     public @Nullable Object run(ThrowingCall work) throws Throwable {
-        SagaContext.Scope bound = bind();
+        SagaContext.Scope bound = context.bind();
         try (bound) {
             return work.run();
         } catch (Throwable failure) {
@@ -109,14 +105,9 @@ public final class SagaTask {
         return context;
     }
 
-    /** Returns whether a call of the task has run a step, or empty if none has succeeded. */
-    Optional<Boolean> hasRunStep() {
-        return calls.doubt(Doubt.Kind.TASK_FAILED).map(Doubt::certain);
-    }
-
-    /** Binds the task to the current thread. */
-    SagaContext.Scope bind() {
-        return context.bind();
+    /** Returns the doubt that the loss of the task's result would cause, or empty if no call has succeeded. */
+    Optional<Doubt> doubtIfLost() {
+        return calls.doubt(Doubt.Kind.TASK_FAILED);
     }
 
     /** Notes that the result is available to the application, which can still abandon it. */

@@ -153,7 +153,7 @@ public final class StepRunner {
         observer.beforeStep(name);
         SagaTask inner = SagaTask.beginOptional(call.saga, "the step " + name);
         Object result;
-        SagaContext.Scope bound = inner.bind();
+        SagaContext.Scope bound = inner.context().bind();
         try (bound) {
             result = invocation.proceed();
             if (!call.ran) {
@@ -171,9 +171,9 @@ public final class StepRunner {
             if (call.ran) {
                 call.work.unkeyedSteps().remove(name); // The caller has seen no success, and may retry.
             }
-            inner.hasRunStep()
-                    .ifPresent(
-                            step -> call.work.addDoubt(call.row.id(), Doubt.Kind.FAILED_AFTER_CALL.of(subject, step)));
+            inner.doubtIfLost()
+                    .map(lost -> Doubt.Kind.FAILED_AFTER_CALL.of(subject, lost.certain()))
+                    .ifPresent(doubt -> call.work.addDoubt(call.row.id(), doubt));
             if (mayHaveCommitted(call, failure)) {
                 call.work.addDoubt(call.row.id(), Doubt.Kind.FAILED_AFTER_COMMIT.of(subject, true));
             }

@@ -127,7 +127,11 @@ public final class StepTable {
 
     /** Deletes the row in the thread's transaction, and returns whether it existed. */
     boolean claim(String id) {
-        return update(delete, id) > 0;
+        try {
+            return Sql.execute(connection(), delete, id) > 0;
+        } catch (SQLException e) {
+            throw translate(e);
+        }
     }
 
     /** Returns the committed row. */
@@ -149,11 +153,8 @@ public final class StepTable {
      * @throws CannotAcquireLockException if the step is still running
      */
     Optional<StepRecord> awaitStep(String id) {
-        return find(id).or(() -> isTaken(id) ? find(id) : Optional.empty());
-    }
-
-    private boolean isTaken(String id) {
-        return probe("The step is still running.", insert, values(new StepRecord(id, "", "", "", null, "", "")));
+        String[] values = values(new StepRecord(id, "", "", "", null, "", ""));
+        return find(id).or(() -> probe("The step is still running.", insert, values) ? find(id) : Optional.empty());
     }
 
     /**
@@ -185,14 +186,6 @@ public final class StepTable {
     void delete(String id) {
         try {
             database.transactions().run(connection -> Sql.execute(connection, delete, id));
-        } catch (SQLException e) {
-            throw translate(e);
-        }
-    }
-
-    private int update(String statement, String... values) {
-        try {
-            return Sql.execute(connection(), statement, values);
         } catch (SQLException e) {
             throw translate(e);
         }
