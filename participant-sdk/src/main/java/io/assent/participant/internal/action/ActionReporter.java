@@ -5,23 +5,22 @@ import io.assent.participant.Deadline;
 import io.assent.participant.internal.action.journal.ActionJournal;
 import io.assent.participant.internal.action.journal.PendingAction;
 import io.assent.participant.internal.value.JsonCodec;
+import io.assent.participant.internal.xa.branch.PeriodicReporter;
 import io.assent.protocol.api.ActionReport;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.context.SmartLifecycle;
 
 /**
  * Reports a participant's troubled actions to the coordinators, which show them in the console. Nothing is sent while
  * there are none, except one report that clears the last. The reporter has its own thread, so that a slow coordinator
  * does not delay the {@link ActionWorker}.
  */
-public final class ActionReporter implements SmartLifecycle {
+public final class ActionReporter extends PeriodicReporter {
 
     private static final String NO_HANDLER = "The reporting instance has no handler with this name.";
     private static final Duration INTERVAL = Duration.ofSeconds(10);
@@ -31,31 +30,24 @@ public final class ActionReporter implements SmartLifecycle {
 
     private final ActionWorker worker;
     private final CoordinatorClient coordinators;
-    private volatile @Nullable Thread thread;
     private volatile Deadline nextWarning = Deadline.in(Duration.ZERO);
     private volatile boolean hasOpenReport;
 
     /** Creates the reporter of the worker's participant. */
     public ActionReporter(ActionWorker worker, CoordinatorClient coordinators) {
+        super("assent-action-report-" + worker.participant());
         this.worker = worker;
         this.coordinators = coordinators;
     }
 
-    private void run() {
-        while (thread == Thread.currentThread()) {
-            report();
-            LockSupport.parkNanos(INTERVAL.toNanos());
-        }
-    }
-
-    /** Sends a report if one is needed. While the journal is unreadable, the previous report remains. */
-    void report() {
+    /** While the journal is unreadable, the previous report remains. */
+    @Override
+    protected Duration report() {
         ActionStatus status = worker.status();
-        if (status.error() != null) {
-            return;
-        }
         try {
-            send(status);
+            if (status.error() == null) {
+                send(status);
+            }
         } catch (RuntimeException e) {
             if (nextWarning.isOver()) {
                 nextWarning = Deadline.in(WARNING_INTERVAL);
@@ -66,6 +58,7 @@ public final class ActionReporter implements SmartLifecycle {
                         e.toString());
             }
         }
+        return INTERVAL;
     }
 
     private void send(ActionStatus status) {
@@ -97,35 +90,5 @@ public final class ActionReporter implements SmartLifecycle {
                 action.failed(),
                 Math.max(0, Duration.between(action.createdAt(), now).toMillis()),
                 awaitsHandler ? NO_HANDLER : error);
-    }
-
-    @Override
-    public void start() {
-        Thread started = Thread.ofPlatform()
-                .daemon()
-                .name("assent-action-report-" + worker.participant())
-                .unstarted(this::run);
-        thread = started;
-        started.start();
-    }
-
-    /** Does not interrupt the thread, because H2 would close its file. */
-    @Override
-    public void stop() {
-        Thread stopped = thread;
-        thread = null;
-        if (stopped != null) {
-            LockSupport.unpark(stopped);
-        }
-    }
-
-    @Override
-    public boolean isRunning() {
-        return thread != null;
-    }
-
-    @Override
-    public int getPhase() {
-        return worker.getPhase();
     }
 }

@@ -12,18 +12,15 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.context.SmartLifecycle;
 
 /**
  * Reports a participant's waits to the coordinators, and cancels those that they select as victims (rule P13).
  * Nothing is sent while no branch waits or blocks another instance.
  */
-public final class WaitReporter implements SmartLifecycle {
+public final class WaitReporter extends PeriodicReporter {
 
     /**
      * InnoDB refreshes its lock tables only after nobody has read them for 100 ms. All instances therefore look at the
@@ -40,33 +37,31 @@ public final class WaitReporter implements SmartLifecycle {
     private final String participant;
     private final WaitSource source;
     private final CoordinatorClient coordinators;
-    private volatile @Nullable Thread thread;
     private volatile Deadline nextReport = Deadline.in(Duration.ZERO);
     private volatile Deadline nextWarning = Deadline.in(Duration.ZERO);
     private volatile boolean hasOpenReport;
 
     /** Creates the reporter of one participant. */
     public WaitReporter(String participant, WaitSource source, CoordinatorClient coordinators) {
+        super("assent-waits-" + participant);
         this.participant = participant;
         this.source = source;
         this.coordinators = coordinators;
     }
 
-    private void run() {
-        while (thread == Thread.currentThread()) {
-            try {
-                if (nextReport.isOver()) {
-                    report();
-                }
-            } catch (RuntimeException e) {
-                onFailure(e);
+    @Override
+    protected Duration report() {
+        try {
+            if (nextReport.isOver()) {
+                send();
             }
-            LockSupport.parkNanos(
-                    TimeUnit.MILLISECONDS.toNanos(INTERVAL_MILLIS - System.currentTimeMillis() % INTERVAL_MILLIS));
+        } catch (RuntimeException e) {
+            onFailure(e);
         }
+        return Duration.ofMillis(INTERVAL_MILLIS - System.currentTimeMillis() % INTERVAL_MILLIS);
     }
 
-    private void report() {
+    private void send() {
         List<WaitSource.Observation> observed = source.observe();
         if (observed.isEmpty() && !hasOpenReport) {
             return;
@@ -116,29 +111,5 @@ public final class WaitReporter implements SmartLifecycle {
                     participant,
                     failure.toString());
         }
-    }
-
-    @Override
-    public void start() {
-        Thread started =
-                Thread.ofPlatform().daemon().name("assent-waits-" + participant).unstarted(this::run);
-        thread = started;
-        started.start();
-    }
-
-    /** Does not interrupt the thread, because H2 would close its file. */
-    @Override
-    public void stop() {
-        thread = null;
-    }
-
-    @Override
-    public boolean isRunning() {
-        return thread != null;
-    }
-
-    @Override
-    public int getPhase() {
-        return BranchDrain.LAST_PHASE - 1;
     }
 }
