@@ -3,8 +3,6 @@ package io.assent.participant.autoconfigure;
 import io.assent.participant.StartupRefusedException;
 import io.assent.participant.initiator.DistributedTransactionTemplate;
 import io.assent.participant.internal.advice.AnnotationPointcuts;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.aop.support.AopUtils;
@@ -53,14 +51,7 @@ public final class InactiveAutoConfiguration {
     }
 
     /** Rejects beans whose annotations would otherwise be ignored. */
-    static final class AnnotationCheck implements BeanPostProcessor, SmartInitializingSingleton {
-
-        private final ListableBeanFactory beans;
-        private final Set<Class<?>> checked = ConcurrentHashMap.newKeySet();
-
-        AnnotationCheck(ListableBeanFactory beans) {
-            this.beans = beans;
-        }
+    record AnnotationCheck(ListableBeanFactory beans) implements BeanPostProcessor, SmartInitializingSingleton {
 
         @Override
         public Object postProcessBeforeInitialization(Object bean, String name) {
@@ -81,16 +72,12 @@ public final class InactiveAutoConfiguration {
 
         private void check(Class<?> beanClass) {
             Class<?> type = ClassUtils.getUserClass(beanClass);
-            if (checked.contains(type)) {
-                return;
-            }
             if (AopUtils.canApply(AnnotationPointcuts.DISTRIBUTED, type)) {
                 throw notConfigured(type.getName() + " uses @DistributedTransactional");
             }
             if (AopUtils.canApply(AnnotationPointcuts.BRANCH, type)) {
                 throw notConfigured(type.getName() + " uses @Branch");
             }
-            checked.add(type);
         }
     }
 }

@@ -69,12 +69,10 @@ final class AbortExplanation {
     }
 
     private static @Nullable BranchMember find(List<BranchMember> seen, String participant) {
-        for (BranchMember member : seen) {
-            if (member.participant().equals(participant)) {
-                return member;
-            }
-        }
-        return null;
+        return seen.stream()
+                .filter(member -> member.participant().equals(participant))
+                .findFirst()
+                .orElse(null);
     }
 
     private static @Nullable String explanation(AbortReason reason, List<BranchMember> seen) {

@@ -15,14 +15,12 @@ public final class HandlerThread {
     }
 
     static void run(Runnable method) {
-        boolean outermost = !isCurrent();
+        Boolean before = MARK.get();
         MARK.set(true);
         try {
             method.run();
         } finally {
-            if (outermost) {
-                MARK.remove();
-            }
+            MARK.set(before);
         }
     }
 }

@@ -36,17 +36,12 @@ import org.springframework.util.StringUtils;
 import tools.jackson.core.JacksonException;
 
 /** Sends a single request to one coordinator and interprets the response. Never retries. */
-final class CoordinatorHttp {
+record CoordinatorHttp(HttpClient plain, HttpClient secure, ClientSecurity security, Duration requestTimeout) {
 
     /** The additional time allowed for the body of a response, beyond the request timeout. */
     private static final Duration BODY_GRACE_PERIOD = Duration.ofMillis(500);
 
     private static final int MAX_QUOTED_LENGTH = 500;
-
-    private final HttpClient plain;
-    private final HttpClient secure;
-    private final ClientSecurity security;
-    private final Duration requestTimeout;
 
     /**
      * Creates a client with its own connections.
@@ -62,13 +57,6 @@ final class CoordinatorHttp {
                 builder(security.tls(), connectTimeout).build(),
                 security,
                 requestTimeout);
-    }
-
-    private CoordinatorHttp(HttpClient plain, HttpClient secure, ClientSecurity security, Duration requestTimeout) {
-        this.plain = plain;
-        this.secure = secure;
-        this.security = security;
-        this.requestTimeout = requestTimeout;
     }
 
     private static HttpClient.Builder builder(Tls tls, Duration connectTimeout) {
@@ -106,11 +94,6 @@ final class CoordinatorHttp {
         }
         security.headers().forEach(request::header);
         return request.method(method.name(), json == null ? BodyPublishers.noBody() : BodyPublishers.ofByteArray(json));
-    }
-
-    /** Returns the timeout for receiving the response headers. */
-    Duration requestTimeout() {
-        return requestTimeout;
     }
 
     /**

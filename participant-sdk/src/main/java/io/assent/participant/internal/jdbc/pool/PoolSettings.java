@@ -61,11 +61,9 @@ public record PoolSettings(
         if (hikari != null) {
             return ofHikari(hikari);
         }
-        if (isPresent(TomcatPoolSettings.TYPE)) {
-            PoolSettings tomcat = TomcatPoolSettings.of(dataSource);
-            if (tomcat != null) {
-                return tomcat;
-            }
+        PoolSettings tomcat = isPresent(TomcatPoolSettings.TYPE) ? TomcatPoolSettings.of(dataSource) : null;
+        if (tomcat != null) {
+            return tomcat;
         }
         PoolSettings dbcp = isPresent(DbcpPoolSettings.TYPE) ? DbcpPoolSettings.of(dataSource) : null;
         if (dbcp != null) {
