@@ -3,6 +3,7 @@ package io.assent.test;
 import io.assent.participant.Deadline;
 import io.assent.participant.internal.http.coordinator.RestCoordinatorClient;
 import io.assent.participant.internal.saga.LraClient;
+import io.assent.participant.internal.saga.RequestSessions;
 import io.assent.participant.internal.saga.SagaObserver;
 import io.assent.participant.saga.SagaContext;
 import io.assent.participant.saga.SagaStatus;
@@ -52,7 +53,8 @@ final class TestCoordinator {
         this.sagas = new LraClient(
                 new RestCoordinatorClient(List.of(node.url()), null, SEARCH_TIMEOUT, SEARCH_TIMEOUT)
                         .textRequests(SEARCH_TIMEOUT),
-                SagaObserver.NONE);
+                SagaObserver.NONE,
+                RequestSessions.NONE);
     }
 
     /** Returns the coordinator, after starting it if this is the first call. */

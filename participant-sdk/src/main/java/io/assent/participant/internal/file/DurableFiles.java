@@ -48,15 +48,11 @@ final class DurableFiles {
 
     /** Makes the entries of a directory durable. Java cannot do that on Windows. */
     static void sync(Path directory) throws IOException {
-        if (isPosix(directory)) {
+        if (directory.getFileSystem().supportedFileAttributeViews().contains("posix")) {
             try (FileChannel channel = FileChannel.open(directory)) {
                 channel.force(true);
             }
         }
-    }
-
-    private static boolean isPosix(Path path) {
-        return path.getFileSystem().supportedFileAttributeViews().contains("posix");
     }
 
     private static MessageDigest sha256() {

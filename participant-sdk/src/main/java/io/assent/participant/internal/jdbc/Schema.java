@@ -21,7 +21,7 @@ public enum Schema {
     NONE;
 
     private static final String FOLDER = "io/assent/participant/schema/";
-    private static final Tables BRANCH_TABLES =
+    public static final Tables BRANCH_TABLES =
             new Tables(".sql", List.of("assent_branch", "assent_known", "assent_meta"));
 
     /** The tables that only a participant with action handlers needs. */
@@ -41,10 +41,6 @@ public enum Schema {
      *
      * @throws StartupRefusedException if the tables cannot be created or are missing
      */
-    public void apply(DataSource dataSource, Dialect dialect) throws SQLException {
-        apply(dataSource, dialect, BRANCH_TABLES);
-    }
-
     public void apply(DataSource dataSource, Dialect dialect, Tables tables) throws SQLException {
         try (Connection connection = dataSource.getConnection()) {
             switch (this) {

@@ -115,7 +115,14 @@ public final class PropagationInterceptor implements ClientHttpRequestIntercepto
             }
         }
         LockSupport.parkNanos(call.pause().toNanos());
-        return send(call, new RedirectedRequest(request, call.uri()), body, execution);
+        URI next = call.uri();
+        HttpRequest redirected = new HttpRequestWrapper(request) {
+            @Override
+            public URI getURI() {
+                return next;
+            }
+        };
+        return send(call, redirected, body, execution);
     }
 
     /** Returns the response for the application, or null to send the request again. */
@@ -137,21 +144,5 @@ public final class PropagationInterceptor implements ClientHttpRequestIntercepto
             return null;
         }
         return new ReplacedBodyResponse(response, () -> ReceivedProblem.wholeBody(problem, body));
-    }
-
-    /** A request redirected to another instance of the service. */
-    private static final class RedirectedRequest extends HttpRequestWrapper {
-
-        private final URI uri;
-
-        RedirectedRequest(HttpRequest request, URI uri) {
-            super(request);
-            this.uri = uri;
-        }
-
-        @Override
-        public URI getURI() {
-            return uri;
-        }
     }
 }

@@ -8,6 +8,7 @@ import io.assent.participant.internal.saga.SagaHeaderOwnership;
 import io.assent.participant.saga.SagaContext;
 import io.assent.protocol.api.Headers;
 import java.net.URI;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -30,7 +31,7 @@ public final class Propagator {
     private final BooleanSupplier acceptsVotes;
     private final Predicate<URI> takesPart;
     private final SagaHeaderOwnership ownership;
-    private final ProvenPaths paths = new ProvenPaths();
+    private final ProvenPaths paths = new ProvenPaths(Duration.ofMinutes(10));
 
     /**
      * Creates the propagator.

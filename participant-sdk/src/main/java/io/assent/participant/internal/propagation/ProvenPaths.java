@@ -18,7 +18,6 @@ final class ProvenPaths {
     /** More paths than a service normally calls. If its ids are not recognized as such, the most recent are kept. */
     static final int LIMIT = 1_000;
 
-    private static final Duration DEFAULT_TTL = Duration.ofMinutes(10);
     private final Duration ttl;
     private final Map<String, PathState> paths = new LinkedHashMap<>(16, 0.75f, true) {
         @Override
@@ -28,10 +27,6 @@ final class ProvenPaths {
     };
 
     private record PathState(boolean proven, Deadline until) {}
-
-    ProvenPaths() {
-        this(DEFAULT_TTL);
-    }
 
     /** Creates an instance that remembers each path for the given time after its last use. */
     ProvenPaths(Duration ttl) {

@@ -50,11 +50,6 @@ public final class LraClient implements Sagas {
     private final SagaObserver observer;
     private final RequestSessions sessions;
 
-    /** Creates a client for a caller that has no database. */
-    public LraClient(TextRequests requests, SagaObserver observer) {
-        this(requests, observer, RequestSessions.NONE);
-    }
-
     /** Creates the client of an application. */
     public LraClient(TextRequests requests, SagaObserver observer, RequestSessions sessions) {
         this.requests = requests;

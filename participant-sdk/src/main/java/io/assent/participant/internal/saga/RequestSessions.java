@@ -15,7 +15,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 public record RequestSessions(Supplier<OrmSupport> orm, BooleanSupplier hasSteps) {
 
     /** For a caller that has no database. */
-    static final RequestSessions NONE = new RequestSessions(() -> OrmSupport.NONE, () -> false);
+    public static final RequestSessions NONE = new RequestSessions(() -> OrmSupport.NONE, () -> false);
 
     /** Returns their connections to the pool, before the thread waits for work that needs one. */
     void releaseConnections() {

@@ -1,11 +1,10 @@
 package io.assent.participant.internal.saga;
 
 import io.assent.participant.saga.SagaContext;
+import io.assent.protocol.api.Sha256;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
 
@@ -39,15 +38,10 @@ record StepRecord(
 
     /** Returns the record of a step that is about to run. */
     static StepRecord of(SagaContext saga, String step, String key, String argument) {
-        try {
-            // The ID and the name cannot contain a space, so different steps have different texts.
-            byte[] hash = MessageDigest.getInstance("SHA-256")
-                    .digest(String.join(" ", saga.id(), step, key).getBytes(StandardCharsets.UTF_8));
-            String call = key.isEmpty() ? SagaWork.of(saga).callId() : "";
-            return new StepRecord(HexFormat.of().formatHex(hash), saga.id(), step, call, null, argument, NO_RESULT);
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException(e);
-        }
+        // The ID and the name cannot contain a space, so different steps have different texts.
+        String id = HexFormat.of().formatHex(Sha256.of(String.join(" ", saga.id(), step, key)));
+        String call = key.isEmpty() ? SagaWork.of(saga).callId() : "";
+        return new StepRecord(id, saga.id(), step, call, null, argument, NO_RESULT);
     }
 
     /** Returns the record of a row, whose argument is in the form of {@link #storedArgument}. */

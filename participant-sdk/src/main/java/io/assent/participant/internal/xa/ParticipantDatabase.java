@@ -174,7 +174,7 @@ public final class ParticipantDatabase implements AutoCloseable {
      * @throws StartupRefusedException if the tables are missing or belong to another participant
      */
     public Opened open(Schema schema) throws SQLException {
-        schema.apply(pool.spares(), dialect);
+        schema.apply(pool.spares(), dialect, Schema.BRANCH_TABLES);
         DatabaseTraits traits;
         try (Connection connection = pool.spares().getConnection()) {
             traits = DatabaseTraits.of(dialect, connection);

@@ -33,7 +33,7 @@ class SchemaTest {
             other.setAutoCommit(false);
             create.execute("CREATE TABLE assent_branch (fact VARCHAR(1))");
             Future<?> instance = threads.submit(() -> {
-                Schema.CREATE.apply(database, RegisteredDialects.create("PostgresDialect"));
+                Schema.CREATE.apply(database, RegisteredDialects.create("PostgresDialect"), Schema.BRANCH_TABLES);
                 return null;
             });
             await().atMost(Duration.ofMinutes(1)).until(this::isASessionWaitingForALock);

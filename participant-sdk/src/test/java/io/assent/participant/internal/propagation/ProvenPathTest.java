@@ -166,7 +166,7 @@ class ProvenPathTest extends InitiatorFixture {
         forgetful.add("a");
         assertThat(forgetful.contains("a")).isFalse();
 
-        ProvenPaths paths = new ProvenPaths();
+        ProvenPaths paths = new ProvenPaths(Duration.ofHours(1));
         for (int i = 0; i <= ProvenPaths.LIMIT; i++) {
             paths.add("path " + i);
         }

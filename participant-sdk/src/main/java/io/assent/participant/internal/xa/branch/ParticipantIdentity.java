@@ -26,17 +26,6 @@ public record ParticipantIdentity(
     /** The protocols that this participant supports, which is all of them. */
     static final List<Protocol> PROTOCOLS = List.of(Protocol.values());
 
-    /**
-     * Checks that the endpoint is known, because a branch cannot be reported without it.
-     *
-     * @throws IllegalStateException if it is not known
-     */
-    public void requireReachable() {
-        if (endpoint.get().isEmpty()) {
-            throw new IllegalStateException("The participant " + participant + " has no endpoint");
-        }
-    }
-
     /** Returns the member that reports the given work. */
     public BranchMember member(Work work, int seen, @Nullable Vote vote) {
         Member member = new Member(

@@ -158,7 +158,7 @@ public final class BranchWork {
         if (!units.mayWork(context) || units.unitOf(this).isPresent()) {
             throw new IllegalStateException("Cannot begin a unit of work on this thread");
         }
-        identity.requireReachable();
+        String unused = identity.endpoint().get(); // Throws while the branch could not be reported.
         if (units.current().isPresent()) {
             releaseRequestConnection(manager);
         }

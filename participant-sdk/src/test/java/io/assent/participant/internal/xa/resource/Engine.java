@@ -63,7 +63,7 @@ final class Engine implements AutoCloseable {
                 connections,
                 settings,
                 timeout);
-        Schema.CREATE.apply(branches.spares(), dialect);
+        Schema.CREATE.apply(branches.spares(), dialect, Schema.BRANCH_TABLES);
         try (Connection connection = branches.spares().getConnection()) {
             records = new BranchRecordStore(
                     PARTICIPANT, branches.spares(), dialect, DatabaseTraits.of(dialect, connection));

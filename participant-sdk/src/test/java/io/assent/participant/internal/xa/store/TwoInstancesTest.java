@@ -48,7 +48,7 @@ class TwoInstancesTest {
     void start() throws SQLException {
         database.setURL("jdbc:h2:mem:" + UUID.randomUUID());
         open = database.getConnection();
-        Schema.CREATE.apply(database, dialect);
+        Schema.CREATE.apply(database, dialect, Schema.BRANCH_TABLES);
         firstLedger.open();
         secondLedger.open();
     }
