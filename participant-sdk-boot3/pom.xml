@@ -460,6 +460,7 @@
                                 <include>CallBoundaryTest</include>
                                 <include>ReactiveChainTest</include>
                                 <include>RejectedCallTest</include>
+                                <include>CoroutineTest</include>
                                 <include>SpringBoot*Test</include>
                                 <include>Jackson2ValuesTest</include>
                             </includes>

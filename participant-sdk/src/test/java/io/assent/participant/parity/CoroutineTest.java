@@ -9,6 +9,7 @@ import io.assent.participant.WorkOutsideBranchException;
 import java.util.concurrent.Callable;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
+import kotlin.Metadata;
 import kotlin.coroutines.Continuation;
 import kotlin.coroutines.EmptyCoroutineContext;
 import kotlinx.coroutines.BuildersKt;
@@ -25,6 +26,7 @@ import reactor.core.publisher.Mono;
 /** Tests a controller's suspending function that continues on another dispatcher. */
 class CoroutineTest {
 
+    @Metadata // Spring 6 looks for suspending functions only in classes that Kotlin has compiled.
     @RestController
     static class Endpoint {
 

@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.assent.participant.Branch;
 import io.assent.participant.BranchOutside;
 import io.assent.participant.saga.Compensate;
+import io.assent.participant.saga.SagaContext;
 import io.assent.participant.saga.SagaStep;
+import io.assent.participant.saga.Sagas;
 import jakarta.servlet.Filter;
 import java.net.URI;
 import java.util.List;
@@ -117,9 +119,11 @@ class Depot {
     static class Front {
 
         private final Sales sales;
+        private final Sagas sagas;
 
-        Front(Sales sales) {
+        Front(Sales sales, Sagas sagas) {
             this.sales = sales;
+            this.sagas = sagas;
         }
 
         @RequestMapping("/moved/{*path}")
@@ -135,6 +139,13 @@ class Depot {
             return ResponseEntity.status(303)
                     .location(URI.create("/store/nothing"))
                     .build();
+        }
+
+        @PostMapping("/book-later/{item}")
+        ResponseEntity<Void> bookLater(@PathVariable String item) {
+            String saga = SagaContext.current().url();
+            Thread.startVirtualThread(() -> sagas.run(saga, () -> sales.book(item)));
+            return ResponseEntity.accepted().build();
         }
 
         @GetMapping("/nothing")

@@ -2,6 +2,7 @@ package io.assent.test.ordinary;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.assent.participant.saga.SagaCancelledException;
 import io.assent.participant.saga.SagaContext;
@@ -266,6 +267,16 @@ class OrdinarySagaIT extends ShopFixture {
         });
 
         assertThat(items()).isEqualTo("room");
+    }
+
+    @Test
+    void stepThatAServiceRunsThroughSagasAfterAcceptingTheRequestStays() throws Exception {
+        work.saga(() -> {
+            post(depot("/book-later/tea"));
+            await().atMost(Duration.ofMinutes(1)).until(() -> items().equals("tea"));
+        });
+
+        assertThat(items()).isEqualTo("tea");
     }
 
     @Test
