@@ -4,6 +4,7 @@ import io.assent.participant.action.ActionHandler;
 import io.assent.participant.internal.action.ActionInterceptor.Step;
 import io.assent.participant.internal.value.CallerContext;
 import io.assent.participant.internal.value.JsonCodec;
+import io.assent.participant.internal.xa.spring.HandlerThread;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;

@@ -1,6 +1,6 @@
 package io.assent.participant.internal.xa.connection;
 
-import io.assent.participant.internal.action.HandlerThread;
+import io.assent.participant.internal.xa.spring.HandlerThread;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.regex.Pattern;

@@ -1,4 +1,4 @@
-package io.assent.participant.internal.action;
+package io.assent.participant.internal.xa.spring;
 
 import org.jspecify.annotations.Nullable;
 
@@ -14,7 +14,7 @@ public final class HandlerThread {
         return MARK.get() != null;
     }
 
-    static void run(Runnable method) {
+    public static void run(Runnable method) {
         Boolean before = MARK.get();
         MARK.set(true);
         try {
