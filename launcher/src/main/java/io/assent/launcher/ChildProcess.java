@@ -7,8 +7,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,9 +56,20 @@ public class ChildProcess implements AutoCloseable {
     public void start(String... extraArguments) {
         List<String> all = new ArrayList<>(command);
         all.addAll(List.of(extraArguments));
-        launch(new ProcessBuilder(all)
+        launch(logged(all));
+    }
+
+    /** Starts the process with a changed copy of this JVM's environment, and returns immediately. */
+    public void startWith(Consumer<Map<String, String>> environment) {
+        ProcessBuilder builder = logged(command);
+        environment.accept(builder.environment());
+        launch(builder);
+    }
+
+    private ProcessBuilder logged(List<String> words) {
+        return new ProcessBuilder(words)
                 .redirectErrorStream(true)
-                .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile())));
+                .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
     }
 
     /** Starts the process for use with {@link #readLine} and {@link #writeLine}. Only standard error is logged. */
