@@ -23,6 +23,10 @@
             <artifactId>assent-protocol</artifactId>
         </dependency>
         <dependency>
+            <groupId>io.assent</groupId>
+            <artifactId>assent-launcher</artifactId>
+        </dependency>
+        <dependency>
             <groupId>info.picocli</groupId>
             <artifactId>picocli</artifactId>
         </dependency>
@@ -64,11 +68,6 @@
                 </property>
             </activation>
             <dependencies>
-                <dependency>
-                    <groupId>io.assent</groupId>
-                    <artifactId>assent-launcher</artifactId>
-                    <scope>test</scope>
-                </dependency>
                 <dependency>
                     <groupId>io.assent</groupId>
                     <artifactId>assent-protocol</artifactId>

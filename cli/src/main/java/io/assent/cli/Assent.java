@@ -8,6 +8,7 @@ import io.assent.cli.change.RemoveCommand;
 import io.assent.cli.change.ResizeCommand;
 import io.assent.cli.change.TransferLeaderCommand;
 import io.assent.cli.change.WaitCommand;
+import io.assent.cli.dev.DevCommand;
 import io.assent.cli.options.DurationConverter;
 import io.assent.cli.options.GlobalOptions;
 import io.assent.cli.output.CommandException;
@@ -84,10 +85,8 @@ public final class Assent {
                 .addSubcommand(new RaiseVersionCommand(options))
                 .addSubcommand(new WaitCommand(options))
                 .addSubcommand(group(
-                        "backup",
-                        "Create and verify backups.",
-                        new CreateCommand(options),
-                        new VerifyCommand(options)));
+                        "backup", "Create and verify backups.", new CreateCommand(options), new VerifyCommand(options)))
+                .addSubcommand(new DevCommand(options));
         root.getCommandSpec()
                 .version("assent " + Assent.class.getPackage().getImplementationVersion())
                 .usageMessage()
@@ -122,6 +121,11 @@ public final class Assent {
         return group;
     }
 
+    /** Hides the user information and the password parameter of a URL in a quoted argument. */
+    private static String withoutCredentials(String message) {
+        return message.replaceAll("://\\S*@", "://***@").replaceAll("(?i)(password=)[^&\\s]*[^&\\s',]", "$1***");
+    }
+
     private int report(Exception failure) {
         CommandException known = switch (failure) {
             case CommandException e -> e;
@@ -130,7 +134,7 @@ public final class Assent {
                         ExitCode.USAGE,
                         "%s. See \"%s --help\"."
                                 .formatted(
-                                        e.getMessage(),
+                                        withoutCredentials(String.valueOf(e.getMessage())),
                                         e.getCommandLine().getCommandSpec().qualifiedName()));
             default ->
                 new CommandException(

@@ -17,6 +17,7 @@ class ArchitectureTest {
     static final ArchRule TOOL_USES_ONLY_THE_API_AND_THE_STORED_STATE = HouseRules.arrow(
             "io.assent.cli..",
             "plans come from the cluster, whose release may differ from the tool's",
+            "io.assent.launcher",
             "io.assent.protocol",
             "io.assent.protocol.api",
             "io.assent.protocol.state");

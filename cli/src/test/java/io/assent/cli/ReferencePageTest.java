@@ -40,7 +40,8 @@ class ReferencePageTest {
                 "raise-version",
                 "wait",
                 "backup create",
-                "backup verify"
+                "backup verify",
+                "dev"
             })
     void namesEveryOptionInTheHelpOfACommand(String command) throws IOException {
         String help = Run.at("unused", command, "--help").expect(ExitCode.OK).out();

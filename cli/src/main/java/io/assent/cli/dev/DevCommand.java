@@ -1,0 +1,95 @@
+package io.assent.cli.dev;
+
+import io.assent.cli.options.GlobalOptions;
+import io.assent.cli.output.ExitCode;
+import io.assent.launcher.Polling;
+import java.io.IOException;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Implements {@code assent dev}. */
+@Command(name = "dev", description = "Run a coordinator, and a resolver for each database, on this machine.")
+public final class DevCommand implements Callable<Integer> {
+
+    private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
+
+    @Option(
+            names = "--port",
+            paramLabel = "PORT",
+            description = "The coordinator's port, or 0 for a free one. Default: 8080.")
+    int port = 8080;
+
+    @Option(
+            names = "--resolver-port",
+            paramLabel = "PORT",
+            description = "The first resolver's port, or 0 for free ones. The others follow it. Default: 8090.")
+    int resolverPort = 8090;
+
+    @Option(
+            names = "--data",
+            paramLabel = "DIRECTORY",
+            description = "The directory for the coordinator's data and the logs. Default: .assent-dev.")
+    Path directory = Path.of(".assent-dev");
+
+    @Parameters(
+            paramLabel = "[ID=]URL",
+            description = "A service's database, such as postgres://user:password@127.0.0.1/wallet."
+                    + " The participant ID defaults to the name of the database.")
+    List<String> arguments = new ArrayList<>();
+
+    @Mixin
+    final PostgresDefaults defaults = new PostgresDefaults();
+
+    private final GlobalOptions options;
+
+    public DevCommand(GlobalOptions options) {
+        this.options = options;
+    }
+
+    @Override
+    public Integer call() throws IOException, URISyntaxException {
+        List<Participant> given = Participant.parseAll(arguments, defaults);
+        ListenPorts ports = new ListenPorts();
+        URI coordinator = ports.assign("--port", port, 0);
+        List<Settings.Resolver> resolvers = new ArrayList<>();
+        for (Participant participant : given) {
+            URI url = ports.assign("--resolver-port", resolverPort, resolvers.size());
+            resolvers.add(
+                    new Settings.Resolver(participant.id(), participant.url().toString(), url));
+        }
+        List<Participant> participants = given.stream().map(ServerProbe::check).toList();
+        ServerJars jars = ServerJars.ofThisTool();
+        Path coordinatorJar = jars.find("coordinator");
+        try (DataDirectory data = DataDirectory.open(directory);
+                Servers servers = new Servers(data)) {
+            for (int i = 0; i < participants.size(); i++) {
+                servers.startResolver(
+                        jars.find("resolver"), resolvers.get(i).resolver(), coordinator, participants.get(i));
+            }
+            servers.startCoordinator(coordinatorJar, coordinator);
+            options.printer().progress("Starting the servers...");
+            if (servers.awaitReady()) {
+                Settings settings = new Settings(
+                        coordinator,
+                        coordinator.resolve("/console"),
+                        resolvers,
+                        data.path().toString(),
+                        data.logs().toString());
+                options.printer().result(settings, settings.lines());
+            }
+            while (servers.areRunning()) {
+                Polling.pause(CHECK_INTERVAL);
+            }
+        }
+        return ExitCode.OK.code();
+    }
+}

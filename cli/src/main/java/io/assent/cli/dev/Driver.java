@@ -1,0 +1,94 @@
+package io.assent.cli.dev;
+
+import java.net.URLDecoder;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+
+/** A JDBC driver of the resolver. It translates the URL parameters of Node.js and Python libraries into its own. */
+enum Driver {
+    POSTGRESQL(5432),
+    MYSQL(3306),
+    MARIADB(3306);
+
+    private static final Set<String> SAME_AS_IN_LIBPQ =
+            Set.of("options", "sslrootcert", "sslcert", "sslkey", "sslpassword", "sslnegotiation");
+    private static final Set<String> TLS_MODES = Set.of("ssl", "sslmode", "ssl-mode", "ssl_mode", "sslaccept");
+
+    private final int defaultPort;
+
+    Driver(int defaultPort) {
+        this.defaultPort = defaultPort;
+    }
+
+    int defaultPort() {
+        return defaultPort;
+    }
+
+    String prefix() {
+        return "jdbc:" + name().toLowerCase(Locale.ROOT) + "://";
+    }
+
+    /** Encodes a part of a JDBC URL. MariaDB's driver takes every part literally. */
+    String encode(String text) {
+        return this == MARIADB
+                ? text
+                : URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
+    }
+
+    String decode(String text) {
+        return this == MARIADB ? text : URLDecoder.decode(text, StandardCharsets.UTF_8);
+    }
+
+    /**
+     * Returns the JDBC parameters for those of a service's URL. It omits the settings of a pool or a library.
+     *
+     * @throws IllegalArgumentException for a TLS setting without an equivalent, which must not be lost silently
+     */
+    List<String> translate(Map<String, String> parameters) {
+        List<String> translated = new ArrayList<>();
+        parameters.forEach((original, value) -> {
+            String name = original.toLowerCase(Locale.ROOT);
+            if (TLS_MODES.contains(name)) {
+                translated.add(tlsMode(name, value));
+            } else if (this == POSTGRESQL && SAME_AS_IN_LIBPQ.contains(name)) {
+                translated.add(name.replace("negotiation", "Negotiation") + "=" + encode(value));
+            } else if (this == POSTGRESQL && name.equals("schema")) {
+                translated.add("currentSchema=" + encode('"' + value.replace("\"", "\"\"") + '"'));
+            } else if (name.startsWith("ssl")) {
+                throw untranslatable(name);
+            }
+        });
+        return translated;
+    }
+
+    private String tlsMode(String name, String value) {
+        return switch (value.toLowerCase(Locale.ROOT).replace('_', '-')) {
+            case "disable", "disabled", "false", "0" -> mode("disable", "DISABLED", "disable");
+            case "allow", "prefer", "preferred" -> mode("prefer", "PREFERRED", "disable");
+            case "require", "required", "no-verify", "accept-invalid-certs" -> mode("require", "REQUIRED", "trust");
+            case "verify-ca" -> mode("verify-ca", "VERIFY_CA", "verify-ca");
+            case "verify-full", "verify-identity", "strict", "true", "1" ->
+                mode("verify-full", "VERIFY_IDENTITY", "verify-full");
+            default -> throw untranslatable(name);
+        };
+    }
+
+    private String mode(String postgres, String mySql, String mariaDb) {
+        return switch (this) {
+            case POSTGRESQL -> "sslmode=" + postgres;
+            case MYSQL -> "sslMode=" + mySql;
+            case MARIADB -> "sslMode=" + mariaDb;
+        };
+    }
+
+    private static IllegalArgumentException untranslatable(String name) {
+        return new IllegalArgumentException(
+                "has a TLS setting that the resolver's driver lacks: " + name
+                        + ". Use sslmode=require or sslmode=verify-full, or give a jdbc: URL with the driver's own parameters.");
+    }
+}
