@@ -18,6 +18,10 @@ import org.springframework.beans.factory.config.BeanPostProcessor;
 /** Checks the database before the SDK uses it, and adapts it to clients once the SDK has created its tables. */
 final class DatabaseSetup implements BeanPostProcessor {
 
+    // Error codes of MySQL and MariaDB, which share one SQL state.
+    private static final int DATABASE_ACCESS_DENIED = 1044;
+    private static final int UNKNOWN_DATABASE = 1049;
+
     private final BeanFactory beans;
 
     DatabaseSetup(BeanFactory beans) {
@@ -34,11 +38,25 @@ final class DatabaseSetup implements BeanPostProcessor {
             }
             return bean instanceof ParticipantDatabase.Opened database ? adapt(database) : bean;
         } catch (SQLException e) {
-            throw new StartupRefusedException(
-                    "The resolver cannot use the database: " + e.getMessage(),
-                    "Check that the server is running, and that spring.datasource.url, spring.datasource.username"
-                            + " and spring.datasource.password are those of the service.");
+            throw new StartupRefusedException("The resolver cannot use the database: " + e.getMessage(), remedyFor(e));
         }
+    }
+
+    private static String remedyFor(SQLException failure) {
+        String state = String.valueOf(failure.getSQLState());
+        if (state.equals("3D000") || failure.getErrorCode() == UNKNOWN_DATABASE) {
+            return "Create the database with CREATE DATABASE, or correct its name in the URL.";
+        }
+        if (state.equals("42501") || failure.getErrorCode() == DATABASE_ACCESS_DENIED) {
+            return "Check that the database exists, and GRANT the user access to it and to the assent_ tables.";
+        }
+        // PostgreSQL's driver reports a missing password as 08004.
+        if (state.startsWith("28") || state.equals("08004")) {
+            return "Use the user name and the password of the service, and check that the server accepts that user from"
+                    + " this host.";
+        }
+        return "Check that the server is running, and that spring.datasource.url, spring.datasource.username"
+                + " and spring.datasource.password are those of the service.";
     }
 
     private ParticipantDatabase.Opened adapt(ParticipantDatabase.Opened database) throws SQLException {

@@ -66,7 +66,7 @@ public enum Schema {
                 }
                 if (left == 0) {
                     throw new StartupRefusedException(
-                            "Unable to create the participant's tables: " + e.getMessage(),
+                            "Unable to create the participant's tables: " + e.getMostSpecificCause(),
                             "Grant the database user permission to create tables, or run the script classpath:"
                                     + tables.script(dialect) + " and set assent.participant.schema=validate.");
                 }
