@@ -1,11 +1,17 @@
 package io.assent.resolver;
 
 import io.assent.participant.facts.Dialect;
+import io.assent.participant.internal.jdbc.sql.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.List;
+import java.util.stream.Stream;
 
 /** The engine-specific operations that the resolver needs in addition to the SDK's dialect. */
 interface ClientDialect {
+
+    /** The most tables or routines with the prefix {@code assent} that are read from the catalog. */
+    int MAX_NAMES = 1_000;
 
     static ClientDialect of(Dialect dialect) {
         return dialect.name().equals("postgresql") ? new PostgresClientDialect() : new MySqlClientDialect();
@@ -20,7 +26,16 @@ interface ClientDialect {
     /** Returns the class path location of the script that creates the routines. */
     String script();
 
-    boolean hasRoutines(Connection connection) throws SQLException;
+    /** Returns the tables of the SDK and of the script that do not exist. */
+    List<String> missingTables(Connection connection) throws SQLException;
+
+    List<String> missingRoutines(Connection connection) throws SQLException;
+
+    /** Returns the names that the query does not return. */
+    static List<String> missingFrom(Connection connection, String query, String... names) throws SQLException {
+        List<String> found = Sql.column(connection, MAX_NAMES, query);
+        return Stream.of(names).filter(name -> !found.contains(name)).toList();
+    }
 
     /** Returns the version in the comment of the installed {@code assent_enter}, or 0 if it has none. */
     long routinesVersion(Connection connection) throws SQLException;

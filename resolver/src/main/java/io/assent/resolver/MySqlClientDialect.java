@@ -4,6 +4,7 @@ import io.assent.participant.StartupRefusedException;
 import io.assent.participant.internal.jdbc.sql.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.List;
 
 /** The client dialect for MySQL and MariaDB. */
 final class MySqlClientDialect implements ClientDialect {
@@ -31,10 +32,20 @@ final class MySqlClientDialect implements ClientDialect {
     }
 
     @Override
-    public boolean hasRoutines(Connection connection) throws SQLException {
-        return Sql.number(connection, """
-                SELECT COUNT(*) FROM information_schema.routines WHERE routine_schema = DATABASE()
-                AND routine_name IN ('assent_enter', 'assent_leave', 'assent_reset')""") == 3;
+    public List<String> missingTables(Connection connection) throws SQLException {
+        String query = """
+                SELECT table_name FROM information_schema.tables
+                WHERE table_schema = DATABASE() AND table_name LIKE 'assent%'""";
+        return ClientDialect.missingFrom(
+                connection, query, "assent_branch", "assent_known", "assent_meta", "assent_session");
+    }
+
+    @Override
+    public List<String> missingRoutines(Connection connection) throws SQLException {
+        String query = """
+                SELECT routine_name FROM information_schema.routines
+                WHERE routine_schema = DATABASE() AND routine_name LIKE 'assent%'""";
+        return ClientDialect.missingFrom(connection, query, "assent_enter", "assent_leave", "assent_reset");
     }
 
     @Override

@@ -4,6 +4,7 @@ import io.assent.participant.StartupRefusedException;
 import io.assent.participant.internal.jdbc.sql.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.List;
 import java.util.Optional;
 
 /** The client dialect for PostgreSQL, where only the preparing role or a superuser can complete a branch. */
@@ -42,11 +43,20 @@ final class PostgresClientDialect implements ClientDialect {
     }
 
     @Override
-    public boolean hasRoutines(Connection connection) throws SQLException {
-        return Sql.number(connection, """
-                SELECT count(DISTINCT proname) FROM pg_proc JOIN pg_class ON relnamespace = pronamespace
-                WHERE pg_class.oid = 'assent_branch'::regclass
-                AND proname IN ('assent_fail', 'assent_begin', 'assent_enter', 'assent_leave')""") == 4;
+    public List<String> missingTables(Connection connection) throws SQLException {
+        String query = "SELECT relname FROM pg_class WHERE relname LIKE 'assent%' AND pg_table_is_visible(oid)";
+        return ClientDialect.missingFrom(connection, query, "assent_branch", "assent_known", "assent_meta");
+    }
+
+    /** Looks beside {@code assent_branch}, or where that table would be created. */
+    @Override
+    public List<String> missingRoutines(Connection connection) throws SQLException {
+        String query = """
+                SELECT proname FROM pg_proc WHERE proname LIKE 'assent%' AND pronamespace = coalesce(
+                    (SELECT relnamespace FROM pg_class WHERE oid = to_regclass('assent_branch')),
+                    (SELECT oid FROM pg_namespace WHERE nspname = current_schema()))""";
+        return ClientDialect.missingFrom(
+                connection, query, "assent_fail", "assent_begin", "assent_enter", "assent_leave");
     }
 
     @Override

@@ -1,6 +1,8 @@
 package io.assent.resolver;
 
+import io.assent.participant.autoconfigure.ParticipantProperties;
 import io.assent.participant.internal.xa.branch.CommitGate;
+import javax.sql.DataSource;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
@@ -27,6 +29,11 @@ public final class ResolverApplication {
     @Bean
     static DatabaseSetup databaseSetup(BeanFactory beans) {
         return new DatabaseSetup(beans);
+    }
+
+    @Bean
+    static SchemaHealth schemaHealthIndicator(DataSource dataSource, ParticipantProperties properties) {
+        return new SchemaHealth(dataSource, properties.schema());
     }
 
     /** Clients have no actions. Without this bean, the SDK would look for their table before each commit. */

@@ -55,15 +55,16 @@ final class RoutineInstaller {
                 Thread.ofPlatform().daemon().name("assent-routines").start(this::retry);
             }
         } catch (StartupRefusedException e) {
-            if (!clients.hasRoutines(connection)) {
+            if (!clients.missingRoutines(connection).isEmpty()) {
                 throw e;
             }
             reportOutdated(e.getMessage() + " " + e.action());
         }
     }
 
+    /** Also checks the tables, because the script for MySQL creates one of them. */
     private boolean isCurrent(Connection connection) throws SQLException {
-        return clients.hasRoutines(connection) && clients.routinesVersion(connection) >= VERSION;
+        return clients.missingTables(connection).isEmpty() && clients.missingRoutines(connection).isEmpty() && clients.routinesVersion(connection) >= VERSION;
     }
 
     private void retry() {

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.contentOf;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Server;
 import io.assent.system.Timeouts;
+import java.io.IOException;
 import java.sql.SQLException;
 import java.util.Map;
 import java.util.concurrent.Future;
@@ -57,6 +58,14 @@ abstract class InnoDbResolverContract extends ResolverContract {
                     () -> contentOf(upgraded.log().toFile()).contains("Installed version 2"));
         }
         assertThat(seesACommitAfterOpening()).isTrue();
+    }
+
+    @Test
+    void createsTheDroppedSessionTableAtARestartAlthoughTheRoutinesAreCurrent() throws IOException, SQLException {
+        fixture.sql("DROP TABLE assent_session");
+        assertThat(fixture.schemaHealth()).startsWith("503 The database lacks the table assent_session. ");
+
+        assertThatARestartRepairsTheDatabase();
     }
 
     private boolean seesACommitAfterOpening() throws SQLException {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.assent.launcher.Polling;
 import io.assent.participant.server.DatabaseServer;
 import io.assent.system.Timeouts;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.List;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
@@ -225,6 +227,32 @@ abstract class ResolverContract {
 
         assertThatAWaiterBecomesTheVictim();
         client.prepare();
+        assertCommitsOnce();
+    }
+
+    /** Runs late, because it deletes the records of the other tests. */
+    @Test
+    @Order(Integer.MAX_VALUE - 1)
+    void reportsDroppedTablesAndRoutinesUntilARestartCreatesThem() throws IOException, SQLException {
+        assertThat(fixture.schemaHealth()).isEqualTo("200 UP");
+        fixture.sql("DELETE FROM assent_meta");
+        assertThat(fixture.schemaHealth()).startsWith("503 The database lacks the rows of assent_meta. ");
+        fixture.sql("DROP " + (fixture.url.contains("postgres") ? "FUNCTION" : "PROCEDURE") + " assent_leave");
+        assertThat(fixture.schemaHealth()).startsWith("503 The database lacks the routine assent_leave. ");
+        fixture.sql("DROP TABLE assent_branch, assent_meta");
+        assertThat(fixture.schemaHealth())
+                .startsWith("503 The database lacks the table assent_branch, the table assent_meta, the routine"
+                        + " assent_leave. ")
+                .contains("restart the resolver");
+
+        assertThatARestartRepairsTheDatabase();
+    }
+
+    void assertThatARestartRepairsTheDatabase() throws IOException, SQLException {
+        fixture.restartResolver();
+        assertThat(fixture.schemaHealth()).isEqualTo("200 UP");
+        id = fixture.begin();
+        call();
         assertCommitsOnce();
     }
 

@@ -13,6 +13,7 @@ import io.assent.system.TestJars;
 import io.assent.system.Timeouts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.HashMap;
@@ -148,6 +149,20 @@ final class ResolverFixture implements AutoCloseable {
 
     String recordOf(String id) {
         return sql("SELECT fact FROM assent_branch WHERE transaction_id = '" + id + "'");
+    }
+
+    /** Returns the HTTP status of the health endpoint, followed by what it says about the tables and routines. */
+    String schemaHealth() throws IOException {
+        HttpResponse<String> response = PlainHttp.get(resolver.url() + "/actuator/health");
+        JsonNode schema = JsonMapper.shared().readTree(response.body()).requiredAt("/components/schema");
+        return response.statusCode() + " "
+                + schema.path("description").asString(schema.path("status").asString());
+    }
+
+    void restartResolver() {
+        resolver.kill();
+        resolver.start();
+        resolver.awaitReady(Timeouts.CONDITION, resolver::reportsReady);
     }
 
     /** Waits until the resolver's metrics show a prepared branch. */
