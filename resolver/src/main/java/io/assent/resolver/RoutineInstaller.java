@@ -5,6 +5,7 @@ import io.assent.participant.facts.Dialect;
 import io.assent.participant.internal.jdbc.Schema;
 import io.assent.participant.internal.jdbc.sql.Sql;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -49,22 +50,46 @@ final class RoutineInstaller {
      * @throws StartupRefusedException if they are missing and cannot be created
      */
     void provide(Connection connection) throws SQLException {
+        if (isCurrent(connection)) {
+            return;
+        }
+        if (schema != Schema.CREATE) {
+            keepOrRefuse(
+                    connection,
+                    "The resolver's SQL routines are missing or outdated.",
+                    "Set assent.participant.schema=create");
+            return;
+        }
         try {
-            if (!isCurrent(connection) && !tryToInstall(connection)) {
+            install(connection);
+        } catch (SQLException e) {
+            if (dialect.isLockTimeout(e)) {
                 LOG.info("Branches are using the SQL routines, which will be replaced when those branches have ended");
                 Thread.ofPlatform().daemon().name("assent-routines").start(this::retry);
+            } else {
+                keepOrRefuse(
+                        connection,
+                        "Unable to create the resolver's SQL routines: " + e.getMessage(),
+                        "Grant the database user permission to create and alter routines");
             }
-        } catch (StartupRefusedException e) {
-            if (!clients.missingRoutines(connection).isEmpty()) {
-                throw e;
-            }
-            reportOutdated(e.getMessage() + " " + e.action());
         }
+    }
+
+    /** Continues with outdated routines, or fails the startup if one is missing. */
+    private void keepOrRefuse(Connection connection, String problem, String remedy) throws SQLException {
+        String action =
+                remedy + ", or run the script BOOT-INF/classes/" + clients.script() + " from the resolver's jar.";
+        if (!clients.missingRoutines(connection).isEmpty()) {
+            throw new StartupRefusedException(problem, action);
+        }
+        reportOutdated(problem + " " + action);
     }
 
     /** Also checks the tables, because the script for MySQL creates one of them. */
     private boolean isCurrent(Connection connection) throws SQLException {
-        return clients.missingTables(connection).isEmpty() && clients.missingRoutines(connection).isEmpty() && clients.routinesVersion(connection) >= VERSION;
+        return clients.missingTables(connection).isEmpty()
+                && clients.missingRoutines(connection).isEmpty()
+                && clients.routinesVersion(connection) >= VERSION;
     }
 
     private void retry() {
@@ -72,11 +97,12 @@ final class RoutineInstaller {
         for (int i = 0; i < MAX_RETRIES; i++) {
             LockSupport.parkNanos(RETRY_DELAY.toNanos());
             try (Connection connection = dataSource.getConnection()) {
-                if (tryToInstall(connection)) {
-                    return;
+                install(connection);
+                return;
+            } catch (SQLException e) {
+                if (!dialect.isLockTimeout(e)) {
+                    cause = String.valueOf(e.getMessage());
                 }
-            } catch (SQLException | StartupRefusedException e) {
-                cause = String.valueOf(e.getMessage());
             }
         }
         reportOutdated(cause + " Restart the resolver when no branch is in doubt.");
@@ -89,37 +115,27 @@ final class RoutineInstaller {
                 advice);
     }
 
-    /** Returns false if a routine is in use. */
-    private boolean tryToInstall(Connection connection) {
-        String manually = "run the script BOOT-INF/classes/" + clients.script() + " from the resolver's jar.";
-        if (schema != Schema.CREATE) {
-            throw new StartupRefusedException(
-                    "The resolver's SQL routines are missing or outdated.",
-                    "Set assent.participant.schema=create, or " + manually);
-        }
+    private void install(Connection connection) throws SQLException {
+        clients.beginInstallation(connection);
         try {
-            clients.beginInstallation(connection);
-            try {
-                if (!isCurrent(connection)) {
-                    runScript(connection);
-                    LOG.info("Installed version {} of the SQL routines", VERSION);
-                }
-            } finally {
-                clients.endInstallation(connection);
+            if (!isCurrent(connection)) {
+                runScript(connection, readScript());
+                LOG.info("Installed version {} of the SQL routines", VERSION);
             }
-            return true;
-        } catch (SQLException | IOException e) {
-            if (e instanceof SQLException failure && dialect.isLockTimeout(failure)) {
-                return false;
-            }
-            throw new StartupRefusedException(
-                    "Unable to create the resolver's SQL routines: " + e.getMessage(),
-                    "Grant the database user permission to create and alter routines, or " + manually);
+        } finally {
+            clients.endInstallation(connection);
         }
     }
 
-    private void runScript(Connection connection) throws SQLException, IOException {
-        String script = new ClassPathResource(clients.script()).getContentAsString(StandardCharsets.UTF_8);
+    private String readScript() {
+        try {
+            return new ClassPathResource(clients.script()).getContentAsString(StandardCharsets.UTF_8);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static void runScript(Connection connection, String script) throws SQLException {
         connection.setAutoCommit(false);
         try {
             for (String statements : script.split("(?m)^//$", -1)) {
