@@ -20,7 +20,7 @@ import picocli.CommandLine.Parameters;
 @Command(name = "dev", description = "Run a coordinator, and a resolver for each database, on this machine.")
 public final class DevCommand implements Callable<Integer> {
 
-    private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
+    private static final Duration CHECK_INTERVAL = Duration.ofSeconds(2);
 
     @Option(
             names = "--port",
@@ -87,6 +87,7 @@ public final class DevCommand implements Callable<Integer> {
                 options.printer().result(settings, settings.lines());
             }
             while (servers.areRunning()) {
+                options.printer().warn(servers.newWarnings());
                 Polling.pause(CHECK_INTERVAL);
             }
         }

@@ -19,7 +19,8 @@ final class ExitReport {
         Matcher analysis = ANALYSIS.matcher(log);
         if (analysis.find()) {
             String action = analysis.group(2) == null ? "" : " " + analysis.group(2);
-            return (analysis.group(1) + action).replaceAll("\\s+", " ") + hintFor(action);
+            String cause = analysis.group(1).endsWith(".") ? analysis.group(1) : analysis.group(1) + ".";
+            return (cause + action).replaceAll("\\s+", " ") + hintFor(action);
         }
         List<String> causes =
                 log.lines().filter(line -> line.startsWith("Caused by: ")).toList();

@@ -40,6 +40,7 @@ final class Servers implements AutoCloseable {
 
     private final DataDirectory data;
     private final List<Server> servers = new CopyOnWriteArrayList<>();
+    private final List<ResolverWatch> watches = new ArrayList<>();
     private volatile boolean stopping;
 
     Servers(DataDirectory data) {
@@ -65,11 +66,11 @@ final class Servers implements AutoCloseable {
         if (credentials.password() != null) {
             properties.put("spring.datasource.password", credentials.password());
         }
-        start("resolver-" + participant.id(), jar, url, properties);
+        watches.add(new ResolverWatch(participant.id(), start("resolver-" + participant.id(), jar, url, properties)));
     }
 
     /** Passes the properties in the environment, because other users can read a command line. */
-    private void start(String name, Path jar, URI url, Map<String, String> properties) throws IOException {
+    private Server start(String name, Path jar, URI url, Map<String, String> properties) throws IOException {
         Server server = Server.springBoot(
                 name, url, Jvm.jar(jar), List.of("--spring.config.location=optional:classpath:/"), data.logs());
         Map<String, String> literals = new HashMap<>(properties);
@@ -82,6 +83,7 @@ final class Servers implements AutoCloseable {
             environment.put("SPRING_APPLICATION_JSON", json);
         });
         servers.add(server);
+        return server;
     }
 
     /** Waits until every server is ready. Returns false if the command is stopped first. */
@@ -111,6 +113,10 @@ final class Servers implements AutoCloseable {
         return !stopping;
     }
 
+    List<String> newWarnings() {
+        return watches.stream().flatMap(watch -> watch.newWarnings().stream()).toList();
+    }
+
     private static CommandException failure(Server server, String problem) {
         String subject = server.name().replaceFirst("^resolver-(.*)", "resolver of \"$1\"");
         return new CommandException(ExitCode.FAILED, "The " + subject + " " + problem + " Log: " + server.log());
@@ -127,6 +133,8 @@ final class Servers implements AutoCloseable {
     @Override
     public void close() {
         stopping = true;
+        // A server would finish its startup before it reacts to a request to stop.
+        servers.stream().filter(Server::isStarting).forEach(ChildProcess::kill);
         servers.forEach(ChildProcess::requestStop);
         servers.forEach(server -> server.stop(STOP_TIMEOUT));
     }

@@ -7,7 +7,7 @@ import java.util.stream.Stream;
 /** The exit codes of the tool. Scripts depend on their numbers. */
 public enum ExitCode {
     OK(0, "The command succeeded."),
-    FAILED(1, "A local file could not be written, or an unexpected error occurred."),
+    FAILED(1, "A local file could not be written, dev could not run its servers, or an unexpected error occurred."),
     USAGE(2, "An argument or a credential file is invalid."),
     DEGRADED(3, "The cluster is unhealthy, a saga has a failed step, or the result may be incomplete."),
     UNAVAILABLE(4, "No coordinator or no leader could serve the request."),
