@@ -1,0 +1,104 @@
+package io.assent.cli.dev;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.assent.cli.dev.DatabaseUrl.Credentials;
+import io.assent.cli.output.CommandException;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Tests the translation of the arguments of {@code assent dev} into the settings of a resolver. */
+class ParticipantTest {
+
+    private final PostgresDefaults variables = new PostgresDefaults();
+
+    private Participant parse(String argument) {
+        return Participant.parseAll(List.of(argument), variables).getFirst();
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            postgres://u:p@db/w                                | jdbc:postgresql://db:5432/w
+            postgresql+psycopg://u@[::1]:6432/w                | jdbc:postgresql://[::1]:6432/w
+            postgresql:///w                                    | jdbc:postgresql://localhost:5432/w
+            postgresql://?host=::1&port=1&dbname=w             | jdbc:postgresql://[::1]:1/w
+            id=postgres://db/a%20b+c                           | jdbc:postgresql://db:5432/a%20b%2Bc
+            postgres://db/w?schema=Shop&connection_limit=5     | jdbc:postgresql://db:5432/w?currentSchema=%22Shop%22
+            postgres://db/w?sslmode=verify-ca&sslrootcert=a/b  | jdbc:postgresql://db:5432/w?sslmode=verify-ca&sslrootcert=a%2Fb
+            postgresql+asyncpg://db/w?ssl=require              | jdbc:postgresql://db:5432/w?sslmode=require
+            postgres://db/w?options=-c+search_path%3Ds         | jdbc:postgresql://db:5432/w?options=-c%20search_path%3Ds
+            mysql+pymysql://u:p@db/w?charset=utf8mb4           | jdbc:mysql://db:3306/w
+            mysql://db/w?ssl-mode=VERIFY_IDENTITY              | jdbc:mysql://db:3306/w?sslMode=VERIFY_IDENTITY
+            mariadb://my_db/w?sslaccept=accept_invalid_certs   | jdbc:mariadb://my_db:3306/w?sslMode=trust
+            jdbc:postgresql://db/w?user=u&password=p&sslfactory=x | jdbc:postgresql://db:5432/w?sslfactory=x
+            """)
+    void translatesAUrlIntoAJdbcUrlWithoutCredentials(String argument, String expected) {
+        assertThat(parse(argument).url().jdbcUrl()).isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            postgres://a%40b:p%2F%3A%25%C3%A9+@db/w        | a@b | p/:%é+
+            mysql://u:p@ss:=word@db/w                      | u   | p@ss:=word
+            postgres://other:wrong@db/w?user=u&password=p  | u   | p
+            jdbc:postgresql://db/w?user=u&password=a+%26   | u   | a &
+            jdbc:mariadb://db/w?user=u&password=a+%        | u   | a+%
+            """)
+    void decodesTheCredentialsAsTheServicesDriverDoes(String argument, String user, String password) {
+        assertThat(parse(argument).url().credentials()).isEqualTo(new Credentials(user, password));
+    }
+
+    @Test
+    void completesOnlyAPostgresUrlFromTheVariables() {
+        variables.host = "elsewhere";
+        variables.port = "6432";
+        variables.user = "ann";
+        variables.password = "secret";
+
+        assertThat(parse("postgres:///w").url().address()).isEqualTo("elsewhere:6432");
+        assertThat(parse("postgres:///w").url().credentials()).isEqualTo(new Credentials("ann", "secret"));
+        assertThat(parse("postgres://bob:own@db/w").url().credentials()).isEqualTo(new Credentials("bob", "own"));
+        assertThat(parse("mysql://db/w").url().credentials())
+                .isEqualTo(new Credentials(System.getProperty("user.name"), null));
+    }
+
+    @Test
+    void takesTheIdFromThePrefixOrElseFromTheDatabase() {
+        assertThat(Participant.parseAll(List.of("shop=postgres://a/w", "postgres://b/w?schema=x"), variables))
+                .extracting(Participant::id)
+                .containsExactly("shop", "w");
+    }
+
+    @Test
+    void rejectsARepeatedId() {
+        assertThatThrownBy(() -> Participant.parseAll(List.of("postgres://a/w", "mysql://b/w"), variables))
+                .hasMessageContainingAll("URL 2 repeats the participant ID \"w\"", "w2=postgres://");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            u:secret@db/w                            | is malformed
+            postgres://u:1/secret@db/w               | percent-encode
+            postgres://u:secret#@db/w                | percent-encode
+            postgres://u:secret%zz@db/w              | as %25
+            postgres://u:secret@db                   | names no database
+            postgres://u:secret@db:99999/w           | invalid port
+            postgres://u:secret@a,b/w                | Name one host
+            postgres://u:secret@/w?host=/run/pg      | Unix socket
+            mysql://u:secret@db/w?ssl_ca=secret      | TLS setting
+            postgres://db/w?sslmode=secret           | TLS setting
+            mongodb://u:secret@db/w                  | supported database
+            password=secret host=db                  | is malformed
+            a b=postgres://u:secret@db/w             | needs a participant ID
+            postgres://u:secret@db/a%20b             | needs a participant ID
+            """)
+    void explainsABadUrlWithoutQuotingIt(String argument, String explanation) {
+        assertThatThrownBy(() -> parse(argument))
+                .isInstanceOf(CommandException.class)
+                .hasMessageContaining(explanation)
+                .hasMessageNotContaining("secret");
+    }
+}
