@@ -43,7 +43,7 @@ class TutorialIT {
     void projectsCompileStartCommitOneOrderAndAbortAnother() throws IOException {
         servers = new ServerGroup(directory);
         new RequiredProgram("curl", "curl").assumeInstalled();
-        Server coordinator = servers.startCoordinator(TestJars.coordinator().program());
+        Server coordinator = startDev(Ports.freeUrl());
         URI stockUrl = Ports.freeUrl();
         URI shopUrl = Ports.freeUrl();
         Tutorial tutorial = Tutorial.withPorts(
@@ -64,7 +64,7 @@ class TutorialIT {
         Path shopJar = build.buildJar(directory.resolve("shop"));
         Server stock = start("stock", stockUrl, stockJar);
         Server shop = start("shop", shopUrl, shopJar);
-        awaitResponse(coordinator, "/actuator/health/readiness");
+        coordinator.awaitReady(ClusterClient.STARTUP_TIMEOUT, coordinator::reportsReady);
         awaitResponse(stock, "/items");
         awaitResponse(shop, "/orders");
 
@@ -97,6 +97,11 @@ class TutorialIT {
                     .content()
                     .containsPattern("Tests run: [1-9], Failures: 0, Errors: 0, Skipped: 0");
         }
+    }
+
+    private Server startDev(URI url) {
+        List<String> arguments = List.of("dev", "--port=" + url.getPort(), "--data=" + directory.resolve("dev"));
+        return servers.start(new Server("dev", url, Jvm.command(Jvm.jar(TestJars.TOOL), arguments), directory));
     }
 
     /** Starts a service without arguments. H2 resolves the tutorial's relative path against its base directory. */
