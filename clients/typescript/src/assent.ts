@@ -2,16 +2,31 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { outside } from "./context.js";
 import { UsageError } from "./errors.js";
 import { initiate } from "./initiator.js";
+import { forwardTo } from "./intercept.js";
 import type { AssentOptions, BranchOptions, TransactionOptions } from "./options.js";
 import { participate } from "./participant.js";
-import { Service, type Work } from "./service.js";
+import { Service, type Transaction, type Work } from "./service.js";
 
 /** A service's entry point to distributed transactions. Create one for each database. It needs no shutdown. */
 export class Assent<Db = undefined> {
     readonly #service: Service<Db>;
 
+    /**
+     * The `db` of the current transaction, or the pool or global client outside one. It chooses at each use, so a
+     * class can keep it. Code that a transaction's callback has left running receives an error instead of the pool.
+     */
+    readonly db: Db;
+
     constructor(options: AssentOptions<Db>) {
-        this.#service = new Service(options);
+        const service = (this.#service = new Service(options));
+        const shared = options.database?.shared;
+        const db = shared && forwardTo(() => service.current?.db ?? shared);
+        this.db = db as Db;
+    }
+
+    /** The transaction whose callback started the running code, or `undefined` outside a transaction. */
+    get current(): Transaction<Db> | undefined {
+        return this.#service.current;
     }
 
     /**

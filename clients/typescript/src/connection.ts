@@ -1,4 +1,5 @@
 import type { EventEmitter } from "node:events";
+import { detached } from "./context.js";
 import type { Database, Lease } from "./database.js";
 import type { Deadline } from "./deadline.js";
 import { BranchRejectedError, messageOf, UsageError, warn } from "./errors.js";
@@ -41,7 +42,7 @@ export class Connection<Db> {
         deadline: Deadline,
         onLost: (error: Error) => void,
     ): Promise<Connection<Db>> {
-        const borrowing = database.borrow();
+        const borrowing = detached(() => database.borrow());
         try {
             const late = () => new Error("The pool provided none in time. Check the database, or enlarge the pool.");
             return new Connection(await deadline.atMost(BORROW_TIMEOUT).race(borrowing, late), database.driver, onLost);

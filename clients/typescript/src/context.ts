@@ -8,6 +8,8 @@ export interface Context {
     reject(message: string): void;
     /** The calls of `outside` that have not ended. Other versions may omit it. */
     readonly independent?: Set<object>;
+    /** The context of the enclosing branch, which belongs to another service. Other versions may omit it. */
+    readonly outer?: Context | undefined;
 }
 
 const KEY = Symbol.for("@assent/client.context");
@@ -18,6 +20,18 @@ const storage = () => (shared[KEY] ??= new AsyncLocalStorage());
 
 export function currentContext(): Context | undefined {
     return storage().getStore();
+}
+
+/** Returns the context in which a service runs its callback, even if the callback has ended. */
+export function contextOf(owner: object): Context | undefined {
+    let context = currentContext();
+    while (context && context.owner !== owner) context = context.outer;
+    return context;
+}
+
+/** Calls `work` outside any context, so that the sockets and timers that it creates belong to no transaction. */
+export function detached<T>(work: () => T): T {
+    return currentContext() ? storage().run(undefined, work) : work();
 }
 
 /** Runs `work` in a context, or outside any. */

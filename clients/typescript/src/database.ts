@@ -4,13 +4,26 @@ export type Isolation = (typeof ISOLATION_LEVELS)[number];
 /** Throws inside a transaction. A hint extends the message of the error. */
 export type Check = (hint?: string) => void;
 
+/** Forbids the commit because of a write through the pool, and returns the error. A hint extends its message. */
+export type RejectWrite = (hint?: string) => Error;
+
+/** Tells an adapter about the transaction of the running code. */
+export interface Ambient {
+    /** Returns the `db` of the callback that started the running code, even if that callback has ended. */
+    db(): unknown;
+    /** Returns a function while a callback is running. It stays valid for a write that arrives later. */
+    writeRejection(): RejectWrite | undefined;
+}
+
 /** An adapter for a database library. Create it with a function such as `postgres`; its members are internal. */
 export interface Database<Db> {
     readonly driver: "pg" | "mysql2" | "mariadb";
     /** The library's configured isolation level. */
     readonly isolation?: string | undefined;
-    /** Calls `check` whenever the application uses the pool. If `check` throws, that use fails. */
-    watch(check: Check): void;
+    /** The pool or global client, which `assent.db` uses outside a transaction. */
+    readonly shared?: object;
+    /** Starts to watch the application's use of the pool. A use that calls `check` fails inside a transaction. */
+    watch(check: Check, ambient: Ambient): void;
     /** @deprecated The client does not call this method. */
     watchWrites?(db: Db): Db;
     borrow(): Promise<Lease<Db>>;

@@ -4,7 +4,7 @@ import { complete, type Method, replace } from "./intercept.js";
 import { explainRefusal } from "./refusals.js";
 import type { Savepoints } from "./savepoints.js";
 import type { Scope } from "./scope.js";
-import { statementsOf, transactionControl } from "./statements.js";
+import { sqlOf, statementsOf, transactionControl } from "./statements.js";
 
 const FORBIDDEN = ["beginTransaction", "commit", "rollback", "end", "close", "destroy", "changeUser", "reset"];
 const REMEDY = "Assent ends the transaction: return to commit, throw to roll back, or use a savepoint.";
@@ -46,8 +46,8 @@ export class Guard {
     }
 
     private query(send: Method, args: unknown[]): unknown {
-        const query = args[0] as string | { text?: string; sql?: string; submit?: unknown } | undefined;
-        const sql = typeof query === "string" ? query : (query?.text ?? query?.sql ?? "");
+        const query = args[0] as string | { submit?: unknown } | undefined;
+        const sql = sqlOf(query);
         const statements = statementsOf(sql, this.postgres);
         const control = transactionControl(statements, this.postgres);
         if (this.scope.state === "opening" && (control || /^set transaction isolation/i.test(sql))) {

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { begin, rejectHeuristics } from "./begin.js";
-import { currentContext } from "./context.js";
+import { currentContext, within } from "./context.js";
 import { refusal, type Reply } from "./coordinators.js";
 import { Deadline } from "./deadline.js";
 import {
@@ -50,7 +50,7 @@ export async function initiate<Db, T>(
     const reply = await commit(service, scope, new Deadline(commitTimeout));
     if (local?.used && !(await awaitVisibility(service, scope, reply))) return result;
     // An exception would tell the caller that the transaction has failed.
-    await local?.afterCommit?.().catch((error: unknown) => {
+    await within(undefined, () => local?.afterCommit?.()).catch((error: unknown) => {
         warn(`Transaction ${id} committed, but an after-commit listener failed: ${messageOf(error)}`);
     });
     return result;

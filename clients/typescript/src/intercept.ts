@@ -33,3 +33,21 @@ export function checkBefore(target: object, name: string, check: (...args: unkno
             },
     );
 }
+
+/** Returns an object that passes each use on to the object that `resolve` returns at that moment. */
+export function forwardTo<T extends object>(resolve: () => T): T {
+    // The proxy's own target only decides whether it can be called, as a Knex instance can.
+    return new Proxy((typeof resolve() === "function" ? () => {} : {}) as T, {
+        get(_, name) {
+            const target = resolve();
+            const value: unknown = Reflect.get(target, name);
+            if (typeof value !== "function" || name === "constructor") return value;
+            // Unlike bind(), this keeps the function's own properties, such as those of Kysely's `fn`.
+            return new Proxy(value as Method, { apply: (method, _, args: unknown[]) => method.apply(target, args) });
+        },
+        set: (_, name, value) => Reflect.set(resolve(), name, value),
+        has: (_, name) => name in resolve(),
+        getPrototypeOf: () => Reflect.getPrototypeOf(resolve()),
+        apply: (_, self, args: unknown[]) => Reflect.apply(resolve() as Method, self, args),
+    });
+}

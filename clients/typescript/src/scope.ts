@@ -36,6 +36,8 @@ export class Scope {
     busy = false;
     /** Whether another service or a coordinator may know of this work, so that a local rollback cannot undo it. */
     shared = false;
+    /** Whether the callback has asked the pool for another connection. */
+    usedPool = false;
     /** Called for a query or a call that starts after the end. */
     onLateWork: ((message: string) => void) | undefined;
     private readonly pending = new Set<{ description: string }>();
@@ -46,6 +48,11 @@ export class Scope {
         readonly propagation: Propagation,
     ) {}
 
+    /** Whether the pool must not write. A callback that is still running after an abort must commit nothing either. */
+    get active(): boolean {
+        return this.state === "running" || this.busy;
+    }
+
     /** Forbids the commit, and returns the error. */
     fail(error: Error): Error {
         this.failure ??= error;
@@ -54,6 +61,15 @@ export class Scope {
 
     misuse(message: string): Error {
         return this.fail(new UsageError(message));
+    }
+
+    /** Reports work that was not executed. After the end, nobody may be left to receive the error. */
+    reject(message: string): Error {
+        if (this.state === "ended") {
+            if (!this.failure) warn(message);
+            this.onLateWork?.(message);
+        }
+        return this.misuse(message);
     }
 
     abort(code: string, message: string, cause?: unknown): Error {
@@ -67,10 +83,8 @@ export class Scope {
     /** Registers a query or a call, and returns the function that marks its end. */
     track(description: string): () => void {
         if (this.state === "ended") {
-            const message = `${description} was not executed, because the callback of transaction ${this.id} has ended. Await it inside the callback.`;
-            if (!this.failure) warn(message);
-            this.onLateWork?.(message);
-            throw this.misuse(message);
+            const message = `${description} was not executed, because the callback of transaction ${this.id} has ended. Await it inside the callback, or start independent work in assent.outside().`;
+            throw this.reject(message);
         }
         const operation = { description };
         this.pending.add(operation);
@@ -101,7 +115,10 @@ export class Scope {
     private likelyObstacle(): string {
         if (this.cursors.size > 0)
             return " A cursor or stream was open, which blocks other queries and the commit. Close it first.";
-        if (this.independent.size === 0) return "";
+        if (this.independent.size === 0)
+            return this.usedPool
+                ? " The callback also used the pool, which may have had no free connection. Use db."
+                : "";
         return (
             " Work in assent.outside() was still running. It may wait for a lock of this transaction, or for a " +
             "connection of a full pool. Run it after the transaction, or give it a pool of its own."

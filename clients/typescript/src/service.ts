@@ -1,7 +1,8 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { call, type CallInit } from "./calls.js";
-import { currentContext, within } from "./context.js";
+import { type Context, contextOf, currentContext, within } from "./context.js";
 import { Coordinators, refusal, type Reply } from "./coordinators.js";
+import type { RejectWrite } from "./database.js";
 import { Deadline } from "./deadline.js";
 import { messageOf, TransactionAbortedError, UsageError, warn } from "./errors.js";
 import { LocalBranch, type Participant } from "./local-branch.js";
@@ -19,7 +20,15 @@ export interface Transaction<Db> {
 
 export type Work<Db, T> = (tx: Transaction<Db>) => T | PromiseLike<T>;
 
+/** A context that this service has created. */
+interface OwnContext<Db> extends Context {
+    readonly scope: Scope;
+    readonly transaction: Transaction<Db>;
+}
+
 const ABORT_TIMEOUT = 5000;
+const POOL_WRITE =
+    "A write through the pool or the global client would run outside the transaction. Use db or assent.db.";
 const INDEPENDENT_WORK =
     "For independent work, use assent.outside(). " +
     "If a shared queue started another request's job here, wrap each job in AsyncResource.bind() when you add it.";
@@ -36,17 +45,31 @@ export class Service<Db> {
         this.coordinators = new Coordinators(options);
         this.participant = participantOf(options);
         this.name = options.name ?? this.participant?.id;
-        this.participant?.database.watch((hint = "") =>
-            this.requireOutside(
-                `A query on the pool or the global client would run outside the transaction. Use db. ${hint}`.trim(),
-            ),
-        );
+        this.participant?.database.watch((hint = "") => this.requireOutside(`${POOL_WRITE} ${hint}`.trim()), {
+            db: () => this.current?.db,
+            writeRejection: () => this.writeRejection(),
+        });
+    }
+
+    /** The transaction whose callback started the running code. It rejects all work once that callback has ended. */
+    get current(): Transaction<Db> | undefined {
+        return this.context()?.transaction;
+    }
+
+    private context(): OwnContext<Db> | undefined {
+        return contextOf(this) as OwnContext<Db> | undefined;
+    }
+
+    private writeRejection(): RejectWrite | undefined {
+        const scope = this.context()?.scope;
+        if (!scope?.active) return undefined;
+        scope.usedPool = true;
+        return (hint) => scope.reject([POOL_WRITE, hint, INDEPENDENT_WORK].filter(Boolean).join(" "));
     }
 
     /** Throws inside a transaction of this service. */
     requireOutside(message: string): void {
-        const current = currentContext();
-        if (current?.owner === this) current.reject(message);
+        this.context()?.reject(message);
     }
 
     async enter(scope: Scope, isolation: string | undefined): Promise<LocalBranch<Db> | undefined> {
@@ -60,18 +83,28 @@ export class Service<Db> {
         const db = (await scope.inTime(local?.open())) as Db;
         scope.state = "running";
         const reject = (message: string) => {
-            // A callback that is still running after an abort must not commit anything either.
-            if (scope.state === "running" || scope.busy) throw scope.misuse(`${message} ${INDEPENDENT_WORK}`);
+            if (scope.active) throw scope.misuse(`${message} ${INDEPENDENT_WORK}`);
+        };
+        const transaction: Transaction<Db> = {
+            id: scope.id,
+            db,
+            fetch: (input, init) => handled(call(scope, input, init)),
+        };
+        const outer = currentContext();
+        const context: OwnContext<Db> = {
+            owner: this,
+            reject,
+            independent: scope.independent,
+            scope,
+            transaction,
+            // An ended context is dropped, so that transactions that start each other form no endless chain.
+            outer: (outer as OwnContext<unknown> | undefined)?.scope?.active ? outer : undefined,
         };
         const result = await scope.inTime(
-            within({ owner: this, reject, independent: scope.independent }, async () => {
+            within(context, async () => {
                 scope.busy = true;
                 try {
-                    const value = await work({
-                        id: scope.id,
-                        db,
-                        fetch: (input, init) => handled(call(scope, input, init)),
-                    });
+                    const value = await work(transaction);
                     await local?.flush();
                     return value;
                 } finally {

@@ -5,6 +5,19 @@ const MYSQL_TOKEN =
 const CONTROL =
     /^(?:begin(?! not )|start transaction|commit|rollback(?! (?:work |transaction )?to )|abort|prepare transaction|xa) /i;
 const SAVEPOINT = /^(?:savepoint|(release|rollback(?: work| transaction)? to)(?: savepoint)?) ["`]?([^"`]+)/;
+const READ = /^(?:select|with|values|table|show|explain|describe|desc|set)$/i;
+
+/** Returns the text of the first argument of a driver's `query` or `execute`, or that of a stream's cursor. */
+export function sqlOf(query: unknown): string {
+    if (typeof query === "string") return query;
+    const { text, sql, cursor } = (query ?? {}) as { text?: string; sql?: string; cursor?: { text?: string } };
+    return text ?? sql ?? cursor?.text ?? "";
+}
+
+/** Returns whether each statement has the form of a read. Only the database knows whether it also writes. */
+export function mayOnlyRead(sql: string, postgres: boolean): boolean {
+    return statementsOf(sql, postgres).every(([verb]) => verb === undefined || READ.test(verb));
+}
 
 /** Returns the first five words of each statement in `sql`. */
 export function statementsOf(sql: string, postgres: boolean): string[][] {

@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
-import { after, describe, it } from "node:test";
+import { after, before, describe, it } from "node:test";
+import { inspect } from "node:util";
 import { type Database, TransactionAbortedError, UsageError } from "@assent/client";
 import { ignore, insert, signal, type Site } from "./support.mjs";
 
-/** The operations of a library, each written as its users would. Its pool has one connection, so a leak fails. */
+/** The operations of a library, each written as its users would. */
 export interface Library<Db> {
     database: Database<Db>;
     add(db: Db, id: string): PromiseLike<unknown>;
@@ -14,12 +15,20 @@ export interface Library<Db> {
     manualSavepoints?: boolean;
     /** The ways to write through the pool or the global client. */
     strays: ((id: string) => PromiseLike<unknown>)[];
+    /** Runs a query through the pool or the global client. */
+    pooled(sql: string): PromiseLike<unknown>;
+    /** The library's other ways to read through the pool or the global client. */
+    reads?: (() => PromiseLike<unknown>)[];
     /** The library's own calls that are not allowed in a branch. */
     forbidden?: ((db: Db) => unknown)[];
+    ready?: Promise<unknown>;
     close(): Promise<unknown>;
 }
 
-export function adapterContract<Db>(name: string, site: Site, library: Library<Db>): void {
+export function adapterContract<Db>(name: string, site: Site, open: (connections: number) => Library<Db>): void {
+    // The pool has one connection, so that a leak fails. Only a query on the pool needs a second one.
+    const [library, roomy] = [open(1), open(2)];
+    const withSpare = site.assent(roomy.database);
     const assent = site.assent(library.database);
     const { add, raw, nested } = library;
     const caught = async (work: () => unknown) => {
@@ -29,11 +38,15 @@ export function adapterContract<Db>(name: string, site: Site, library: Library<D
             /* The application hides the error. */
         }
     };
-    async function assertAborts(expected: assert.AssertPredicate, work: (db: Db, id: string) => unknown) {
+    async function assertAborts(
+        expected: assert.AssertPredicate,
+        work: (db: Db, id: string) => unknown,
+        service = assent,
+    ) {
         const id = randomUUID();
         await assert.rejects(
-            assent.transaction(async ({ db }) => {
-                await add(db, id);
+            service.transaction(async ({ db }) => {
+                await (service === assent ? library : roomy).add(db, id);
                 await work(db, id);
             }),
             expected,
@@ -42,7 +55,8 @@ export function adapterContract<Db>(name: string, site: Site, library: Library<D
     }
 
     describe(`${name} on ${site.postgres ? "PostgreSQL" : "MariaDB"}`, { timeout: 120_000 }, () => {
-        after(() => library.close());
+        before(() => Promise.all([library.ready, roomy.ready]));
+        after(() => Promise.all([library.close(), roomy.close()]));
 
         it("commits and returns the result", async () => {
             await site.assertPresent(await assent.transaction(async ({ db, id }) => add(db, id).then(() => id)));
@@ -159,13 +173,62 @@ export function adapterContract<Db>(name: string, site: Site, library: Library<D
             }),
         );
 
-        it("rejects the pool inside a transaction, but not outside", async () => {
-            for (const stray of library.strays) {
+        it("rejects a write through the pool inside a transaction, but not outside", async () => {
+            const hidden = (id: string) => roomy.pooled(`SELECT ts_add('${id}')`);
+            for (const stray of [...roomy.strays, hidden]) {
                 const id = randomUUID();
-                await assertAborts(/outside the transaction/, () => caught(() => stray(id)));
+                await assertAborts(/outside the transaction/, () => caught(() => stray(id)), withSpare);
                 await stray(id);
                 await site.assertPresent(id);
             }
+        });
+
+        it("commits after reads through the pool, which do not see the branch's work", async () => {
+            const id = await withSpare.transaction(async ({ db, id }) => {
+                await roomy.add(db, id);
+                const find = () =>
+                    roomy.pooled(`SELECT concat('found', count(*)) AS n FROM ts_item WHERE id = '${id}'`);
+                assert.match(inspect(await find(), { depth: 4 }), /found0/);
+                await assert.rejects(async () => roomy.pooled("SELECT no_such_column"), /no_such_column/);
+                await Promise.all([find, ...(roomy.reads ?? [])].map((read) => read()));
+                return id;
+            });
+            await site.assertPresent(id);
+        });
+
+        it("gives each concurrent transaction its own branch through assent.db, and other code the pool", async () => {
+            const { db } = withSpare;
+            const [kept, undone, alone] = [randomUUID(), randomUUID(), randomUUID()];
+            const [first, second] = [signal(), signal()];
+            await Promise.all([
+                withSpare.transaction(async () => {
+                    first.resolve();
+                    await second.promise;
+                    await raw(db, insert(kept));
+                }),
+                assert.rejects(
+                    withSpare.transaction(async () => {
+                        await first.promise;
+                        await raw(db, insert(undone)).then(() => second.resolve());
+                        throw new Error("declined");
+                    }),
+                    /declined/,
+                ),
+            ]);
+            await raw(db, insert(alone));
+            await Promise.all([site.assertPresent(kept), site.assertAbsent(undone), site.assertPresent(alone)]);
+        });
+
+        it("rejects a write through assent.db that the callback left behind", async () => {
+            const [id, ended] = [randomUUID(), signal()];
+            const { late } = await assent.transaction(() => ({
+                late: ended.promise.then(() => raw(assent.db, insert(id))),
+            }));
+            await assent.transaction(async () => {
+                ended.resolve();
+                await assert.rejects(late);
+            });
+            await site.assertAbsent(id);
         });
 
         it("aborts if queries are not awaited", () =>

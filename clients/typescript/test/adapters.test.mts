@@ -4,6 +4,7 @@ import { after, it } from "node:test";
 import { type Assent, UsageError } from "@assent/client";
 import { drizzle } from "@assent/client/drizzle";
 import { knex } from "@assent/client/knex";
+import { kysely } from "@assent/client/kysely";
 import { mysql } from "@assent/client/mysql2";
 import { postgres } from "@assent/client/pg";
 import { prisma } from "@assent/client/prisma";
@@ -16,31 +17,35 @@ import { drizzle as drizzlePg } from "drizzle-orm/node-postgres";
 import { pgTable, text } from "drizzle-orm/pg-core";
 import { drizzle as drizzleProxy } from "drizzle-orm/pg-proxy";
 import createKnex from "knex";
+import { Kysely, MysqlDialect, PostgresDialect, sql } from "kysely";
 import mysql2 from "mysql2/promise";
 import pg from "pg";
 import { DataSource, EntitySchema } from "typeorm";
-import { adapterContract } from "./adapter-contract.mjs";
+import { adapterContract, type Library } from "./adapter-contract.mjs";
 import { PrismaClient as MysqlPrisma } from "./generated/mysql/client.mjs";
 import { PrismaClient } from "./generated/postgresql/client.mjs";
-import { ignore, insert, Site } from "./support.mjs";
+import { ignore, insert, signal, Site } from "./support.mjs";
 
 const alpha = await Site.open("ALPHA");
 const gamma = await Site.open("GAMMA");
 const Item = new EntitySchema<{ id: string }>({ name: "ts_item", columns: { id: { type: "varchar", primary: true } } });
-const dataSource = (site: Site) =>
+const dataSource = (site: Site, poolSize = 1) =>
     new DataSource({
         type: site.postgres ? "postgres" : "mariadb",
         url: site.url,
         entities: [Item],
-        poolSize: 1,
+        poolSize,
         isolationLevel: "SERIALIZABLE",
-    }).initialize();
-const sources = new Map([
-    [alpha, await dataSource(alpha)],
-    [gamma, await dataSource(gamma)],
-]);
-const pgPool = () => new pg.Pool({ connectionString: alpha.url, max: 1 });
-const mysqlPool = () => mysql2.createPool({ uri: gamma.url, connectionLimit: 1 });
+    });
+const library = <Db,>(operations: Library<Db>) => operations;
+const pgPool = (max = 1) => new pg.Pool({ connectionString: alpha.url, max });
+const mysqlPool = (connectionLimit = 1) => mysql2.createPool({ uri: gamma.url, connectionLimit });
+await alpha.query(
+    "CREATE OR REPLACE FUNCTION ts_add(id text) RETURNS int LANGUAGE sql AS 'INSERT INTO ts_item VALUES (id) RETURNING 1'",
+);
+await gamma.query(
+    "CREATE OR REPLACE FUNCTION ts_add(new_id text) RETURNS int BEGIN INSERT INTO ts_item VALUES (new_id); RETURN 1; END",
+);
 after(() => Promise.all([alpha.close(), gamma.close()]));
 
 async function savepoint<Db extends { query(sql: string): Promise<unknown> }>(
@@ -56,36 +61,43 @@ async function savepoint<Db extends { query(sql: string): Promise<unknown> }>(
     }
 }
 
-{
-    const pool = pgPool();
-    adapterContract("pg", alpha, {
+adapterContract("pg", alpha, (connections) => {
+    const pool = pgPool(connections);
+    return library({
         database: postgres(pool),
         add: (db, id) => db.query("INSERT INTO ts_item VALUES ($1)", [id]),
         raw: (db, sql) => db.query(sql),
         nested: savepoint,
         manualSavepoints: true,
-        strays: [(id) => pool.query(insert(id))],
+        strays: [(id) => pool.query(insert(id)), (id) => pool.query(`WITH added AS (${insert(id)}) SELECT 1`)],
+        pooled: (sql) => pool.query(sql),
         close: () => pool.end(),
     });
-}
-{
-    const pool = mysqlPool();
-    adapterContract("mysql2", gamma, {
+});
+adapterContract("mysql2", gamma, (connections) => {
+    const pool = mysqlPool(connections);
+    return library({
         database: mysql(pool),
         add: (db, id) => db.execute("INSERT INTO ts_item VALUES (?)", [id]),
         raw: (db, sql) => db.query(sql),
         nested: savepoint,
         manualSavepoints: true,
-        strays: [(id) => pool.query(insert(id)), (id) => pool.execute(insert(id))],
+        strays: [
+            (id) => pool.query(insert(id)),
+            (id) => pool.execute(insert(id)),
+            (id) => pool.execute("SELECT ts_add(?)", [id]),
+        ],
+        pooled: (sql) => pool.query(sql),
+        reads: [() => pool.execute("SELECT ?", [1])],
         forbidden: [(db) => db.commit(), (db) => db.rollback(), (db) => db.beginTransaction(), (db) => db.end()],
         close: () => pool.end(),
     });
-}
-{
-    const pool = pgPool();
+});
+adapterContract("Drizzle", alpha, (connections) => {
+    const pool = pgPool(connections);
     const item = pgTable("ts_item", { id: text() });
     const orm = drizzlePg(pool, { schema: { item } });
-    adapterContract("Drizzle", alpha, {
+    return library({
         database: drizzle(orm),
         add: (db, id) =>
             db
@@ -95,73 +107,149 @@ async function savepoint<Db extends { query(sql: string): Promise<unknown> }>(
         raw: (db, sql) => db.execute(sql),
         nested: (db, work) => db.transaction(work),
         strays: [(id) => orm.insert(item).values({ id }), (id) => orm.transaction((db) => db.execute(insert(id)))],
+        pooled: (sql) => orm.execute(sql),
+        reads: [() => orm.transaction((db) => db.query.item.findFirst(), { isolationLevel: "serializable" })],
         close: () => pool.end(),
     });
-}
-{
-    const pool = mysqlPool();
+});
+adapterContract("Drizzle", gamma, (connections) => {
+    const pool = mysqlPool(connections);
     const item = mysqlTable("ts_item", { id: varchar({ length: 64 }) });
     const orm = drizzleMysql(pool);
-    adapterContract("Drizzle", gamma, {
+    return library({
         database: drizzle(orm),
         add: (db, id) => db.insert(item).values({ id }),
         raw: (db, sql) => db.execute(sql),
         nested: (db, work) => db.transaction(work),
         strays: [(id) => orm.insert(item).values({ id })],
+        pooled: (sql) => orm.execute(sql),
         close: () => pool.end(),
     });
-}
-for (const [site, source] of sources) {
-    const builder = createKnex({
-        client: site.postgres ? "pg" : "mysql2",
-        connection: site.url,
-        pool: { min: 0, max: 1 },
-        log: { warn: ignore },
-    });
-    adapterContract("Knex", site, {
-        database: knex(builder),
-        add: (db, id) => builder("ts_item").insert({ id }).transacting(db),
-        raw: (db, sql) => db.raw(sql),
-        nested: (db, work) => db.transaction(work),
-        strays: [
-            (id) => builder("ts_item").insert({ id }),
-            (id) => builder.transaction((db) => db("ts_item").insert({ id })),
-        ],
-        forbidden: [(db) => db.commit(), (db) => db.rollback(), (db) => db.executionPromise],
-        close: () => builder.destroy(),
-    });
-
-    adapterContract("TypeORM", site, {
-        database: typeorm(source),
-        add: (db, id) => db.insert(Item, { id }).then(() => db.save(Item, { id: `${id}-saved` })),
-        raw: (db, sql) => db.query(sql),
-        nested: (db, work) => db.transaction(work),
-        strays: [(id) => source.getRepository(Item).save({ id })],
-        forbidden: [(db) => db.queryRunner?.commitTransaction(), (db) => db.queryRunner?.rollbackTransaction()],
-        close: () => source.destroy(),
+});
+for (const site of [alpha, gamma]) {
+    adapterContract("Knex", site, (max) => {
+        const builder = createKnex({
+            client: site.postgres ? "pg" : "mysql2",
+            connection: site.url,
+            pool: { min: 0, max },
+            log: { warn: ignore },
+        });
+        return library({
+            database: knex(builder),
+            add: (db, id) => builder("ts_item").insert({ id }).transacting(db),
+            raw: (db, sql) => db.raw(sql),
+            nested: (db, work) => db.transaction(work),
+            strays: [
+                (id) => builder("ts_item").insert({ id }),
+                (id) => builder.transaction((db) => db("ts_item").insert({ id })),
+                (id) => builder.transaction((db) => db.raw("SELECT ts_add(?)", [id])),
+            ],
+            forbidden: [(db) => db.commit(), (db) => db.rollback(), (db) => db.executionPromise],
+            pooled: (sql) => builder.raw(sql),
+            close: () => builder.destroy(),
+        });
     });
 
-    const base = site.postgres
-        ? new PrismaClient({ adapter: new PrismaPg({ connectionString: site.url, max: 1 }) })
-        : (new MysqlPrisma({ adapter: new PrismaMariaDb(`${site.url}?connectionLimit=1`) }) as unknown as PrismaClient);
-    const extended = base.$extends({}) as unknown as PrismaClient;
-    adapterContract("Prisma", site, {
-        database: prisma(site.postgres ? extended : base),
-        add: (db, id) => db.item.create({ data: { id } }),
-        raw: (db, sql) => db.$executeRawUnsafe(sql),
-        nested: (db, work) => db.$transaction(work),
-        strays: [
-            (id) => base.item.create({ data: { id } }),
-            (id) => extended.$executeRawUnsafe(insert(id)),
-            (id) => base.$transaction([base.item.create({ data: { id } })]),
-            (id) => extended.$transaction((db) => db.item.create({ data: { id } })),
-        ],
-        close: () => base.$disconnect(),
+    adapterContract("Kysely", site, (connections) => {
+        const pool = site.postgres ? pgPool(connections) : mysqlPool(connections).pool;
+        const builder = new Kysely<{ ts_item: { id: string } }>({
+            dialect:
+                pool instanceof pg.Pool ? new PostgresDialect({ pool }) : new MysqlDialect({ pool: pool as never }),
+        });
+        return library({
+            database: kysely(builder, pool),
+            add: (db, id) => db.insertInto("ts_item").values({ id }).execute(),
+            raw: (db, text) => sql.raw(text).execute(db),
+            async nested(db, work) {
+                const inner = await db.savepoint("s").execute();
+                await work(db).catch(async (error: unknown) => {
+                    await inner.rollbackToSavepoint("s").execute();
+                    throw error;
+                });
+            },
+            manualSavepoints: true,
+            strays: [
+                (id) => builder.insertInto("ts_item").values({ id }).execute(),
+                (id) => builder.transaction().execute((db) => db.insertInto("ts_item").values({ id }).execute()),
+            ],
+            pooled: (text) => sql.raw(text).execute(builder),
+            forbidden: [(db) => db.commit().execute(), (db) => db.rollback().execute()],
+            close: () => builder.destroy(),
+        });
+    });
+
+    adapterContract("TypeORM", site, (connections) => {
+        const source = dataSource(site, connections);
+        return library({
+            ready: source.initialize(),
+            database: typeorm(source),
+            add: (db, id) => db.insert(Item, { id }).then(() => db.save(Item, { id: `${id}-saved` })),
+            raw: (db, sql) => db.query(sql),
+            nested: (db, work) => db.transaction(work),
+            strays: [(id) => source.getRepository(Item).save({ id })],
+            forbidden: [(db) => db.queryRunner?.commitTransaction(), (db) => db.queryRunner?.rollbackTransaction()],
+            pooled: (sql) => source.query(sql),
+            reads: [() => source.getRepository(Item).count(), () => source.transaction((db) => db.query("SELECT 1"))],
+            close: () => source.destroy(),
+        });
+    });
+
+    it(`runs the repositories of an ambient data source in the current transaction of ${site.participant.id}`, async (t) => {
+        const source = await dataSource(site).initialize();
+        t.after(() => source.destroy());
+        const assent = site.assent(typeorm(source, { ambient: true }));
+        const [kept, undone, late, next] = [randomUUID(), randomUUID(), randomUUID(), randomUUID()];
+        const items = () => source.getRepository(Item);
+        const ended = signal();
+        const left = await assent.transaction(async () => {
+            await items().save({ id: kept });
+            assert.equal(await items().countBy({ id: kept }), 1);
+            await assert.rejects(
+                source.transaction(() =>
+                    items()
+                        .insert({ id: undone })
+                        .then(() => Promise.reject(new Error("declined"))),
+                ),
+                /declined/,
+            );
+            return {
+                write: ended.promise.then(() => items().insert({ id: late })),
+                transaction: ended.promise.then(() => assent.transaction(() => items().insert({ id: next }))),
+            };
+        });
+        ended.resolve();
+        await Promise.all([assert.rejects(left.write, /has ended/), left.transaction]);
+        for (const id of [kept, next]) assert.ok(await items().existsBy({ id }));
+        for (const id of [undone, late]) await site.assertAbsent(id);
+    });
+
+    adapterContract("Prisma", site, (max) => {
+        const base = site.postgres
+            ? new PrismaClient({ adapter: new PrismaPg({ connectionString: site.url, max }) })
+            : (new MysqlPrisma({
+                  adapter: new PrismaMariaDb(`${site.url}?connectionLimit=${max}`),
+              }) as unknown as PrismaClient);
+        const extended = base.$extends({}) as unknown as PrismaClient;
+        return library({
+            database: prisma(site.postgres ? extended : base),
+            add: (db, id) => db.item.create({ data: { id } }),
+            raw: (db, sql) => db.$executeRawUnsafe(sql),
+            nested: (db, work) => db.$transaction(work),
+            strays: [
+                (id) => base.item.create({ data: { id } }),
+                (id) => extended.$executeRawUnsafe(insert(id)),
+                (id) => base.$transaction([base.item.create({ data: { id } })]),
+                (id) => extended.$transaction((db) => db.item.create({ data: { id } })),
+            ],
+            pooled: (sql) => extended.$queryRawUnsafe(sql),
+            reads: [() => base.item.findUnique({ where: { id: "none" } }), () => extended.item.count()],
+            close: () => base.$disconnect(),
+        });
     });
 }
 
 it("applies TypeORM's isolation level and its hooks before and after the commit", async (t) => {
-    const source = await dataSource(alpha);
+    const source = await dataSource(alpha).initialize();
     t.after(() => source.destroy());
     const assent = alpha.assent(typeorm(source));
     await alpha.assertPresent(
@@ -182,6 +270,16 @@ it("applies TypeORM's isolation level and its hooks before and after the commit"
         db.queryRunner!.data["id"] = id;
     });
     assert.deepEqual(found, [true]);
+});
+
+it("lets TypeORM's own pool write on a connection that a transaction has read from", async (t) => {
+    const source = await dataSource(alpha, 2).initialize();
+    t.after(() => source.destroy());
+    await alpha.assent(typeorm(source)).transaction(() => source.query("SELECT 1"));
+    const pool: pg.Pool = Reflect.get(source.driver, "master");
+    const ids = [randomUUID(), randomUUID()];
+    await Promise.all(ids.map((id) => pool.query(insert(id))));
+    for (const id of ids) await alpha.assertPresent(id);
 });
 
 it("explains a statement that MariaDB refuses because it would commit", async (t) => {
@@ -224,11 +322,18 @@ it("aborts if a Prisma extension moves a query into a transaction of the global 
     await alpha.assertAbsent(id);
 });
 
+it("rejects a pool that is not the one of Kysely's dialect", async (t) => {
+    const [pool, other] = [pgPool(), pgPool()];
+    t.after(() => Promise.all([pool.end(), other.end()]));
+    const builder = new Kysely({ dialect: new PostgresDialect({ pool }) });
+    await assert.rejects(alpha.assent(kysely(builder, other)).transaction(ignore), /another pool/);
+});
+
 it("rejects unsupported drivers at startup", () => {
     assert.throws(() => postgres(new pg.Client() as never), UsageError);
     assert.throws(() => knex(createKnex({ client: "cockroachdb", connection: alpha.url })), UsageError);
     assert.throws(() => drizzle(drizzleProxy(async () => ({ rows: [] }))), UsageError);
     assert.throws(() => typeorm(new DataSource({ type: "cockroachdb", timeTravelQueries: false })), UsageError);
-    for (const adapter of [postgres, mysql, knex, drizzle, typeorm, prisma])
+    for (const adapter of [postgres, mysql, knex, kysely, drizzle, typeorm, prisma])
         assert.throws(() => (adapter as (value: unknown) => unknown)({}), UsageError);
 });

@@ -84,7 +84,7 @@ it("names a remedy that works if a transaction starts another request's job", as
             await result;
         });
     };
-    const job = () => mysqlPool.query("SELECT 1");
+    const job = () => mysqlPool.query(insert(randomUUID()));
     await assert.rejects(run(job), /AsyncResource\.bind/);
     await run(AsyncResource.bind(job));
 });

@@ -20,7 +20,8 @@ export function drizzle<Tx>(instance: Drizzle<Tx>): Database<Tx> {
     const pool: Database<unknown> = kind === "NodePgSession" ? postgres(session.client) : mysql(session.client);
     return {
         driver: pool.driver,
-        watch: (check) => pool.watch(check),
+        shared: instance,
+        watch: (check, ambient) => pool.watch(check, ambient),
         async borrow() {
             const lease = await pool.borrow();
             return {

@@ -1,7 +1,9 @@
 import type { Knex } from "knex";
+import { detached } from "../context.js";
 import type { Database } from "../database.js";
 import { UsageError } from "../errors.js";
 import { type Method, replace } from "../intercept.js";
+import { PoolReads } from "../pool-reads.js";
 
 /** Adapts a Knex instance that uses `pg` or `mysql2`. In a transaction, `db` is a Knex transaction. */
 export function knex(instance: Knex): Database<Knex.Transaction> {
@@ -19,12 +21,21 @@ export function knex(instance: Knex): Database<Knex.Transaction> {
     const { pool } = client;
     return {
         driver,
+        shared: instance,
         // The copies that withUserParams() makes have their own client, but share the pool.
-        watch: (check) =>
+        watch(_, ambient) {
+            const reads = new PoolReads(driver === "pg", ambient);
             replace(pool, "acquire", (acquire) => () => {
-                check();
-                return acquire.call(pool);
-            }),
+                const reject = ambient.writeRejection();
+                const pending = detached(() => acquire.call(pool)) as { promise: Promise<object> };
+                // This reaction precedes that of the borrower, which also handles a failure.
+                pending.promise.then(
+                    (connection) => reads.lend(connection, reject),
+                    () => {},
+                );
+                return pending;
+            });
+        },
         async borrow() {
             const connection = (await client.acquireConnection()) as { __knex__disposed?: string };
             let abandon: ((error: unknown, canceling?: boolean) => void) | undefined;

@@ -3,7 +3,7 @@ import type { Connection, Pool } from "mysql2/promise";
 import { promisify } from "node:util";
 import type { Database } from "../database.js";
 import { UsageError } from "../errors.js";
-import { checkBefore } from "../intercept.js";
+import { PoolReads } from "../pool-reads.js";
 
 /** Adapts a pool of `mysql2`. In a transaction, `db` is a connection with the promise API. */
 export function mysql(pool: Pool | CallbackPool): Database<Connection> {
@@ -15,7 +15,12 @@ export function mysql(pool: Pool | CallbackPool): Database<Connection> {
     }
     return {
         driver: "mysql2",
-        watch: (check) => checkBefore(core, "getConnection", () => check()),
+        shared: core.promise(),
+        watch(_, ambient) {
+            const reads = new PoolReads(false, ambient);
+            reads.watch(core, "getConnection");
+            for (const name of ["query", "execute"]) reads.watchStatements(core, name);
+        },
         async borrow() {
             const connection = await promisify(core.getConnection.bind(core))();
             return {

@@ -1,7 +1,7 @@
 import type { ClientBase, Pool } from "pg";
 import type { Database } from "../database.js";
 import { UsageError } from "../errors.js";
-import { checkBefore } from "../intercept.js";
+import { PoolReads } from "../pool-reads.js";
 
 /** Adapts a pool of `pg`. In a transaction, `db` is a client of that pool. */
 export function postgres(pool: Pool): Database<ClientBase> {
@@ -10,7 +10,12 @@ export function postgres(pool: Pool): Database<ClientBase> {
     }
     return {
         driver: "pg",
-        watch: (check) => checkBefore(pool, "connect", () => check()),
+        shared: pool,
+        watch(_, ambient) {
+            const reads = new PoolReads(true, ambient);
+            reads.watch(pool, "connect");
+            reads.watchStatements(pool, "query");
+        },
         async borrow() {
             const connection = await pool.connect();
             return {

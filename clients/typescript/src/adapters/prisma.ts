@@ -1,14 +1,33 @@
 import { AsyncLocalStorage } from "node:async_hooks";
-import type { Database, Lease } from "../database.js";
+import type { Database, Lease, RejectWrite } from "../database.js";
 import { UsageError } from "../errors.js";
 import { checkBefore, replace } from "../intercept.js";
 import { MAX_TIMEOUT } from "../options.js";
+import { BEGIN_READ } from "../pool-reads.js";
+import { mayOnlyRead } from "../statements.js";
 
 /** The client of an interactive transaction. */
 export type PrismaTransaction<Client> = Omit<Client, "$connect" | "$disconnect" | "$on" | "$use" | "$extends">;
 
 const EXTENSION =
-    "If a client extension uses the global client, pass a client without it to prisma(), and run its statements on db.";
+    "This includes its $transaction. If a client extension uses the global client, pass a client without it to " +
+    "prisma(), and run its statements on db.";
+
+const READ_ACTIONS = /^(?:find|count$|aggregate$|groupBy$)/;
+/** Prisma's errors carry the database's code only in this form. */
+const REFUSED_WRITE = ["25006", "1792"];
+
+interface PrismaRequest {
+    action: string;
+    transaction?: { kind: string };
+}
+
+interface DriverTransaction {
+    options: { usePhantomQuery: boolean };
+    queryRaw(query: object): Promise<unknown>;
+    executeRaw(query: object): Promise<unknown>;
+    commit(): Promise<void>;
+}
 
 interface Internals {
     _engineConfig?: { adapter?: { adapterName: string }; transactionOptions?: { isolationLevel?: string } };
@@ -17,6 +36,7 @@ interface Internals {
 }
 
 interface DriverAdapter {
+    startTransaction(): Promise<DriverTransaction>;
     underlyingDriver(): Record<"connect" | "getConnection", () => Promise<{ info: object; release(): unknown }>> & {
         on(event: "acquire", listener: (connection: MariaDbConnection) => void): void;
     };
@@ -48,25 +68,41 @@ export function prisma<Client extends { $connect(): Promise<void> }>(
         );
     }
     const handover = new AsyncLocalStorage<object[]>();
+    const rawRead = new AsyncLocalStorage<RejectWrite | undefined>();
     const pooled = new WeakMap<object, MariaDbConnection>();
     let adapter: DriverAdapter | undefined;
     replace(factory, "connect", (connect) => async () => {
         const connected = (await connect.call(factory)) as DriverAdapter;
         acceptHandover(connected, handover);
+        restrictRawReads(connected, rawRead, driver === "pg");
         if (driver === "mariadb") connected.underlyingDriver().on("acquire", (inner) => pooled.set(inner.info, inner));
         return (adapter = connected);
     });
     return {
         driver,
         isolation: internals._engineConfig?.transactionOptions?.isolationLevel,
+        shared: client,
         // Prisma batches the queries of different callers, so the pool cannot tell whose query it receives.
-        watch(check) {
+        watch(check, ambient) {
             // Query extensions run between these two methods, and can move a request out of its transaction.
             for (const name of ["_request", "_executeRequest"]) {
                 checkBefore(root, name, (request) => {
-                    if ((request as { transaction?: { kind: string } }).transaction?.kind !== "itx") check(EXTENSION);
+                    const { action, transaction } = request as PrismaRequest;
+                    const reads = action === "queryRaw" || READ_ACTIONS.test(action);
+                    if (transaction ? transaction.kind !== "itx" : !reads) check(EXTENSION);
                 });
             }
+            // Prisma does not batch raw queries, so they reach the adapter in the caller's context.
+            replace(
+                root,
+                "_executeRequest",
+                (execute) =>
+                    function (request) {
+                        const { action, transaction } = request as PrismaRequest;
+                        const reject = action === "queryRaw" && !transaction ? ambient.writeRejection() : undefined;
+                        return rawRead.run(reject, () => execute.call(this, request));
+                    },
+            );
             checkBefore(engine, "transaction", (action, _, options) => {
                 if (action === "start" && !(options as { newTxId?: string }).newTxId) check(EXTENSION);
             });
@@ -112,6 +148,31 @@ function lease(
             return connection.release();
         },
     };
+}
+
+/** Runs the raw queries that a callback sends through the global client in read-only transactions. */
+function restrictRawReads(
+    adapter: DriverAdapter,
+    rawRead: AsyncLocalStorage<RejectWrite | undefined>,
+    postgres: boolean,
+): void {
+    const statement = (sql: string) => ({ sql, args: [], argTypes: [] });
+    replace(adapter, "queryRaw", (send) => async (query) => {
+        const reject = rawRead.getStore();
+        if (!reject) return send.call(adapter, query);
+        if (!mayOnlyRead((query as { sql: string }).sql, postgres)) throw reject();
+        const transaction = await adapter.startTransaction();
+        try {
+            await transaction.executeRaw(statement(BEGIN_READ));
+            return await transaction.queryRaw(query as object);
+        } catch (error) {
+            const code = (error as { cause?: { originalCode?: string } }).cause?.originalCode;
+            throw REFUSED_WRITE.includes(String(code)) ? reject() : error;
+        } finally {
+            if (!transaction.options.usePhantomQuery) await transaction.executeRaw(statement("COMMIT")).catch(ignore);
+            await transaction.commit();
+        }
+    });
 }
 
 /** Lets a transaction run on an offered connection, which Prisma then neither commits nor releases. */

@@ -1,10 +1,20 @@
 import type { DataSource, EntityManager, QueryRunner } from "typeorm";
-import type { Database } from "../database.js";
+import type { Ambient, Database } from "../database.js";
 import { UsageError } from "../errors.js";
-import { checkBefore } from "../intercept.js";
+import { type Method, replace } from "../intercept.js";
+import { rejectUnknown } from "../options.js";
+import { PoolReads } from "../pool-reads.js";
+
+export interface TypeOrmOptions {
+    /** Whether the data source, its manager and its repositories work in the current transaction, as `assent.db` does. */
+    ambient?: boolean | undefined;
+}
+
+const AMBIENT = "To let the repositories of the DataSource join the transaction, pass { ambient: true } to typeorm().";
 
 /** Adapts a TypeORM data source. In a transaction, `db` is an entity manager. */
-export function typeorm(source: DataSource): Database<EntityManager> {
+export function typeorm(source: DataSource, options: TypeOrmOptions = {}): Database<EntityManager> {
+    rejectUnknown(options, ["ambient"]);
     const type = source?.options?.type;
     if (!["postgres", "mysql", "mariadb"].includes(type)) {
         throw new UsageError(`typeorm() needs a DataSource of type postgres, mysql or mariadb. Its type is ${type}.`);
@@ -12,13 +22,19 @@ export function typeorm(source: DataSource): Database<EntityManager> {
     return {
         driver: type === "postgres" ? "pg" : "mysql2",
         isolation: source.options.isolationLevel,
-        watch: (check) => checkBefore(source.driver, "obtainMasterConnection", () => check()),
+        shared: source.manager,
+        watch(_, ambient) {
+            if (options.ambient) joinTransactions(source, ambient);
+            watchPool(source, ambient, options.ambient ? "" : AMBIENT);
+        },
         async borrow() {
             if (!source.isInitialized)
                 throw new UsageError("The DataSource is not initialized. Await its initialize().");
             // The application receives a second runner, whose release() cannot return the connection to the pool.
             const owner = source.createQueryRunner("master");
             const runner = source.createQueryRunner("master");
+            // TypeORM releases the runner after each operation of a repository.
+            if (options.ambient) runner.release = () => Promise.resolve();
             return {
                 connection: (await owner.connect()) as object,
                 async open(guarded) {
@@ -34,6 +50,42 @@ export function typeorm(source: DataSource): Database<EntityManager> {
             };
         },
     };
+}
+
+/** Watches the driver, because its pool does not exist before the data source is initialized. */
+function watchPool({ driver, options }: DataSource, ambient: Ambient, hint: string): void {
+    const writeRejection = () => {
+        const reject = ambient.writeRejection();
+        return reject && (() => reject(hint));
+    };
+    const reads = new PoolReads(options.type === "postgres", { ...ambient, writeRejection });
+    reads.watch(driver, "obtainMasterConnection", (result) => [result].flat()[0]);
+    // The next borrower can take the connection from the pool itself, without the driver.
+    replace(driver, "createQueryRunner", (create) => (...args) => {
+        const runner = create.apply(driver, args) as QueryRunner & { databaseConnection?: object };
+        replace(runner, "release", (release) => () => {
+            if (runner.databaseConnection && !runner.isReleased) reads.lend(runner.databaseConnection, undefined);
+            return release.call(runner);
+        });
+        return runner;
+    });
+}
+
+/** Every operation of a data source asks it for a runner when it executes, so no repository keeps a branch. */
+function joinTransactions(source: DataSource, ambient: Ambient): void {
+    const current = () => ambient.db() as EntityManager | undefined;
+    replace(
+        source,
+        "createQueryRunner",
+        (create) =>
+            (...args) =>
+                current()?.queryRunner ?? create.apply(source, args),
+    );
+    // The branch's own manager checks that nested transactions do not overlap.
+    replace(source.manager, "transaction", (begin) => (...args) => {
+        const db = current();
+        return db ? (db.transaction.bind(db) as Method)(...args) : begin.apply(source.manager, args);
+    });
 }
 
 /** Gives the subscribers a runner that can still query, with the data that they left in the branch's runner. */

@@ -1,0 +1,164 @@
+import { AsyncResource } from "node:async_hooks";
+import { detached } from "./context.js";
+import type { Ambient, RejectWrite } from "./database.js";
+import { complete, type Method, replace } from "./intercept.js";
+import { mayOnlyRead, savepointCommand, sqlOf, statementsOf } from "./statements.js";
+
+export const BEGIN_READ = "START TRANSACTION READ ONLY";
+
+const SET_READ_ONLY = "SET TRANSACTION READ ONLY";
+
+const ignore = () => {};
+
+/** Recognizes the error with which PostgreSQL, MySQL and MariaDB refuse a write in a read-only transaction. */
+function isRefusedWrite(error: unknown): boolean {
+    const { code, errno } = (error ?? {}) as { code?: unknown; errno?: number };
+    return code === "25006" || errno === 1792;
+}
+
+/** A connection that a callback has taken from the pool. */
+interface Restriction {
+    readonly reject: RejectWrite;
+    /** Whether the application has begun a transaction on it. */
+    inTransaction: boolean;
+}
+
+/** The statements that precede and follow one of the application. */
+interface Enclosure {
+    before?: string;
+    after?: string;
+}
+
+/**
+ * Lets a transaction's callback read through the pool, and rejects its writes, which would commit alone.
+ *
+ * A connection that the callback takes runs each statement in a read-only transaction. The database therefore also
+ * reports a SELECT that writes. The connection's next borrower is not restricted.
+ */
+export class PoolReads {
+    /** The connections that a callback has ever taken. Only those that it still holds have a value. */
+    private readonly restricted = new WeakMap<object, Restriction | undefined>();
+
+    constructor(
+        private readonly postgres: boolean,
+        private readonly ambient: Ambient,
+    ) {}
+
+    /** Watches a method that provides a connection, through a callback or a promise. */
+    watch(pool: object, name: string, connectionOf = (result: unknown) => result): void {
+        replace(pool, name, (acquire) => (...args) => {
+            const reject = this.ambient.writeRejection();
+            const lend = (result: unknown) => {
+                if (result) this.lend(connectionOf(result) as object, reject);
+                return result;
+            };
+            const callback = args.at(-1);
+            // A new socket keeps its context, in which it would later run the callbacks of other requests.
+            if (typeof callback !== "function")
+                return (detached(() => acquire.apply(pool, args)) as Promise<unknown>).then(lend);
+            const resume = AsyncResource.bind(callback as Method);
+            const lent: Method = (error, result, ...rest) => resume(error, lend(result), ...rest);
+            return detached(() => acquire.call(pool, ...args.slice(0, -1), lent));
+        });
+    }
+
+    /** Watches a method that runs a statement, so that an evident write fails without waiting for a connection. */
+    watchStatements(pool: object, name: string): void {
+        replace(pool, name, (send) => (...args) => {
+            const reject = this.ambient.writeRejection();
+            if (reject && !mayOnlyRead(sqlOf(args[0]), this.postgres)) return complete(args, reject());
+            return send.apply(pool, args);
+        });
+    }
+
+    /** Records the borrower of a connection. `reject` is absent outside a transaction. */
+    lend(connection: object, reject: RejectWrite | undefined): void {
+        const known = this.restricted.has(connection);
+        if (known || reject) this.restricted.set(connection, reject && { reject, inTransaction: false });
+        if (known || !reject) return;
+        const query = (Reflect.get(connection, "query") as Method).bind(connection);
+        const read = this.postgres ? postgresReader(query) : mysqlReader(query);
+        for (const name of this.postgres ? ["query"] : ["query", "execute"]) {
+            replace(connection, name, (send) => (...args) => {
+                const restriction = this.restricted.get(connection);
+                if (!restriction) return send.apply(connection, args);
+                const { reject } = restriction;
+                const enclosure = this.enclose(sqlOf(args[0]), restriction);
+                if (enclosure) return read(send.bind(connection), args, enclosure, reject);
+                if (isCommand(args[0])) throw reject();
+                return complete(args, reject());
+            });
+        }
+    }
+
+    /** Returns the statements that keep `sql` from writing, or nothing if it is a write. */
+    private enclose(sql: string, restriction: Restriction): Enclosure | undefined {
+        const [words = [], ...others] = statementsOf(sql, this.postgres).filter(({ length }) => length > 0);
+        const only = others.length === 0 ? `${words.join(" ")} ` : "";
+        if (savepointCommand(words) && only) return {};
+        if (/^set (?:session )?transaction /i.test(only)) return {};
+        // Drizzle would never release a connection whose BEGIN fails.
+        if (/^(?:begin(?! not )|start transaction) /i.test(only)) {
+            restriction.inTransaction = true;
+            return this.postgres ? { after: SET_READ_ONLY } : { before: SET_READ_ONLY };
+        }
+        if (/^(?:commit|rollback) (?!prepared)/i.test(only)) {
+            restriction.inTransaction = false;
+            return {};
+        }
+        if (!mayOnlyRead(sql, this.postgres)) return undefined;
+        return restriction.inTransaction ? {} : { before: BEGIN_READ, after: "COMMIT" };
+    }
+}
+
+type Reader = (send: Method, args: unknown[], enclosure: Enclosure, reject: RejectWrite) => unknown;
+
+/** Recognizes a cursor of pg or a command of mysql2, which reports its result by itself. */
+function isCommand(query: unknown): query is { onResult?: Method } {
+    return typeof (query as { on?: unknown } | undefined)?.on === "function";
+}
+
+function postgresReader(query: Method): Reader {
+    let previous: Promise<unknown> = Promise.resolve();
+    return (send, args, { before, after }, reject) => {
+        // A cursor must be submitted at once, and stays open, so only its text is checked.
+        if (isCommand(args[0])) return send(...args);
+        const callback = typeof args.at(-1) === "function" ? (args.pop() as Method) : undefined;
+        const result = previous.then(async () => {
+            if (before) await query(before);
+            try {
+                return await send(...args);
+            } catch (error) {
+                throw isRefusedWrite(error) ? reject() : error;
+            } finally {
+                if (after) await (query(after) as Promise<unknown>).catch(ignore);
+            }
+        });
+        previous = result.catch(ignore);
+        if (!callback) return result;
+        result.then(
+            (rows) => process.nextTick(callback, null, rows),
+            (error) => process.nextTick(callback, error),
+        );
+        return undefined;
+    };
+}
+
+/** The driver sends the statements in order, and its callers need the command as the result. */
+function mysqlReader(query: Method): Reader {
+    return (send, args, { before, after }, reject) => {
+        const translating = (callback: Method) =>
+            AsyncResource.bind((error: unknown, ...results: unknown[]) =>
+                callback(isRefusedWrite(error) ? reject() : error, ...results),
+            );
+        const [command] = args;
+        if (typeof args.at(-1) === "function") args.push(translating(args.pop() as Method));
+        else if (isCommand(command) && command.onResult) command.onResult = translating(command.onResult);
+        if (before) query(before, ignore);
+        try {
+            return send(...args);
+        } finally {
+            if (after) query(after, ignore);
+        }
+    };
+}
