@@ -1,13 +1,24 @@
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
+import type { ServerResponse } from "node:http";
 import { after, describe, it } from "node:test";
 import { Assent, TransactionAbortedError, type Transaction } from "@assent/client";
 import { branch as expressBranch } from "@assent/client/express";
 import { branch as fastifyBranch } from "@assent/client/fastify";
+import { branch as honoBranch } from "@assent/client/hono";
+import { branch as koaBranch } from "@assent/client/koa";
+import { Branch } from "@assent/client/nestjs";
 import { mysql } from "@assent/client/mysql2";
 import { postgres } from "@assent/client/pg";
+import { getRequestListener, type HttpBindings } from "@hono/node-server";
+import { All, Controller, HttpCode, Module, Param, Post, Res } from "@nestjs/common";
+import { NestFactory } from "@nestjs/core";
+import { ExpressAdapter } from "@nestjs/platform-express";
+import { FastifyAdapter } from "@nestjs/platform-fastify";
 import express from "express";
 import createFastify, { type FastifyRequest } from "fastify";
+import { type Context, Hono } from "hono";
+import Koa from "koa";
 import mysql2 from "mysql2/promise";
 import pg from "pg";
 import { coordinator, eventually, insert, POST, serve, Site } from "./support.mjs";
@@ -26,6 +37,7 @@ async function act(mode: string, tx: Transaction<unknown>, self: string, other: 
     if (mode === "throw") throw new Error('Declined: "zu groß"\n');
     if (mode === "relay" || mode === "relay-bigint") await tx.fetch(`${other}/do/return`, POST);
     if (mode === "relay-failure") await tx.fetch(`${other}/do/throw`, POST);
+    if (mode === "forward") return tx.fetch(`${other}/do/return`, POST);
     if (mode === "circle") await tx.fetch(`${self}/do/return`, POST);
     return mode === "nothing" ? undefined : { done: mode.endsWith("bigint") ? 1n : true };
 }
@@ -62,9 +74,84 @@ fastify.all("/plain", async () => ({}));
 const fastifyUrl = await fastify.listen({ port: 0, host: "127.0.0.1" });
 after(() => Promise.all([server.close(), fastify.close(), pgPool.end(), mysqlPool.end(), beta.close(), gamma.close()]));
 
+const koa = new Koa();
+const koaRoute = koaBranch(services.gamma, async (ctx, db, tx): Promise<unknown> => {
+    const mode = ctx.path.slice("/do/".length);
+    if (mode.startsWith("send")) Object.assign(ctx, { status: 201, body: { done: true } });
+    await db.query(insert(tx.id));
+    if (mode === "status") return void (ctx.status = 422);
+    if (mode === "stream") ctx.res.write("early");
+    return act(mode.replace("send-", ""), tx, koaServer.url, server.url);
+});
+koa.silent = true;
+koa.use((ctx) => (ctx.path.startsWith("/do/") ? koaRoute(ctx) : ctx.path === "/plain" && (ctx.body = {})));
+const koaServer = await serve(koa.callback());
+
+const hono = new Hono<{ Bindings: HttpBindings }>().onError((_, c) => c.text("Failed", 500));
+hono.post(
+    "/do/:mode",
+    honoBranch(services.gamma, async (c: Context<{ Bindings: HttpBindings }>, db, tx): Promise<unknown> => {
+        const mode = c.req.param("mode") ?? "";
+        if (mode.startsWith("send")) c.res = c.json({ done: true }, 201);
+        await db.query(insert(tx.id));
+        if (mode === "status") return c.json({ done: false }, 422);
+        if (mode === "stream") c.env.outgoing.write("early");
+        return act(mode.replace("send-", ""), tx, honoServer.url, server.url);
+    }),
+);
+hono.all("/plain", (c) => c.json({}));
+const honoServer = await serve(getRequestListener(hono.fetch));
+after(() => [koaServer.close(), honoServer.close()]);
+
+async function startNest(adapter: ExpressAdapter | FastifyAdapter): Promise<string> {
+    type Reply = { status(code: number): { send(body: object): unknown }; raw?: ServerResponse };
+
+    @Controller()
+    class Routes {
+        constructor(private readonly assent: Assent<mysql2.Connection>) {}
+
+        @Post(["do/send", "do/send-throw"])
+        @Branch()
+        async send(@Res() reply: Reply & { req?: { url: string }; request?: { url: string } }) {
+            await reply.status(201).send({ done: true });
+            await this.run((reply.request ?? reply.req)!.url.replace(/.*send-?/, ""), reply);
+        }
+
+        @Post("do/:mode")
+        @HttpCode(200)
+        @Branch()
+        async run(@Param("mode") mode: string, @Res({ passthrough: true }) reply: Reply) {
+            const tx = this.assent.current!;
+            await this.assent.db.query(insert(tx.id));
+            if (mode === "status") reply.status(422);
+            if (mode === "stream") (reply.raw ?? (reply as unknown as ServerResponse)).write("early");
+            return act(mode, tx, url, server.url);
+        }
+
+        @All("plain")
+        plain() {
+            return {};
+        }
+    }
+
+    @Module({ controllers: [Routes], providers: [{ provide: Assent, useValue: services.gamma }] })
+    class Application {}
+
+    const nest = await NestFactory.create(Application, adapter, { logger: false, forceCloseConnections: true });
+    await nest.listen(0, "127.0.0.1");
+    after(() => nest.close());
+    const url: string = await nest.getUrl();
+    return url;
+}
+const nestUrls = [await startNest(new ExpressAdapter()), await startNest(new FastifyAdapter())] as const;
+
 for (const [name, url, site, other, service] of [
     ["Express", server.url, beta, gamma, services.beta],
     ["Fastify", fastifyUrl, gamma, beta, services.gamma],
+    ["Koa", koaServer.url, gamma, beta, services.gamma],
+    ["Hono", honoServer.url, gamma, beta, services.gamma],
+    ["NestJS on Express", nestUrls[0], gamma, beta, services.gamma],
+    ["NestJS on Fastify", nestUrls[1], gamma, beta, services.gamma],
 ] as const) {
     const bare = (headers: Record<string, string>, mode = "return") => fetch(`${url}/do/${mode}`, { ...POST, headers });
     async function assertAborts(expected: assert.AssertPredicate, work: (tx: Transaction<undefined>) => unknown) {
@@ -141,6 +228,12 @@ for (const [name, url, site, other, service] of [
                 await tx.fetch(`${url}/do/return`, POST);
                 await tx.fetch(`${url}/do/return`, POST);
             }));
+
+        it("commits a chain whose handler returns the response of its call", async () => {
+            const id = await initiator.transaction((tx) => tx.fetch(`${url}/do/forward`, POST).then(() => tx.id));
+            await site.assertPresent(id);
+            await other.assertPresent(id);
+        });
 
         it("rejects a duplicate call after the commit", async () => {
             const id = await initiator.transaction((tx) => tx.fetch(`${url}/do/return`, POST).then(() => tx.id));

@@ -36,6 +36,8 @@ async function install(directory: string, source: string): Promise<void> {
     mkdirSync(directory);
     writeFileSync(join(directory, "package.json"), "{}");
     await run(directory, ["npm", "install", "--prefer-offline", "--no-audit", source]);
+    for (const name of ["@nestjs", "rxjs"])
+        symlinkSync(join(root, "node_modules", name), join(directory, "node_modules", name));
     const entries = Object.keys(manifest.exports)
         .filter((path) => !path.endsWith(".json"))
         .map((path) => manifest.name + path.slice(1));

@@ -5,8 +5,8 @@ import { it } from "node:test";
 it("adds no global and no HTTP hook when it is imported", async () => {
     const before = Reflect.ownKeys(globalThis);
     await import("@assent/client");
-    await import("@assent/client/express");
-    await import("@assent/client/fastify");
+    for (const entry of ["express", "fastify", "koa", "hono", "kysely", "typeorm", "prisma"])
+        await import(`@assent/client/${entry}`);
     assert.deepEqual(Reflect.ownKeys(globalThis), before);
     assert.equal(hasSubscribers("http.server.request.start"), false);
 });

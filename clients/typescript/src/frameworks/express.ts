@@ -7,7 +7,7 @@ import { failBranch } from "../participant.js";
 import type { Transaction } from "../service.js";
 import { markHeaders, problem, PROBLEM_JSON } from "./failure.js";
 import { HeldResponse } from "./held-response.js";
-import { unpack } from "./web-response.js";
+import { isResponse, unpack } from "./web-response.js";
 
 /**
  * Makes an Express route a branch of the caller's transaction.
@@ -44,7 +44,8 @@ export function branch<Db, Params = Record<string, string>>(
                     async (tx) => {
                         const result = await handler(request, tx.db, { ...tx, response });
                         if (result instanceof Error) throw result;
-                        if (result instanceof globalThis.Response) response.end(await unpack(result, response));
+                        if (isResponse(result))
+                            response.end(await unpack(result, response, (name, value) => response.header(name, value)));
                         else if (!held.body && !response.headersSent && result !== undefined && result !== response)
                             response.json(result);
                         held.keepErrorStatus();

@@ -6,7 +6,7 @@ import { failBranch } from "../participant.js";
 import type { Transaction } from "../service.js";
 import { markHeaders, problem, PROBLEM_JSON } from "./failure.js";
 import { HeldResponse } from "./held-response.js";
-import { unpack } from "./web-response.js";
+import { isResponse, unpack } from "./web-response.js";
 
 const UNSENT_REPLY =
     "The handler returned its reply without sending it, but a branch cannot wait for a later response. " +
@@ -52,7 +52,8 @@ export function branch<Db, Route extends RouteGenericInterface = RouteGenericInt
                     // Returning the reply tells Fastify to wait for a later send().
                     if (result === holding && !held.body && !reply.raw.headersSent && reply.statusCode < 400)
                         failure ??= new UsageError(UNSENT_REPLY);
-                    if (result instanceof Response) hold(await unpack(result, reply));
+                    if (isResponse(result))
+                        hold(await unpack(result, reply, (name, value) => reply.header(name, value)));
                     else hold(result === holding ? undefined : result);
                     if (failure) throw failure;
                 },

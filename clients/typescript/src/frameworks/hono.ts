@@ -1,0 +1,61 @@
+import type { IncomingMessage, ServerResponse } from "node:http";
+import type { Context } from "hono" with { "resolution-mode": "import" };
+import type { Assent } from "../assent.js";
+import { BranchRejectedError, messageOf, UsageError, warn } from "../errors.js";
+import type { BranchOptions } from "../options.js";
+import type { Transaction } from "../service.js";
+import { problem, PROBLEM_JSON } from "./failure.js";
+import { buffer, isResponse } from "./web-response.js";
+
+/**
+ * Makes a Hono route a branch of the caller's transaction. The application must run on `@hono/node-server`.
+ *
+ * The handler returns a response, or a value to send as JSON. The response is read completely before the branch is
+ * prepared. An error or a status of 400 or above rolls the branch back.
+ */
+export function branch<Db, Ctx extends Context = Context>(
+    assent: Assent<Db>,
+    handler: (c: Ctx, db: Db, tx: Transaction<Db>) => unknown,
+    options?: BranchOptions,
+): (c: Ctx) => Promise<Response> {
+    return async (c) => {
+        const { incoming, outgoing } = (c.env ?? {}) as { incoming?: IncomingMessage; outgoing?: ServerResponse };
+        if (!incoming || !outgoing)
+            throw new UsageError(
+                "A branch needs the request of node:http. Serve the application with @hono/node-server, also in tests.",
+            );
+        const serve = async (tx: Transaction<Db>) => {
+            const result = await handler(c, tx.db, tx);
+            if (result instanceof Error) throw result;
+            // Hono ignores the result of a handler that has assigned c.res.
+            const response = await buffer(c.finalized ? c.res : responseOf(c, result));
+            if (!outgoing.headersSent) outgoing.statusCode = response.status;
+            return response;
+        };
+        try {
+            return respond(c, await assent.branch(incoming, outgoing, serve, options));
+        } catch (error) {
+            if (outgoing.headersSent) {
+                // Hono cannot send an error response now. The header keeps its server from trying.
+                warn(messageOf(error));
+                outgoing.end();
+                return respond(c, new Response(null, { status: 500, headers: { "x-hono-already-sent": "true" } }));
+            }
+            if (!(error instanceof BranchRejectedError)) throw error;
+            const headers = { "content-type": PROBLEM_JSON };
+            return respond(c, new Response(problem(error), { status: error.status, headers }));
+        }
+    };
+}
+
+/** Replaces a response that the handler has assigned. Without the reset, Hono would copy its headers. */
+function respond(c: Context, response: Response): Response {
+    if (!c.finalized) return response;
+    c.res = undefined;
+    return (c.res = response);
+}
+
+function responseOf(c: Context, result: unknown): Response {
+    if (isResponse(result)) return result;
+    return result === undefined ? c.body(null) : c.json(result as never);
+}

@@ -1,0 +1,51 @@
+import type { Context } from "koa";
+import type { Assent } from "../assent.js";
+import { BranchRejectedError } from "../errors.js";
+import type { BranchOptions } from "../options.js";
+import type { Transaction } from "../service.js";
+import { markHeaders, problem, PROBLEM_JSON } from "./failure.js";
+import { isResponse, unpack } from "./web-response.js";
+
+/**
+ * Makes a Koa route a branch of the caller's transaction.
+ *
+ * The handler sets `ctx.body`, or returns the body. An error or a status of 400 or above rolls the branch back.
+ */
+export function branch<Db, Ctx extends Context = Context>(
+    assent: Assent<Db>,
+    handler: (ctx: Ctx, db: Db, tx: Transaction<Db>) => unknown,
+    options?: BranchOptions,
+): (ctx: Ctx) => Promise<void> {
+    return async (ctx) => {
+        const resetHeaders = markHeaders(ctx.res);
+        // Koa starts with 404, which would hide the same status from the handler.
+        if (ctx.status === 404) ctx.res.statusCode = 200;
+        const serve = async (tx: Transaction<Db>) => {
+            const result = await handler(ctx, tx.db, tx);
+            if (result instanceof Error) throw result;
+            const body = isResponse(result)
+                ? await unpack(result, ctx.res, (name, value) => ctx.set(name, value))
+                : result;
+            if (ctx.body !== undefined || ctx.headerSent) return;
+            // Assigning a body resets a status that was not assigned through Koa.
+            const { status } = ctx;
+            ctx.body = body ?? (status < 400 ? "" : ctx.message);
+            ctx.status = status;
+        };
+        try {
+            await assent.branch(ctx.req, ctx.res, serve, options);
+        } catch (error) {
+            // Koa leaves a response open if an error follows its headers.
+            if (ctx.headerSent) {
+                ctx.res.end();
+                throw error;
+            }
+            const rejected = error instanceof BranchRejectedError;
+            resetHeaders();
+            ctx.body = rejected ? problem(error) : null;
+            ctx.status = rejected ? error.status : 500;
+            if (!rejected) throw error;
+            ctx.type = PROBLEM_JSON;
+        }
+    };
+}

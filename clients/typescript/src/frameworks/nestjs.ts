@@ -1,0 +1,101 @@
+import {
+    type CallHandler,
+    type ExecutionContext,
+    HttpException,
+    Inject,
+    mixin,
+    type NestInterceptor,
+    UseInterceptors,
+} from "@nestjs/common";
+import type { IncomingMessage, OutgoingHttpHeader, ServerResponse } from "node:http";
+import { lastValueFrom, type Observable, of } from "rxjs";
+import { Assent } from "../assent.js";
+import { BranchRejectedError } from "../errors.js";
+import type { Method } from "../intercept.js";
+import type { BranchOptions } from "../options.js";
+import { failBranch } from "../participant.js";
+import { type HeaderStore, markHeaders, problem, PROBLEM_JSON } from "./failure.js";
+import { HeldResponse } from "./held-response.js";
+import { buffer, isResponse } from "./web-response.js";
+
+/** A response of Express, or a reply of Fastify. */
+interface Reply extends HeaderStore {
+    statusCode: number;
+    raw?: ServerResponse;
+    header(name: string, value: OutgoingHttpHeader): unknown;
+}
+
+/**
+ * Makes a route, or each route of a controller, a branch of the caller's transaction.
+ *
+ * The controller's module needs a provider for the class `Assent`. The route's pipes and handler run in the branch. An
+ * exception or a status of 400 or above rolls the branch back.
+ */
+export function Branch(options?: BranchOptions): MethodDecorator & ClassDecorator {
+    class BranchInterceptor implements NestInterceptor {
+        constructor(private readonly assent: Assent<unknown>) {}
+
+        async intercept(context: ExecutionContext, next: CallHandler): Promise<Observable<unknown>> {
+            return of(await serve(this.assent, context, next, options));
+        }
+    }
+    Inject(Assent)(BranchInterceptor, undefined, 0);
+    return UseInterceptors(mixin(BranchInterceptor));
+}
+
+async function serve(
+    assent: Assent<unknown>,
+    context: ExecutionContext,
+    next: CallHandler,
+    options: BranchOptions | undefined,
+): Promise<unknown> {
+    const request = context.switchToHttp().getRequest<IncomingMessage & { raw?: IncomingMessage }>();
+    const reply = context.switchToHttp().getResponse<Reply>();
+    const response = reply.raw ?? (reply as unknown as ServerResponse);
+    const resetHeaders = markHeaders(reply);
+    const { held, release } = hold(reply, response);
+    const handle = async () => {
+        const result: unknown = await lastValueFrom(next.handle(), { defaultValue: undefined });
+        if (result instanceof Error) throw result;
+        held.keepErrorStatus();
+        if (isResponse(result)) {
+            if (reply.statusCode < 400) reply.statusCode = result.status;
+            return buffer(result);
+        }
+        // Awaiting a reply of Fastify would wait for the response.
+        return result === reply ? undefined : result;
+    };
+    try {
+        const result = await assent.branch(request.raw ?? request, response, handle, options);
+        const send = release();
+        if (held.body) send.apply(reply, held.body);
+        return result;
+    } catch (error) {
+        release();
+        if (response.headersSent) throw error;
+        resetHeaders();
+        if (!(error instanceof BranchRejectedError)) throw error;
+        reply.header("content-type", PROBLEM_JSON);
+        throw new HttpException(JSON.parse(problem(error)) as object, error.status, { cause: error });
+    }
+}
+
+/** Holds the response of a handler that uses `@Res()`. `release` ends this, and returns the method that sends. */
+function hold(reply: Reply, response: ServerResponse): { held: HeldResponse<unknown[]>; release: () => Method } {
+    const held = new HeldResponse<unknown[]>(reply, (name, value) => reply.header(name, value));
+    const name = reply.raw ? "send" : "end";
+    const { [name]: send, then } = reply as unknown as Record<string, Method>;
+    const holding: Method = (...args) => {
+        if (args[0] instanceof Error) failBranch(response, args[0]);
+        else held.hold(args);
+        return reply;
+    };
+    Object.assign(reply, { [name]: holding, then: undefined });
+    return {
+        held,
+        release() {
+            Object.assign(reply, { [name]: send, then });
+            return send!;
+        },
+    };
+}
