@@ -12,6 +12,7 @@ export const SAFE_METHODS = ["GET", "HEAD", "OPTIONS"];
 
 const REDIRECTS = [301, 302, 303, 307, 308];
 const MAX_HINT = 4096;
+const MAX_PROBLEM = 1024;
 
 /** Sends a business call exactly once, and records its branches or its failure in the scope. */
 export async function call(scope: Scope, input: string | URL | Request, init: CallInit = {}): Promise<Response> {
@@ -32,12 +33,16 @@ export async function call(scope: Scope, input: string | URL | Request, init: Ca
         const veto = scope.branches.veto();
         if (veto) scope.fail(new TransactionAbortedError(scope.id, veto));
         const redirected = REDIRECTS.includes(response.status) && response.headers.has("location");
-        if (init.optional || (SAFE_METHODS.includes(request.method) && !redirected)) return response;
+        if (init.optional) return response;
+        const aborts = !SAFE_METHODS.includes(request.method) || redirected;
+        const problem =
+            !response.ok && (aborts || response.status === 409) ? await scope.inTime(problemOf(response)) : "";
+        const secondCall = secondCallOf(response, problem);
+        // The application's own check of the status would replace the explanation with an error of its own.
+        if (secondCall) throw scope.abort("INITIATOR", `${description} was rejected (branch-prepared): ${secondCall}`);
+        if (!aborts) return response;
         if (!response.ok) {
-            scope.abort(
-                "INITIATOR",
-                `${description} responded with ${response.status}. ${await problemDetail(response)}`.trim(),
-            );
+            scope.abort("INITIATOR", `${description} responded with ${response.status}. ${problem}`.trim());
         } else if (reported === 0) {
             throw scope.misuse(
                 `${description} reported no branch, so its work is not part of the transaction and may have committed alone. ` +
@@ -63,10 +68,25 @@ async function send(scope: Scope, request: Request, signal: AbortSignal): Promis
     }
 }
 
-async function problemDetail(response: Response): Promise<string> {
-    const { headers } = response;
-    const small = Number(headers.get("content-length") ?? Infinity) <= 1024;
-    return small && headers.get("content-type")?.includes("problem+json") ? response.clone().text() : "";
+/** Returns the text of a small problem document, and leaves the body for the application to read. */
+async function problemOf(response: Response): Promise<string> {
+    if (!response.body || !response.headers.get("content-type")?.includes("problem+json")) return "";
+    const reader = (response.clone().body as ReadableStream<Uint8Array>).getReader();
+    let content = Buffer.alloc(0);
+    while (content.length <= MAX_PROBLEM) {
+        const { done, value } = await reader.read();
+        if (done) return content.toString();
+        content = Buffer.concat([content, value]);
+    }
+    reader.cancel().catch(() => {});
+    return "";
+}
+
+/** Returns the explanation of a service that has rejected a call because its branch is prepared. */
+function secondCallOf({ headers }: Response, problem: string): string | undefined {
+    const explanation = headers.get("assent-branch-prepared");
+    if (explanation || !problem.includes("urn:assent:problem:branch-prepared")) return explanation ?? undefined;
+    return `The service accepts no further call in this transaction. Send a list in one call instead. ${problem}`;
 }
 
 function propagate({ id, deadline, propagation, branches }: Scope, headers: Headers): void {

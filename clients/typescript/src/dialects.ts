@@ -66,6 +66,14 @@ export function mysqlDialect(query: Query, transaction: string, participant: str
     };
 }
 
+/** Returns the rejection of a call to a participant that already has a branch in the transaction. */
+export function secondCall(participant: string, options?: ErrorOptions): BranchRejectedError {
+    const message =
+        `${participant} has already received a call in this transaction, and accepts only one. ` +
+        "Send a list in one call instead.";
+    return new BranchRejectedError(409, "branch-prepared", message, options);
+}
+
 /** Translates the error of a branch that could not open. */
 export function entryFailure(cause: unknown, participant: string): Error {
     const { code, errno } = cause as { code?: string; errno?: number };
@@ -73,13 +81,7 @@ export function entryFailure(cause: unknown, participant: string): Error {
     const rule = /assent:([a-z-]+): /.exec(message)?.[1];
     const reject = (status: number, type: string, detail: string) =>
         new BranchRejectedError(status, type, detail, { cause });
-    if (rule === "branch-prepared" || errno === 1440) {
-        return reject(
-            409,
-            "branch-prepared",
-            `${participant} accepts one call in each transaction. Combine the calls.`,
-        );
-    }
+    if (rule === "branch-prepared" || errno === 1440) return secondCall(participant, { cause });
     if (rule === "transaction-over") return reject(409, rule, message);
     if (rule === "wrong-order" || errno === 1400) {
         return new UsageError(

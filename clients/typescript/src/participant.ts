@@ -43,6 +43,7 @@ export async function participate<Db, T>(
         return await runBranch(service, scope, response, work, options);
     } catch (error) {
         if ("assent-transaction" in headers) forbidSuccess(service, response);
+        if (error instanceof BranchRejectedError && error.code === "branch-prepared") explain(response, error.message);
         throw error;
     }
 }
@@ -61,6 +62,14 @@ function forbidSuccess(service: object, response: ServerResponse): void {
             (status, ...rest) =>
                 writeHead.call(response, failed.size > 0 && Number(status) < 400 ? 500 : status, ...rest),
     );
+}
+
+/** Tells the caller of a second call why it was rejected, whichever status and body the error handler chooses. */
+function explain(response: ServerResponse, message: string): void {
+    replace(response, "writeHead", (writeHead) => (...args) => {
+        response.setHeader("Assent-Branch-Prepared", message);
+        return writeHead.apply(response, args);
+    });
 }
 
 async function runBranch<Db, T>(

@@ -223,10 +223,10 @@ for (const [name, url, site, other, service] of [
                 );
             }));
 
-        it("aborts after a second call", () =>
-            assertAborts(/branch-prepared/, async (tx) => {
+        it("explains a second call, although the caller checks the status itself", () =>
+            assertAborts(/branch-prepared.*already received a call.*Send a list/, async (tx) => {
                 await tx.fetch(`${url}/do/return`, POST);
-                await tx.fetch(`${url}/do/return`, POST);
+                assert.ok((await tx.fetch(`${url}/do/return`, POST)).ok);
             }));
 
         it("commits a chain whose handler returns the response of its call", async () => {
@@ -270,3 +270,30 @@ for (const [name, url, site, other, service] of [
         });
     });
 }
+
+describe("A second call", { timeout: 120_000 }, () => {
+    const twice = (url: string, init = {}) =>
+        initiator.transaction(async (tx) => {
+            for (let call = 0; call < 2; call++) assert.ok((await tx.fetch(url, init)).ok);
+        });
+
+    it("is explained although the service's error handler drops the error", async (t) => {
+        const plain = new Koa().use(async (ctx) => {
+            await services.gamma.branch(ctx.req, ctx.res, () => (ctx.body = {})).catch(() => ctx.throw(500));
+        });
+        plain.silent = true;
+        const { url, close } = await serve(plain.callback());
+        t.after(close);
+        for (const init of [POST, {}]) await assert.rejects(twice(url, init), /already received a call.*Send a list/);
+    });
+
+    it("is explained if another client sends the problem without a length", async (t) => {
+        const { url, close } = await serve((_, response) => {
+            response.writeHead(409, { "content-type": "application/problem+json" });
+            response.write('{"type": "urn:assent:problem:branch-prepared",');
+            response.end('"detail": "Its own words"}');
+        });
+        t.after(close);
+        await assert.rejects(twice(url, POST), /Send a list.*Its own words/);
+    });
+});
