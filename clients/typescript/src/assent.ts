@@ -7,6 +7,9 @@ import type { AssentOptions, BranchOptions, TransactionOptions } from "./options
 import { participate } from "./participant.js";
 import { Service, type Transaction, type Work } from "./service.js";
 
+/** Gives the test helper the service of an instance. */
+export let serviceOf: (assent: Assent<unknown>) => Service<unknown>;
+
 /** A service's entry point to distributed transactions. Create one for each database. It needs no shutdown. */
 export class Assent<Db = undefined> {
     readonly #service: Service<Db>;
@@ -16,6 +19,10 @@ export class Assent<Db = undefined> {
      * class can keep it. Code that a transaction's callback has left running receives an error instead of the pool.
      */
     readonly db: Db;
+
+    static {
+        serviceOf = (assent) => assent.#service;
+    }
 
     constructor(options: AssentOptions<Db>) {
         const service = (this.#service = new Service(options));

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Coordinators, refusal, type Reply } from "./coordinators.js";
+import { type CoordinatorClient, refusal, type Reply } from "./coordinators.js";
 import { Deadline } from "./deadline.js";
 import {
     HeuristicOutcomeError,
@@ -19,7 +19,7 @@ const hash = (text: string) => createHash("sha256").update(text).digest("hex");
 
 /** Begins a transaction and returns its ID. With an idempotency key, each attempt follows the abort of the one before. */
 export async function begin(
-    coordinators: Coordinators,
+    coordinators: CoordinatorClient,
     initiator: string | undefined,
     options: TransactionOptions,
     timeout: number,

@@ -8,6 +8,8 @@ export interface CallInit extends RequestInit {
     optional?: boolean;
 }
 
+export type Send = (request: Request, signal: AbortSignal) => Promise<Response>;
+
 export const SAFE_METHODS = ["GET", "HEAD", "OPTIONS"];
 
 const REDIRECTS = [301, 302, 303, 307, 308];
@@ -15,7 +17,12 @@ const MAX_HINT = 4096;
 const MAX_PROBLEM = 1024;
 
 /** Sends a business call exactly once, and records its branches or its failure in the scope. */
-export async function call(scope: Scope, input: string | URL | Request, init: CallInit = {}): Promise<Response> {
+export async function call(
+    scope: Scope,
+    send: Send,
+    input: string | URL | Request,
+    init: CallInit = {},
+): Promise<Response> {
     const done = scope.track("A call");
     let description = "A call";
     try {
@@ -27,7 +34,7 @@ export async function call(scope: Scope, input: string | URL | Request, init: Ca
         scope.shared = true;
         const sent = { description, joined: false, undone: false };
         scope.calls.push(sent);
-        const response = await send(scope, request, init.signal ?? request.signal);
+        const response = await sendInTime(scope, send, request, init.signal ?? request.signal);
         const reported = scope.branches.merge(response.headers.get("assent-branch") ?? "");
         sent.joined = reported > 0;
         const veto = scope.branches.veto();
@@ -58,10 +65,10 @@ export async function call(scope: Scope, input: string | URL | Request, init: Ca
     }
 }
 
-async function send(scope: Scope, request: Request, signal: AbortSignal): Promise<Response> {
+async function sendInTime(scope: Scope, send: Send, request: Request, signal: AbortSignal): Promise<Response> {
     const expiry = new AbortController();
     try {
-        return await scope.inTime(fetch(request, { signal: AbortSignal.any([signal, expiry.signal]) }));
+        return await scope.inTime(send(request, AbortSignal.any([signal, expiry.signal])));
     } catch (error) {
         expiry.abort();
         throw error;

@@ -41,6 +41,8 @@ export function refusal(action: string, { status, problem, body }: Reply): Coord
     );
 }
 
+export type CoordinatorClient = Pick<Coordinators, "post">;
+
 /** Sends requests to the cluster. It follows the leader only among the configured URLs, which receive the secret. */
 export class Coordinators {
     private readonly urls: string[];

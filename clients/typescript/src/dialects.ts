@@ -4,8 +4,8 @@ import { BranchRejectedError, messageOf, UsageError, warn } from "./errors.js";
 
 /** The statements of one branch. Both IDs have been validated, so they are safe in SQL text. */
 export interface Dialect {
-    /** Whether to close the connection, without which MariaDB lets no other session complete the branch. */
-    readonly closesAfterPrepare: boolean;
+    /** What becomes of the connection. MariaDB lets another session complete the branch only once it is closed. */
+    readonly afterPrepare: "release" | "close" | "keep";
     enter(isolation: Isolation | undefined, millis: number): Promise<void>;
     prepare(): Promise<void>;
     rollBack(): Promise<unknown>;
@@ -17,7 +17,7 @@ export function postgresDialect(query: Query, transaction: string, participant: 
     const ids = `'${transaction}', '${participant}'`;
     let schema: unknown, role: unknown;
     return {
-        closesAfterPrepare: false,
+        afterPrepare: "release",
         async enter(isolation, millis) {
             const begin = isolation ? `BEGIN ISOLATION LEVEL ${isolation}` : "BEGIN";
             [schema, role] = await query(
@@ -46,7 +46,7 @@ export function mysqlDialect(query: Query, transaction: string, participant: str
         for (const statement of statements) await query(statement);
     };
     return {
-        closesAfterPrepare: true,
+        afterPrepare: "close",
         async enter(isolation, millis) {
             if (isolation) await run(`SET TRANSACTION ISOLATION LEVEL ${isolation}`);
             await run(`XA START ${xid}`, `CALL assent_enter(${ids}, ${millis})`);
@@ -76,6 +76,7 @@ export function secondCall(participant: string, options?: ErrorOptions): BranchR
 
 /** Translates the error of a branch that could not open. */
 export function entryFailure(cause: unknown, participant: string): Error {
+    if (cause instanceof BranchRejectedError) return cause;
     const { code, errno } = cause as { code?: string; errno?: number };
     const message = messageOf(cause);
     const rule = /assent:([a-z-]+): /.exec(message)?.[1];

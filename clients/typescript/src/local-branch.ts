@@ -13,6 +13,8 @@ export interface Participant<Db> {
     id: string;
     endpoint: string;
     database: Database<Db>;
+    /** Replaces the statements of a branch in a unit test. */
+    dialect?: (connection: Connection<unknown>, transaction: string, participant: string, postgres: boolean) => Dialect;
 }
 
 const ROLLBACK_TIMEOUT = 2000;
@@ -34,11 +36,9 @@ export class LocalBranch<Db> {
         this.savepoints = new Savepoints(scope);
         connection.lease.onAbandon?.((error, canceling) => this.savepoints.abandon(error, canceling));
         this.guard = new Guard(connection.lease.connection, postgres, scope, this.savepoints);
-        this.dialect = (postgres ? postgresDialect : mysqlDialect)(
-            (sql) => connection.query(sql),
-            scope.id,
-            participant.id,
-        );
+        this.dialect =
+            participant.dialect?.(connection, scope.id, participant.id, postgres) ??
+            (postgres ? postgresDialect : mysqlDialect)((sql) => connection.query(sql), scope.id, participant.id);
     }
 
     static async enter<Db>(
@@ -97,7 +97,8 @@ export class LocalBranch<Db> {
             const remedy = caught ? ". PostgreSQL cannot continue after an error. Rethrow it, or use a savepoint." : "";
             throw this.scope.abort("VOTE_NO", `${id} could not prepare: ${messageOf(cause)}${remedy}`, cause);
         }
-        await this.connection.release(this.dialect.closesAfterPrepare);
+        const { afterPrepare } = this.dialect;
+        if (afterPrepare !== "keep") await this.connection.release(afterPrepare === "close");
     }
 
     /** Rolls back unless the branch is prepared. It never throws. */

@@ -1,7 +1,7 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { call, type CallInit } from "./calls.js";
+import { call, type CallInit, type Send } from "./calls.js";
 import { type Context, contextOf, currentContext, within } from "./context.js";
-import { Coordinators, refusal, type Reply } from "./coordinators.js";
+import { type CoordinatorClient, Coordinators, refusal, type Reply } from "./coordinators.js";
 import type { RejectWrite } from "./database.js";
 import { Deadline } from "./deadline.js";
 import { messageOf, TransactionAbortedError, UsageError, warn } from "./errors.js";
@@ -35,9 +35,11 @@ const INDEPENDENT_WORK =
 
 /** The configuration and the steps that an initiator and a participant share. */
 export class Service<Db> {
-    readonly coordinators: Coordinators;
     readonly name: string | undefined;
-    readonly participant: Participant<Db> | undefined;
+    // Only the test helper replaces these three.
+    coordinators: CoordinatorClient;
+    participant: Participant<Db> | undefined;
+    send: Send = (request, signal) => fetch(request, { signal });
     private warnedOfHooks = false;
 
     constructor(options: AssentOptions<Db>) {
@@ -88,7 +90,7 @@ export class Service<Db> {
         const transaction: Transaction<Db> = {
             id: scope.id,
             db,
-            fetch: (input, init) => handled(call(scope, input, init)),
+            fetch: (input, init) => handled(call(scope, this.send, input, init)),
         };
         const outer = currentContext();
         const context: OwnContext<Db> = {

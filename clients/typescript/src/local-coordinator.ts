@@ -1,0 +1,139 @@
+import { randomBytes } from "node:crypto";
+import type { Connection } from "./connection.js";
+import type { CoordinatorClient, Reply } from "./coordinators.js";
+import { type Dialect, secondCall } from "./dialects.js";
+import { findIrreversibleWrite } from "./engines.js";
+import { type AbortReason, BranchRejectedError, messageOf, UsageError } from "./errors.js";
+
+type Outcome = "COMMITTED" | "ABORTED";
+
+interface LocalTransaction {
+    readonly id: string;
+    /** The connections of the participants, and the statement that commits each one that is prepared. */
+    readonly branches: Map<string, { connection: Connection<unknown>; commit?: string }>;
+    outcome?: Outcome;
+    reason?: AbortReason;
+    ended?: Promise<void>;
+}
+
+/** The number of transactions, and of idempotency keys, after which the oldest is forgotten. */
+const REMEMBERED = 10_000;
+
+/**
+ * Stands in for the coordinators and the resolvers in a unit test.
+ *
+ * A prepared branch is a local transaction that is still open. It keeps its connection until the outcome is known.
+ */
+export class LocalCoordinator {
+    private readonly transactions = new Map<string, LocalTransaction>();
+
+    begin(): string {
+        const id = randomBytes(20).toString("hex");
+        remember(this.transactions, id, { id, branches: new Map() });
+        return id;
+    }
+
+    /** Decides the outcome unless it is decided, and waits until the prepared branches have it. */
+    async end(id: string, outcome: Outcome, message?: string): Promise<void> {
+        const transaction = this.transactions.get(id);
+        if (!transaction) return;
+        if (transaction.outcome) return transaction.ended?.catch(() => {});
+        transaction.outcome = outcome;
+        transaction.reason = { code: "INITIATOR", message };
+        await (transaction.ended = complete(transaction));
+    }
+
+    /** Returns a replacement for a service's client of the coordinators, with idempotency keys of its own. */
+    client(): CoordinatorClient {
+        const keys = new Map<string, { id: string; request: string }>();
+        return {
+            post: async (path, content, _, key) => {
+                const [, id, action] = path.split("/");
+                if (id) return this.handle(id, action, content);
+                const request = JSON.stringify(content);
+                const earlier = key === undefined ? undefined : keys.get(key);
+                if (earlier && earlier.request !== request) return reply(422, {}, "idempotency-conflict");
+                if (earlier) return reply(200, { id: earlier.id, outcome: this.transactions.get(earlier.id)?.outcome });
+                const begun = this.begin();
+                if (key !== undefined) remember(keys, key, { id: begun, request });
+                return reply(201, { id: begun });
+            },
+        };
+    }
+
+    private async handle(id: string, action: string | undefined, content: { message?: string }): Promise<Reply> {
+        const transaction = this.transactions.get(id);
+        if (!transaction) return reply(404, {}, "not-found");
+        if (action === "branches") return transaction.outcome ? reply(409, {}, "not-active") : reply(201, {});
+        const requested = action === "commit" ? "COMMITTED" : "ABORTED";
+        await this.end(id, requested, content.message).catch(() => {});
+        const { outcome, reason } = transaction;
+        if (outcome === requested) return reply(200, { outcome, state: outcome });
+        return reply(409, { reason }, outcome === "ABORTED" ? "transaction-aborted" : "already-committed");
+    }
+
+    /** Creates the statements of a branch. MySQL uses XA with a one-phase commit, which has the rules of a branch. */
+    readonly dialect = (
+        connection: Connection<unknown>,
+        id: string,
+        participant: string,
+        postgres: boolean,
+    ): Dialect => {
+        const xid = `'${id}', '${participant}'`;
+        const query = (sql: string) => connection.query(sql);
+        const branches = () => {
+            const transaction = this.transactions.get(id);
+            if (transaction && !transaction.outcome) return transaction.branches;
+            const message = `${participant} is in a test with local transactions, and ${id} is not an active one of them.`;
+            throw new BranchRejectedError(409, "transaction-over", message);
+        };
+        return {
+            afterPrepare: "keep",
+            async enter(isolation, millis) {
+                if (branches().get(participant)?.connection.released === false) throw secondCall(participant);
+                branches().set(participant, { connection });
+                const level = isolation ? `ISOLATION LEVEL ${isolation}` : "";
+                if (postgres) return void (await query(`BEGIN ${level}; SET LOCAL statement_timeout = ${millis}`));
+                if (level) await query(`SET TRANSACTION ${level}`);
+                await query(`XA START ${xid}`);
+            },
+            async prepare() {
+                const write = postgres ? undefined : await findIrreversibleWrite(query);
+                if (write) throw new UsageError(write);
+                await query(postgres ? "SET CONSTRAINTS ALL IMMEDIATE" : `XA END ${xid}`);
+                branches().set(participant, { connection, commit: postgres ? "COMMIT" : `XA COMMIT ${xid} ONE PHASE` });
+            },
+            async rollBack() {
+                if (!postgres) await query(`XA END ${xid}`);
+                await query(postgres ? "ROLLBACK" : `XA ROLLBACK ${xid}`);
+            },
+        };
+    };
+}
+
+/** Commits the prepared branches, or rolls them back by closing their connections. */
+async function complete(transaction: LocalTransaction): Promise<void> {
+    let failure: Error | undefined;
+    for (const [branch, { connection, commit }] of transaction.branches) {
+        if (!commit) continue;
+        try {
+            if (transaction.outcome === "COMMITTED") await connection.query(commit);
+        } catch (error) {
+            failure = error as Error;
+            transaction.outcome = "ABORTED";
+            transaction.reason = { code: "VOTE_NO", branch, message: messageOf(error) };
+        }
+        await connection.release(transaction.outcome === "ABORTED");
+    }
+    transaction.branches.clear();
+    if (failure) throw failure;
+}
+
+function reply(status: number, body: Reply["body"], problem = ""): Reply {
+    return { status, body, problem, repeated: false };
+}
+
+function remember<T>(map: Map<string, T>, key: string, value: T): void {
+    map.set(key, value);
+    if (map.size > REMEMBERED) map.delete(map.keys().next().value!);
+}

@@ -1,0 +1,59 @@
+import { type Assent, serviceOf } from "./assent.js";
+import { UsageError } from "./errors.js";
+import { LocalCoordinator } from "./local-coordinator.js";
+import { rejectUnknown } from "./options.js";
+
+export interface LocalOptions {
+    /** Responds to the calls of `tx.fetch` in place of the other services. A success counts as a branch. */
+    fetch?: ((request: Request) => Response | Promise<Response>) | undefined;
+}
+
+export interface LocalTransactions {
+    /**
+     * Plays the caller of a route. `send` must send its request with `headers`. When it returns, the route's work
+     * commits unless its branch has failed.
+     */
+    call<T>(send: (headers: Record<string, string>) => T | PromiseLike<T>): Promise<T>;
+    /** Returns the instance to its coordinators. */
+    restore(): void;
+}
+
+/** One coordinator serves all instances, so that the services of one test can call each other. */
+const coordinator = new LocalCoordinator();
+let stubs = 0;
+
+/**
+ * Makes an instance run its transactions and branches as local transactions, for a unit test.
+ *
+ * The instance then needs only its database. It rejects the calls of real transactions.
+ */
+export function useLocalTransactions(assent: Assent<unknown>, options: LocalOptions = {}): LocalTransactions {
+    if (process.env["NODE_ENV"] === "production")
+        throw new UsageError("useLocalTransactions() is for tests, but NODE_ENV is production. Remove the call.");
+    rejectUnknown(options, ["fetch"]);
+    const service = serviceOf(assent);
+    const { coordinators, participant, send } = service;
+    const stub = options.fetch;
+    service.coordinators = coordinator.client();
+    service.participant = participant && { ...participant, dialect: coordinator.dialect };
+    if (stub) service.send = async (request) => asBranch(await stub(request));
+    return {
+        async call(send) {
+            const id = coordinator.begin();
+            try {
+                const result = await send({ "assent-transaction": id });
+                await coordinator.end(id, "COMMITTED");
+                return result;
+            } finally {
+                await coordinator.end(id, "ABORTED");
+            }
+        },
+        restore: () => void Object.assign(service, { coordinators, participant, send }),
+    };
+}
+
+function asBranch({ body, status, ok, headers }: Response): Response {
+    const response = new Response(body, { status, headers });
+    if (ok) response.headers.append("assent-branch", `"stub-${++stubs}";endpoint="local";calls=1`);
+    return response;
+}
