@@ -1,63 +1,115 @@
 import assert from "node:assert/strict";
-import { execFile } from "node:child_process";
+import { execFile, spawn } from "node:child_process";
 import cluster from "node:cluster";
 import { once } from "node:events";
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, it, type TestContext } from "node:test";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { Assent } from "@assent/client";
+import ts from "typescript";
 import { coordinator, eventually, POST, Site } from "./support.mjs";
 
+// The tests follow the guide in order, on new databases of a test server and with the servers of `assent dev`.
+
 const root = fileURLToPath(new URL("..", import.meta.url));
+const checkout = join(root, "../..");
 const manifest = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
 const temporary = mkdtempSync(join(tmpdir(), "assent-client-"));
-const project = join(temporary, "packed");
-const [shop, wallet] = [new Site("ALPHA"), new Site("BETA")];
-const initiator = new Assent({ coordinators: coordinator });
-const guide = readFileSync(join(root, "../../docs/developing/typescript.md"), "utf8")
-    .replace(/\baccount\b/g, "ts_account")
-    .replaceAll("http://127.0.0.1:8080", coordinator)
-    .replace(/\{ id: "(wallet|shop)".*\}/g, (_, name) => JSON.stringify((name === "shop" ? shop : wallet).participant))
-    .replace("listen(3000", "listen(0");
-const [schema = "", walletCode = "", shopCode = "", fastifyCode = ""] = [
-    ...guide.matchAll(/```(?:sql|js)\n(.*?)```/gs),
-].map((match) => match[1]);
+const [project, source] = [join(temporary, "packed"), join(temporary, "source")];
+const [alpha, beta] = [new Site("ALPHA"), new Site("BETA")];
+const server = alpha.url.replace(/\/\w+$/, "");
+const walletDatabase = { DATABASE_URL: `${server}/ts_wallet` };
+const SLOW = { timeout: 300_000 };
 
-async function run(cwd: string, [command, ...args]: string[], env = {}): Promise<string> {
-    return (
-        await promisify(execFile)(command!, args, { cwd, env: { ...process.env, ...env }, timeout: 120_000 })
-    ).stdout.trim();
+const blocksOf = (page: string, language: string) =>
+    [...readFileSync(join(checkout, page), "utf8").matchAll(/^ *```(\w*)\n(.*?)```/gms)]
+        .filter(([, name = ""]) => name.match(language))
+        .map(([, , code = ""]) => code);
+const blocks = [...blocksOf("docs/developing/typescript.md", ""), ...blocksOf("README.md", "^[jt]s$")];
+const unused = new Set(blocks);
+
+/** The guide's paths and addresses, and those of this run. */
+const replacements = new Map([
+    ["/path/to/assent/clients/typescript", source],
+    ["/path/to/assent/", `${checkout}/`],
+    ["postgres://postgres:secret@127.0.0.1:5432", server],
+    ['3000, "127.0.0.1"', '0, "127.0.0.1", function () { console.log(`Port ${this.address().port}.`); }'],
+]);
+
+/** Returns the only code block that matches, with this run's values. */
+function block(pattern: RegExp): string {
+    const [found, ...others] = blocks.filter((code) => pattern.test(code));
+    assert.ok(found && others.length === 0, `Exactly one block must match ${pattern}`);
+    unused.delete(found);
+    const renamed = found.replace(/\b(wallet|shop)\b(?!\.)/g, "ts_$1");
+    return [...replacements].reduce((code, [from, to]) => code.replaceAll(from, to), renamed);
 }
 
-async function install(directory: string, source: string): Promise<void> {
+const environment = {
+    ...process.env,
+    // With this variable, a nested test run would report to this one instead of failing.
+    NODE_TEST_CONTEXT: undefined,
+    npm_config_prefer_offline: "true",
+    npm_config_audit: "false",
+    GIT_AUTHOR_NAME: "Test",
+    GIT_COMMITTER_NAME: "Test",
+    EMAIL: "test@example.com",
+};
+
+async function run(script: string, cwd = project): Promise<string> {
+    return (await promisify(execFile)("sh", ["-ec", script], { cwd, env: environment, ...SLOW })).stdout;
+}
+
+const running = new Set<() => Promise<unknown>>();
+
+/** Starts a command, and returns its output once that matches. */
+async function start(command: string, ready: RegExp) {
+    const child = spawn("sh", ["-c", `exec env ${command}`], {
+        cwd: project,
+        env: environment,
+        stdio: ["ignore", "pipe", "inherit"],
+    });
+    const exit = once(child, "exit");
+    const stop = () => (child.kill(), exit);
+    running.add(stop);
+    let output = "";
+    await new Promise((resolve, reject) => {
+        child.stdout.on("data", (text) => ready.test((output += text)) && resolve(undefined));
+        exit.then(() => reject(new Error(`${command} ended: ${output}`)), reject);
+    });
+    return { output, stop };
+}
+
+async function startService(command: string) {
+    const { output, stop } = await start(command, /Port \d+\./);
+    return { url: `http://127.0.0.1:${/Port (\d+)/.exec(output)![1]}`, stop };
+}
+
+/** Runs an installation in an empty directory, and checks that each entry is the same module in both formats. */
+async function install(directory: string, script: string): Promise<void> {
     mkdirSync(directory);
-    writeFileSync(join(directory, "package.json"), "{}");
-    await run(directory, ["npm", "install", "--prefer-offline", "--no-audit", source]);
-    for (const name of ["@nestjs", "rxjs"])
-        symlinkSync(join(root, "node_modules", name), join(directory, "node_modules", name));
+    await run(script, directory);
+    for (const name of ["fastify", "koa", "@koa", "hono", "@hono", "@nestjs", "rxjs", "typeorm"]) {
+        const link = join(directory, "node_modules", name);
+        assert.ok(!existsSync(link), `The package must not install ${name}`);
+        symlinkSync(join(root, "node_modules", name), link);
+    }
     const entries = Object.keys(manifest.exports)
         .filter((path) => !path.endsWith(".json"))
         .map((path) => manifest.name + path.slice(1));
     const sameInBothFormats = `for (const entry of process.argv.slice(1)) import(entry).then((module) => {
     for (const [name, value] of Object.entries(require(entry))) assert.equal(module[name], value);
   })`;
-    await run(directory, [process.execPath, "-e", sameInBothFormats, ...entries]);
+    await run(`node -e '${sameInBothFormats}' ${entries.join(" ")}`, directory);
 }
 
-async function startWorkers(t: TestContext, code: string, count: number, site = wallet) {
-    const exec = join(project, "wallet.mjs");
+async function startWorkers(t: TestContext, code: string, count: number, env: object) {
+    const exec = join(project, "worker.mjs");
     writeFileSync(exec, code);
     cluster.setupPrimary({ exec, execArgv: [] });
-    const env = {
-        PORT: "0",
-        DATABASE_URL: site.url,
-        ASSENT_COORDINATORS: coordinator,
-        ASSENT_PARTICIPANT: site.participant.id,
-        ASSENT_RESOLVER: site.participant.resolver,
-    };
     const workers = Array.from({ length: count }, () => cluster.fork(env));
     const exits = workers.map((worker) => once(worker, "exit"));
     const kill = () => {
@@ -71,64 +123,118 @@ async function startWorkers(t: TestContext, code: string, count: number, site = 
     return { url: `http://127.0.0.1:${addresses[0]![0].port}`, kill };
 }
 
-const assertBalance = (site: Site, id: string, balance: number) =>
+const assertBalance = (database: string, id: string, balance: number) =>
     eventually(async () =>
-        assert.deepEqual(await site.query(`SELECT balance FROM ts_account WHERE id = '${id}'`), [{ balance }]),
+        assert.equal(
+            await run(`psql ${server}/ts_${database} -Atc "SELECT balance FROM account WHERE id = '${id}'"`),
+            `${balance}\n`,
+        ),
     );
+const walletCode = () => block(/export const server/);
+const initiator = () => new Assent({ coordinators: replacements.get("http://127.0.0.1:8080")! });
+const CREDIT = { ...POST, headers: { "content-type": "application/json" }, body: '{"amount": 1}' };
+
+async function startAssent(): Promise<void> {
+    for (const name of ["ts_wallet", "ts_shop"]) await alpha.query(`DROP DATABASE IF EXISTS ${name} WITH (FORCE)`);
+    await run(block(/CREATE DATABASE/));
+    const dev = block(/assent dev/).replace(" dev ", " dev --port 0 --resolver-port 0 ");
+    const { output } = await start(dev, /^Ready\./m);
+    const urls = [...output.matchAll(/^ *(?:Coordinator|Resolver) +(\S+)/gm)];
+    [8080, 8090, 8091].forEach((port, index) => replacements.set(`http://127.0.0.1:${port}`, urls[index]![1]!));
+}
 
 before(async () => {
-    // Some versions of npm rebuild despite --ignore-scripts, which would rewrite files that other tests are loading.
-    const copy = join(temporary, "source");
-    cpSync(join(root, "dist"), join(copy, "dist"), { recursive: true });
-    writeFileSync(join(copy, "package.json"), JSON.stringify({ ...manifest, scripts: {} }));
-    await install(project, join(copy, await run(copy, ["npm", "pack"])));
-    for (const name of ["express", "fastify", "pg"])
-        symlinkSync(join(root, "node_modules", name), join(project, "node_modules", name));
-    for (const site of [shop, wallet]) await site.query(`DROP TABLE IF EXISTS ts_account; ${schema}`);
-});
+    // Packing rebuilds the package, which would rewrite files that other tests are loading.
+    for (const name of ["dist", "export-git", "README.md", "LICENSE"])
+        cpSync(join(root, name), join(source, name), { recursive: true });
+    writeFileSync(join(source, "package.json"), JSON.stringify({ ...manifest, scripts: {} }));
+    await Promise.all([install(project, block(/npm pack/)), startAssent()]);
+    writeFileSync(join(project, "wallet.mjs"), walletCode());
+}, SLOW);
 after(async () => {
+    await Promise.all([...running].map((stop) => stop()));
     rmSync(temporary, { recursive: true });
-    await Promise.all([shop.close(), wallet.close()]);
+    await Promise.all([alpha.close(), beta.close()]);
 });
 
-it("installs from a Git URL", async () => {
-    const identity = { GIT_AUTHOR_NAME: "Test", GIT_COMMITTER_NAME: "Test", EMAIL: "test@example.com" };
-    await install(join(temporary, "cloned"), await run(temporary, [join(root, "export-git"), "client.git"], identity));
-});
+it("installs from a Git URL", SLOW, () => install(join(temporary, "cloned"), block(/export-git/)));
 
-it("runs the guide's services with two workers on one port", { timeout: 120_000 }, async (t) => {
-    for (const code of [walletCode, shopCode]) assert.ok(code.trim().split("\n").length < 20);
-    const { url, kill } = await startWorkers(t, walletCode, 2);
+it("commits between the guide's two services, and aborts without the wallet", SLOW, async () => {
+    const shopCode = block(/Committed:/);
+    for (const code of [walletCode(), shopCode]) assert.ok(code.trim().split("\n").length <= 20);
+    const { url, stop } = await startService(block(/node wallet\.mjs/));
     writeFileSync(join(project, "shop.mjs"), shopCode.replace("http://127.0.0.1:3000", url));
-    await run(project, [process.execPath, "shop.mjs"], { DATABASE_URL: shop.url });
-    await assertBalance(shop, "ann", 90);
-    await assertBalance(wallet, "ann", 110);
+    const runShop = () => run(block(/node shop\.mjs/));
+    assert.equal(await runShop(), "Committed: [ { id: 'ann', balance: 90 } ]\n");
+    await assertBalance("wallet", "ann", 110);
+    await stop();
+    await assert.rejects(runShop(), /TransactionAbortedError/);
+    await assertBalance("shop", "ann", 90);
+});
 
-    // Concurrent duplicates reach both workers. One applies, and it commits after both workers have died.
-    await initiator.transaction(async (tx) => {
-        const init = {
-            ...POST,
-            headers: { "content-type": "application/json" },
-            body: '{"amount": 1}',
-            optional: true,
-        };
+it("applies one of the duplicates that reach two workers, and commits after both have died", SLOW, async (t) => {
+    const { url, kill } = await startWorkers(t, walletCode(), 2, walletDatabase);
+    await initiator().transaction(async (tx) => {
+        const init = { ...CREDIT, optional: true };
         const responses = await Promise.all([1, 2, 3].map(() => tx.fetch(`${url}/accounts/ann/credit`, init)));
         assert.deepEqual(responses.map(({ status }) => status).sort(), [200, 409, 409]);
         await kill();
     });
-    await assertBalance(wallet, "ann", 111);
+    await assertBalance("wallet", "ann", 111);
 });
 
-it("runs the guide's Fastify route", { timeout: 120_000 }, async (t) => {
-    const setup = walletCode.slice(0, walletCode.indexOf("const app")).replace(/.*express.*/g, "");
-    const { url } = await startWorkers(
-        t,
-        `${setup} import fastify from "fastify"; const app = fastify(); ${fastifyCode} app.listen({ port: 0, host: "127.0.0.1" });`,
-        1,
-    );
-    await initiator.transaction((tx) => tx.fetch(`${url}/accounts/bob`, POST));
-    await assertBalance(wallet, "bob", 0);
+/** Returns the wallet's code with another framework, or with other routes. */
+const walletWith = (code: string) =>
+    walletCode()
+        .replace(/const app = .*/s, "")
+        .replace(/.*express.*/g, "") + code;
+const withExpress = (routes: string) => walletCode().replace(/app\.post.*\}\)\);/s, () => routes);
+const LISTEN = 'listen(0, "127.0.0.1")';
+
+it("runs the README's route", SLOW, async (t) => {
+    const { url } = await startWorkers(t, withExpress(block(/^app\.post/)), 1, walletDatabase);
+    await initiator().transaction((tx) => tx.fetch(`${url}/accounts/ann/credit`, CREDIT));
+    await assertBalance("wallet", "ann", 112);
 });
+
+for (const [name, program] of Object.entries({
+    ambient: () => withExpress(block(/class Accounts/)),
+    Fastify: () =>
+        walletWith(`import fastify from "fastify"; const app = fastify(); ${block(/client\/fastify/)}
+            app.listen({ port: 0, host: "127.0.0.1" });`),
+    Koa: () =>
+        walletWith(`import Koa from "koa"; import Router from "@koa/router"; const router = new Router();
+            ${block(/client\/koa/)} new Koa().use(router.routes()).${LISTEN};`),
+    Hono: () =>
+        walletWith(`import { Hono } from "hono"; import { createAdaptorServer } from "@hono/node-server";
+            const app = new Hono(); ${block(/client\/hono/)} createAdaptorServer(app).${LISTEN};`),
+    NestJS: () =>
+        ts.transpile(
+            `import { NestFactory } from "@nestjs/core"; ${block(/client\/nestjs/)}
+            await (await NestFactory.create(AppModule, { logger: ["error"] })).${LISTEN};`,
+            {
+                target: ts.ScriptTarget.ES2022,
+                module: ts.ModuleKind.ES2022,
+                experimentalDecorators: true,
+                emitDecoratorMetadata: true,
+            },
+        ),
+})) {
+    it(`runs the guide's ${name} route`, SLOW, async (t) => {
+        const { url } = await startWorkers(t, program(), 1, walletDatabase);
+        await initiator().transaction((tx) => tx.fetch(`${url}/accounts/${name}`, POST));
+        await assertBalance("wallet", name, 0);
+    });
+}
+
+it("runs the guide's unit test after the servers have stopped", SLOW, async () => {
+    await Promise.all([...running].map((stop) => stop()));
+    writeFileSync(join(project, "wallet.test.mjs"), block(/useLocalTransactions/));
+    await run(block(/node --test/));
+    await assertBalance("wallet", "ann", 117);
+});
+
+it("has run every code block of the guide, and the README's JavaScript", () => assert.deepEqual([...unused], []));
 
 it("transfers once for each key between two example banks", { timeout: 120_000 }, async (t) => {
     const code = readFileSync(join(root, "examples/bank.mjs"), "utf8")
@@ -144,8 +250,15 @@ it("transfers once for each key between two example banks", { timeout: 120_000 }
             headers: { "content-type": "application/json", "idempotency-key": key },
             body: JSON.stringify(body),
         });
-    const from = { bank: (await startWorkers(t, code, 1, shop)).url, account };
-    const to = { bank: (await startWorkers(t, code, 1, wallet)).url, account };
+    const settings = ({ url, participant }: Site) => ({
+        PORT: "0",
+        DATABASE_URL: url,
+        ASSENT_COORDINATORS: coordinator,
+        ASSENT_PARTICIPANT: participant.id,
+        ASSENT_RESOLVER: participant.resolver,
+    });
+    const from = { bank: (await startWorkers(t, code, 1, settings(alpha))).url, account };
+    const to = { bank: (await startWorkers(t, code, 1, settings(beta))).url, account };
     for (const { bank } of [from, to]) await send("PUT", `${bank}/accounts/${account}`, { balance: 100 });
     for (const [amount, status] of [
         [10, 200],
