@@ -77,8 +77,8 @@ class Client[D, H](ABC):
             return cast(Transaction[D, H], current.transaction)
         error = UsageError(
             "No transaction of this client is active here. Put @branch(assent) below the route's decorator, or use "
-            "`assent.transaction()`. A dependency, hook or middleware runs outside the branch, so move its work into "
-            "the handler. Pass `assent.current` to other threads explicitly."
+            "`assent.transaction()`. A dependency gets the branch from `db_dependency`, and a Flask hook from "
+            "`request_db`. Pass `assent.current` to other threads explicitly."
         )
         raise scope.fail(error) if (scope := current_scope()) else error
 
@@ -100,12 +100,15 @@ class Client[D, H](ABC):
     @contextmanager
     def working(self, scope: Scope, branch: LocalBranch[D] | None) -> Iterator[None]:
         """Encloses the application's code. This method is for the framework modules."""
-        with using(context, Context(scope, self, Transaction(scope, branch, self._http_client(scope)))):
+        with using(context, Context(scope, self, self.create_transaction(scope, branch))):
             try:
                 yield
             except BaseException as error:
                 scope.fail(error)
                 raise
+
+    def create_transaction(self, scope: Scope, branch: LocalBranch[D] | None) -> Transaction[D, H]:
+        return Transaction(scope, branch, self._http_client(scope))
 
     @abstractmethod
     def _http_client(self, scope: Scope) -> H: ...

@@ -50,6 +50,15 @@ class Database[D](ABC):
     async def begin(self, scope: Scope, cleanup: AsyncExitStack) -> LocalTransaction[D]:
         """Begins a transaction. Closing `cleanup` rolls back unprepared work and releases the connection."""
 
+    async def lend(self, cleanup: AsyncExitStack) -> D:
+        """Returns an ordinary session or connection. Closing `cleanup` discards its uncommitted work."""
+        raise UsageError(f"{type(self).__name__} already has one connection for each request. Use that connection.")
+
+    @property
+    def thread_bound(self) -> bool:
+        """Whether the library selects the session or connection, usually by the current thread."""
+        return False
+
 
 class BlockingDatabase[D](Database[D]):
     """A database whose coroutines never suspend."""

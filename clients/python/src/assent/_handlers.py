@@ -9,6 +9,17 @@ from ._errors import RejectedError
 from ._participant import Call
 from ._runtime import run_blocking
 
+_DECLARATION = "assent_branch_client"
+
+
+def declare_branch(handler: object, client: Client[Any, Any]) -> None:
+    """Marks a handler, so that the code that runs before it knows the branch. `functools.wraps` keeps the mark."""
+    setattr(handler, _DECLARATION, client)
+
+
+def is_branch(handler: object, client: Client[Any, Any]) -> bool:
+    return getattr(handler, _DECLARATION, None) is client
+
 
 def check_client(client: Any, kind: type = Client) -> None:
     if not issubclass(type(client), kind):

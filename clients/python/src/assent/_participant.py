@@ -3,7 +3,7 @@
 import functools
 import json
 from collections.abc import Callable, Iterator
-from contextlib import AbstractContextManager, contextmanager, suppress
+from contextlib import AbstractContextManager, AsyncExitStack, contextmanager, suppress
 from contextvars import ContextVar
 from dataclasses import replace
 from typing import Any
@@ -20,6 +20,7 @@ from ._errors import (
 from ._headers import MAX_BRANCH_HEADER, TRANSACTION_ID, parse_duration, parse_list, unquote
 from ._http import SAFE_METHODS
 from ._initiator import DEFAULT_TIMEOUT, describe, request_abort
+from ._loans import Loan, loans
 from ._scope import Context, Scope, context, using
 
 PROBLEM_TYPE = "application/problem+json"
@@ -31,6 +32,7 @@ _current: ContextVar["Call | None"] = ContextVar("assent.call", default=None)
 class Call:
     """One request. A framework's middleware creates and finishes it, and `@branch` opens its branch.
 
+    A dependency or hook that asks for the request's session opens the branch earlier.
     The branch stays open until the response is complete, so a failure to serialize the result rolls it back.
     """
 
@@ -40,6 +42,12 @@ class Call:
         self.client: Client[Any, Any] | None = None
         self.header: str | None = None
         self._branch: LocalBranch[Any] | None = None
+        # The reason why the branch could not open.
+        self.rejection: RejectedError | None = None
+        self._context = Context(self.scope) if self.scope else None
+        self._loans: dict[object, Loan[Any]] = {}
+        self.finished = False
+        self._handled = False
         self._succeeded = False
         self._reads = method in SAFE_METHODS
         self._optional = header("Assent-Optional") == "?1"
@@ -48,12 +56,17 @@ class Call:
     def current(setup: str) -> "Call":
         if call := _current.get():
             return call
-        raise UsageError(f"A @branch handler ran outside Assent's middleware. {setup}")
+        raise UsageError(f"This request has not passed through Assent's middleware. {setup}")
 
     @contextmanager
     def serving(self) -> Iterator[None]:
-        with using(_current, self), using(context, Context(self.scope) if self.scope else None):
+        with using(_current, self), using(context, self._context), using(loans, self._loans):
             yield
+
+    @staticmethod
+    def precedes_handler() -> bool:
+        """Returns whether the running code belongs to a request whose `@branch` handler has not started."""
+        return (call := _current.get()) is not None and context.get() is call._context and not call._handled
 
     def require_scope(self) -> Scope:
         if not self.scope:
@@ -66,8 +79,39 @@ class Call:
 
     async def open(self, client: Client[Any, Any]) -> AbstractContextManager[None]:
         """Opens the branch, and returns the context in which its handler runs."""
+        branch = await self._open(client)
+        self._handled = True
+        return client.working(self.require_scope(), branch)
+
+    async def join(self, client: Client[Any, Any]) -> Any:
+        """Opens the branch for the rest of the request, and returns its session or connection."""
+        try:
+            branch = await self._open(client)
+        except RejectedError as error:
+            self.rejection = error
+            raise
+        if self._context and not self._context.client:
+            self._context.transaction = client.create_transaction(self.require_scope(), branch)
+            self._context.client = client
+        return branch.db
+
+    async def borrow(self, client: Client[Any, Any], task: object = None) -> Any:
+        """Returns the ordinary session or connection of a request that is not a branch."""
+        database = client.require_participant().database
+        if database not in self._loans:
+            cleanup = AsyncExitStack()
+            self._loans[database] = Loan(await database.lend(cleanup), cleanup.aclose, task)
+        return self._loans[database].db
+
+    async def end_loan(self, client: Client[Any, Any]) -> None:
+        if loan := self._loans.pop(client.require_participant().database, None):
+            await loan.end()
+
+    async def _open(self, client: Client[Any, Any]) -> LocalBranch[Any]:
         scope = self.require_scope()
         scope.require_open()
+        if self.rejection:
+            raise self.rejection
         participant = client.require_participant()
         if self.client not in (None, client):
             raise scope.misuse("One request cannot use the branches of two clients. Give each its own route.")
@@ -81,7 +125,7 @@ class Call:
         except BaseException as error:
             scope.fail(error)
             raise
-        return client.working(scope, self._branch)
+        return self._branch
 
     async def flush(self) -> None:
         """Writes the ORM's changes before the handler's result is serialized, so that it has generated values."""
@@ -95,6 +139,7 @@ class Call:
 
     async def finish(self, outcome: int | BaseException) -> RejectedError | None:
         """Prepares or rolls back, given the response's status. Returns the error that replaces the response, if any."""
+        self.finished = True
         scope = self.scope
         if not scope or scope.ended:
             return None
@@ -105,8 +150,11 @@ class Call:
             scope.abort(f"The handler responded with status {outcome}.")
         if self.client and self._branch:
             await self._finish_branch(self.client, self._branch, scope)
-            if scope.failure and (scope.shared or not self._caller_can_continue(outcome)):
+            # A request that has not reached its handler may be unauthenticated, so its caller decides.
+            if scope.failure and (scope.shared or (self._handled and not self._caller_can_continue(outcome))):
                 await self._refuse(self.client, scope)
+        if self._context:
+            self._context.client = None
         scope.end()
         self._succeeded = successful and not scope.failure
         return self._rejection(scope) if isinstance(outcome, int) and self.hides_failure(outcome) else None

@@ -88,9 +88,9 @@ class Scope:
             self.checks.clear()
 
 
-@dataclass(frozen=True, eq=False)
+@dataclass(eq=False)
 class Context:
-    """The transaction of the running code. It has a `client` only inside a block or a branch's handler."""
+    """The transaction of the running code. It has a `client` in a block, and in a request whose branch is open."""
 
     scope: Scope | None
     client: object = None

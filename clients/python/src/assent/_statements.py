@@ -56,7 +56,8 @@ def ended_by_application(scope: Scope) -> UsageError:
 def write_outside_branch(scope: Scope) -> UsageError:
     return scope.misuse(
         f"A write outside the branch would not commit or roll back with transaction {scope.id}. Decorate the route "
-        "with @branch and write through `assent.db`, or use `with independent():` for unrelated work."
+        "with @branch and write through `assent.db`, `db_dependency` (FastAPI) or `request_db` (Flask), or use "
+        "`with independent():` for unrelated work."
     )
 
 

@@ -35,6 +35,10 @@ class Django(BlockingDatabase[BaseDatabaseWrapper]):
         self.using = using
         connection_created.connect(_on_connect)
 
+    @property
+    def thread_bound(self) -> bool:
+        return True
+
     async def begin(self, scope: Scope, cleanup: AsyncExitStack) -> LocalTransaction[BaseDatabaseWrapper]:
         connection = connections[self.using]
         require_postgresql(connection.vendor)

@@ -3,13 +3,14 @@
 import asyncio
 import functools
 import inspect
-from collections.abc import Callable
-from contextlib import ExitStack, suppress
+from collections.abc import AsyncIterator, Callable, Coroutine
+from contextlib import ExitStack
 from typing import Any, cast
 
 import anyio
 import anyio.to_thread
-from fastapi import BackgroundTasks, Depends, FastAPI
+from anyio.lowlevel import RunVar
+from fastapi import BackgroundTasks, Depends, FastAPI, Request
 from starlette.datastructures import Headers, MutableHeaders
 from starlette.middleware import Middleware
 from starlette.responses import FileResponse, Response, StreamingResponse
@@ -18,15 +19,19 @@ from starlette.types import ASGIApp, Message, Receive, Scope, Send
 from . import _scope
 from ._client import Assent, AsyncAssent
 from ._errors import RejectedError
-from ._handlers import check_client, run_blocking_handler, run_handler
+from ._handlers import check_client, declare_branch, is_branch, run_blocking_handler, run_handler
+from ._loans import current_task
 from ._participant import PROBLEM_TYPE, Call, problem_body
 from ._runtime import run_blocking, uninterrupted
 
-__all__ = ["branch", "install"]
+__all__ = ["branch", "db_dependency", "install"]
 
 _CALLS = "assent.calls"
 _CLEANUP = "assent.cleanup"
 _TASKS = "assent_background_tasks"
+_SETUP = "Call assent.fastapi.install(app)."
+# The requests beyond this number wait for a connection without a thread.
+_MAX_WAITING_THREADS = 40
 
 
 def install(app: FastAPI) -> None:
@@ -69,9 +74,51 @@ def branch[F: Callable[..., Any]](assent: Assent[Any] | AsyncAssent[Any]) -> Cal
         signature = inspect.signature(handler)
         extra = inspect.Parameter(_TASKS, inspect.Parameter.KEYWORD_ONLY, default=Depends(_background_tasks))
         vars(endpoint)["__signature__"] = signature.replace(parameters=[*signature.parameters.values(), extra])
+        declare_branch(endpoint, assent)
         return cast(F, endpoint)
 
     return decorate
+
+
+def db_dependency[D](assent: Assent[D] | AsyncAssent[D]) -> Callable[[Request], AsyncIterator[D]]:
+    """Creates the dependency that provides the request's session or connection.
+
+    On a `@branch` route, it provides that of the branch. On any other route, it provides an ordinary one, which the
+    application commits, and which the route's `transaction()` blocks use.
+    """
+    check_client(assent)
+    if assent.require_participant().database.thread_bound:
+        raise TypeError("FastAPI runs a request on several threads. Give the client a `sessionmaker` or a pool.")
+    # Requests that wait for a connection must leave FastAPI's threads to the requests that have one.
+    waiting: RunVar[anyio.CapacityLimiter] = RunVar("assent.waiting")
+
+    async def get_db(request: Request) -> AsyncIterator[D]:
+        call = Call.current(_SETUP)
+        if not (limiter := waiting.get(None)):
+            waiting.set(limiter := anyio.CapacityLimiter(_MAX_WAITING_THREADS))
+        if is_branch(request.scope.get("endpoint"), assent):
+            db = await _run(assent, call.join(assent), limiter)
+            try:
+                yield db
+            except BaseException as error:
+                call.require_scope().fail(error)
+                raise
+        else:
+            try:
+                yield await _run(assent, call.borrow(assent, asyncio.current_task()), limiter)
+            finally:
+                await _run(assent, call.end_loan(assent))
+
+    return get_db
+
+
+async def _run[T](client: object, steps: Coroutine[Any, Any, T], limiter: anyio.CapacityLimiter | None = None) -> T:
+    """Runs the client's own work to its end."""
+    if isinstance(client, Assent):
+        # Calls that wait for this branch's locks can occupy every thread of the default limiter.
+        limiter = limiter or anyio.CapacityLimiter(1)
+        return await uninterrupted(anyio.to_thread.run_sync(run_blocking, steps, limiter=limiter))
+    return await uninterrupted(steps)
 
 
 async def _background_tasks(tasks: BackgroundTasks) -> BackgroundTasks:
@@ -79,9 +126,12 @@ async def _background_tasks(tasks: BackgroundTasks) -> BackgroundTasks:
 
 
 async def _serve(assent: Assent[Any] | AsyncAssent[Any], handler: Callable[[], Any], tasks: BackgroundTasks) -> Any:
-    call = Call.current("Call assent.fastapi.install(app).")
+    call = Call.current(_SETUP)
     if isinstance(assent, Assent):
-        result = await uninterrupted(anyio.to_thread.run_sync(run_blocking_handler, call, assent, handler, _problem))
+        work = functools.partial(run_blocking_handler, call, assent, handler, _problem)
+        # An open branch can hold locks for which all threads of the default limiter wait.
+        limiter = anyio.CapacityLimiter(1) if call.client else None
+        result = await uninterrupted(anyio.to_thread.run_sync(work, limiter=limiter))
     else:
         result = await run_handler(call, assent, handler, _problem)
     if isinstance(result, StreamingResponse | FileResponse):
@@ -99,13 +149,7 @@ def _problem(error: RejectedError) -> Response:
 
 
 async def _finish(call: Call, outcome: int | BaseException) -> RejectedError | None:
-    if not call.client:
-        return await call.finish(outcome)
-    if isinstance(call.client, Assent):
-        # Calls that wait for this branch's locks can occupy every thread of the default limiter.
-        limiter = anyio.CapacityLimiter(1)
-        return await uninterrupted(anyio.to_thread.run_sync(run_blocking, call.finish(outcome), limiter=limiter))
-    return await uninterrupted(call.finish(outcome))
+    return await (_run(call.client, call.finish(outcome)) if call.client else call.finish(outcome))
 
 
 class _InitiatedTransactions:
@@ -116,10 +160,8 @@ class _InitiatedTransactions:
         self._scopes: list[_scope.Scope] = []
 
     def add(self, scope: _scope.Scope) -> None:
-        with suppress(RuntimeError):  # A worker thread has no task.
-            if asyncio.current_task() is not self._task:
-                return
-        self._scopes = [other for other in self._scopes if not other.ended] + [scope]
+        if current_task() in (None, self._task):
+            self._scopes = [other for other in self._scopes if not other.ended] + [scope]
 
     def require_ended(self) -> None:
         for scope in self._scopes:
@@ -165,6 +207,8 @@ class _BranchMiddleware:
                 await self.app(scope, receive, hold)
         except BaseException as error:
             await _finish(call, error)
+            if call.rejection and error is call.rejection:
+                return await _problem(call.rejection)(scope, receive, send)
             raise
         status = next((message["status"] for message in held if "status" in message), 500)
         if rejection := await _finish(call, status):

@@ -7,7 +7,7 @@ from contextvars import ContextVar
 from typing import Any, cast
 from wsgiref.types import StartResponse, WSGIApplication, WSGIEnvironment
 
-from flask import Flask, Response, current_app, request
+from flask import Flask, Response, appcontext_tearing_down, current_app, g, request
 from werkzeug.datastructures import EnvironHeaders
 from werkzeug.test import run_wsgi_app
 from werkzeug.wsgi import ClosingIterator
@@ -15,14 +15,16 @@ from werkzeug.wsgi import ClosingIterator
 from ._branch import log
 from ._client import Assent
 from ._errors import RejectedError, UsageError
-from ._handlers import await_handler, check_client, run_blocking_handler
+from ._handlers import await_handler, check_client, declare_branch, is_branch, run_blocking_handler
 from ._participant import PROBLEM_TYPE, Call, problem_body
 from ._runtime import run_blocking
 from ._scope import current_scope, using
 
-__all__ = ["branch", "install"]
+__all__ = ["branch", "install", "request_db"]
 
 _CALL = "assent.call"
+_BORROWERS = "assent.borrowers"
+_SETUP = "Call assent.flask.install(app)."
 _tearing_down = ContextVar("assent.tearing_down", default=False)
 
 
@@ -33,9 +35,11 @@ def install(app: Flask) -> None:
     # This method encloses the request hooks and error handlers, and returns before a teardown closes the session.
     dispatch = functools.partial(_dispatch, app.full_dispatch_request)
     app.extensions["assent"] = vars(app)["full_dispatch_request"] = dispatch
+    vars(app)["handle_user_exception"] = functools.partial(_handle_exception, app.handle_user_exception)
     vars(app)["wsgi_app"] = functools.partial(_serve, app.wsgi_app)
     for name in ("do_teardown_request", "do_teardown_appcontext"):
         vars(app)[name] = functools.partial(_tear_down, getattr(app, name))
+    appcontext_tearing_down.connect(_end_loans, app)
     # Flask passes each teardown function through this method.
     vars(app)["ensure_sync"] = functools.partial(_ensure_sync, app.ensure_sync)
 
@@ -48,15 +52,50 @@ def branch[F: Callable[..., Any]](assent: Assent[Any]) -> Callable[[F], F]:
         @functools.wraps(handler)
         def view(*args: Any, **kwargs: Any) -> Any:
             work = functools.partial(handler, *args, **kwargs)
-            if assent.active:
+            if assent.active and not Call.precedes_handler():
                 return work()
             if inspect.iscoroutinefunction(handler):
                 work = functools.partial(current_app.ensure_sync(await_handler), work)
-            return run_blocking_handler(Call.current("Call assent.flask.install(app)."), assent, work, _problem)
+            return run_blocking_handler(Call.current(_SETUP), assent, work, _problem)
 
+        declare_branch(view, assent)
         return cast(F, view)
 
     return decorate
+
+
+def request_db[D](assent: Assent[D]) -> D:
+    """Returns the request's session or connection, to a hook or a view.
+
+    On a `@branch` route, this is that of the branch, which the first call opens. On any other route, it is an ordinary
+    one, which the application commits, and which the view's `transaction()` blocks use.
+    """
+    check_client(assent, Assent)
+    if assent.active:
+        return assent.db
+    call: Call = request.environ.get(_CALL) or Call.current(_SETUP)
+    view = current_app.view_functions.get(request.endpoint or "")
+    # Flask responds to this request without calling the view.
+    automatic = request.method == "OPTIONS" and getattr(request.url_rule, "provide_automatic_options", False)
+    if is_branch(view, assent) and not (automatic or call.finished):
+        return cast(D, run_blocking(call.join(assent)))
+    g.setdefault(_BORROWERS, set()).add((call, assent))
+    return cast(D, run_blocking(call.borrow(assent)))
+
+
+def _end_loans(_: Flask, **__: object) -> None:
+    for call, client in g.pop(_BORROWERS, ()):
+        run_blocking(call.end_loan(client))
+
+
+def _handle_exception(handle: Callable[..., Any], *args: Any) -> Any:
+    """Rolls back the branch of a hook that has failed, whatever the error handler responds."""
+    call: Call | None = request.environ.get(_CALL)
+    if call and call.rejection and args[-1] is call.rejection:
+        return _problem(call.rejection)
+    if call and call.client:
+        call.require_scope().fail(args[-1])
+    return handle(*args)
 
 
 def _serve(app: WSGIApplication, environ: WSGIEnvironment, start_response: StartResponse) -> Iterable[bytes]:

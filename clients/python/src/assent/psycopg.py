@@ -13,13 +13,21 @@ from psycopg.rows import tuple_row
 from psycopg_pool import AsyncConnectionPool, ConnectionPool, PoolTimeout, TooManyRequests
 
 from ._database import AsyncDatabase, BlockingDatabase, LocalTransaction, discard, no_connection
+from ._errors import UsageError
 from ._forks import require_own_pool
+from ._loans import take_loan
 from ._scope import Scope, current_scope
 from ._statements import Session, blocking_guard, ended_by_application, guard
 
 __all__ = ["AsyncPsycopg", "Psycopg"]
 
 _owners: WeakKeyDictionary[object, Scope] = WeakKeyDictionary()
+_HAS_WORK = """
+    SELECT pg_current_xact_id_if_assigned() IS NOT NULL
+        OR current_setting('transaction_isolation') <> 'read committed'
+        OR EXISTS (SELECT FROM pg_locks WHERE pid = pg_backend_pid()
+            AND locktype <> 'virtualxid' AND mode <> 'AccessShareLock')
+"""
 
 
 class Psycopg[C: Connection[Any]](BlockingDatabase[C]):
@@ -36,13 +44,23 @@ class Psycopg[C: Connection[Any]](BlockingDatabase[C]):
 
         vars(pool).setdefault("getconn", getconn)
 
+    async def lend(self, cleanup: AsyncExitStack) -> C:
+        connection = self._pool.getconn()
+        cleanup.callback(self._pool.putconn, connection)
+        cleanup.callback(lambda: connection.closed or connection.rollback())
+        return connection
+
     async def begin(self, scope: Scope, cleanup: AsyncExitStack) -> LocalTransaction[C]:
         require_own_pool(self._pool)
-        try:
-            connection = self._pool.getconn(min(scope.remaining, self._pool.timeout))
-        except (PoolTimeout, TooManyRequests) as error:
-            raise no_connection() from error
-        cleanup.callback(self._pool.putconn, connection)
+        if connection := take_loan(self, cleanup):
+            await _require_no_work(connection)
+            connection.commit()
+        else:
+            try:
+                connection = self._pool.getconn(min(scope.remaining, self._pool.timeout))
+            except (PoolTimeout, TooManyRequests) as error:
+                raise no_connection() from error
+            cleanup.callback(self._pool.putconn, connection)
         block = cleanup.enter_context(connection.transaction(force_rollback=True))
         return _Transaction(_guard_cursors(connection, _BlockingCursor), block, scope, cleanup)
 
@@ -61,12 +79,26 @@ class AsyncPsycopg[C: AsyncConnection[Any]](AsyncDatabase[C]):
 
         vars(pool).setdefault("getconn", getconn)
 
-    async def begin(self, scope: Scope, cleanup: AsyncExitStack) -> LocalTransaction[C]:
-        try:
-            connection = await self._pool.getconn(min(scope.remaining, self._pool.timeout))
-        except (PoolTimeout, TooManyRequests) as error:
-            raise no_connection() from error
+    async def lend(self, cleanup: AsyncExitStack) -> C:
+        async def roll_back() -> None:
+            if not connection.closed:
+                await connection.rollback()
+
+        connection = await self._pool.getconn()
         cleanup.push_async_callback(self._pool.putconn, connection)
+        cleanup.push_async_callback(roll_back)
+        return connection
+
+    async def begin(self, scope: Scope, cleanup: AsyncExitStack) -> LocalTransaction[C]:
+        if connection := take_loan(self, cleanup):
+            await _require_no_work(connection)
+            await connection.commit()
+        else:
+            try:
+                connection = await self._pool.getconn(min(scope.remaining, self._pool.timeout))
+            except (PoolTimeout, TooManyRequests) as error:
+                raise no_connection() from error
+            cleanup.push_async_callback(self._pool.putconn, connection)
         block = await cleanup.enter_async_context(connection.transaction(force_rollback=True))
         return _Transaction(_guard_cursors(connection, _AsyncCursor), block, scope, cleanup)
 
@@ -95,6 +127,14 @@ class _Transaction[C](LocalTransaction[C]):
         await self.query(f"{sql}; BEGIN READ ONLY")
         # A rollback would make psycopg discard the connection's prepared statements.
         self._block.force_rollback = False
+
+
+async def _require_no_work(connection: Any) -> None:
+    if connection.pgconn.transaction_status != TransactionStatus.IDLE and await _query(connection, _HAS_WORK):
+        raise UsageError(
+            "The request's connection has uncommitted changes, a lock or a snapshot, which opening the branch would "
+            "end. Commit first, or do that work in the transaction."
+        )
 
 
 async def _query(connection: Any, sql: str) -> Any:

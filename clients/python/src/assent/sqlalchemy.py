@@ -28,7 +28,9 @@ from ._database import (
 )
 from ._errors import UsageError
 from ._forks import is_inherited, record_process
+from ._loans import take_loan
 from ._orm_changes import branch_sessions, has_changes, watch_changes
+from ._readers import record_statement, release_readers, watch_readers
 from ._runtime import run_blocking
 from ._scope import Scope, current_scope
 from ._session_options import connection_with_options
@@ -48,7 +50,7 @@ _owners: WeakKeyDictionary[Connection, Scope] = WeakKeyDictionary()
 
 
 class SQLAlchemy[S: Session](BlockingDatabase[S]):
-    """Runs each branch in a new session of a `sessionmaker`, or in the current session of a `scoped_session`."""
+    """Runs each branch in a session of a `sessionmaker`, or in the current session of a `scoped_session`."""
 
     def __init__(self, sessions: sessionmaker[S] | scoped_session[S]) -> None:
         if not isinstance(sessions, sessionmaker | scoped_session):
@@ -60,21 +62,28 @@ class SQLAlchemy[S: Session](BlockingDatabase[S]):
         _add_listeners()
         self._sessions = sessions
 
+    @property
+    def thread_bound(self) -> bool:
+        return isinstance(self._sessions, scoped_session)
+
+    async def lend(self, cleanup: AsyncExitStack) -> S:
+        session = self._sessions()
+        if not self.thread_bound:
+            cleanup.callback(session.close)
+        return session
+
     async def begin(self, scope: Scope, cleanup: AsyncExitStack) -> LocalTransaction[S]:
-        shared = isinstance(self._sessions, scoped_session)
-        session = self._sessions() if shared else self._sessions(close_resets_only=False)
-        if shared:
-            _require_no_work(session)
-            _expire_snapshot(session)
+        shared = self._sessions() if self.thread_bound else take_loan(self, cleanup)
+        session = self._sessions(close_resets_only=False) if shared is None else shared
 
         async def run(step: Callable[[Session], Any]) -> Any:
             return step(session)
 
-        return await _Transaction(session, run, scope, shared=shared).begin(cleanup)
+        return await _Transaction(session, run, scope, shared=shared is not None).begin(cleanup)
 
 
 class AsyncSQLAlchemy[S: AsyncSession](AsyncDatabase[S]):
-    """Runs each branch in a new session of an `async_sessionmaker`."""
+    """Runs each branch in a session of an `async_sessionmaker`."""
 
     def __init__(self, sessions: async_sessionmaker[S]) -> None:
         if not isinstance(sessions, async_sessionmaker):
@@ -83,9 +92,15 @@ class AsyncSQLAlchemy[S: AsyncSession](AsyncDatabase[S]):
         _add_listeners()
         self._sessions = sessions
 
+    async def lend(self, cleanup: AsyncExitStack) -> S:
+        session = self._sessions()
+        cleanup.push_async_callback(session.close)
+        return session
+
     async def begin(self, scope: Scope, cleanup: AsyncExitStack) -> LocalTransaction[S]:
-        session = self._sessions(close_resets_only=False)
-        return await _Transaction(session, session.run_sync, scope, shared=False).begin(cleanup)
+        shared = take_loan(self, cleanup)
+        session = self._sessions(close_resets_only=False) if shared is None else shared
+        return await _Transaction(session, session.run_sync, scope, shared=shared is not None).begin(cleanup)
 
 
 class _Transaction[S](LocalTransaction[S]):
@@ -102,6 +117,9 @@ class _Transaction[S](LocalTransaction[S]):
         self._closing = False
 
     async def begin(self, cleanup: AsyncExitStack) -> LocalTransaction[S]:
+        if self._shared:
+            await self._run(_require_no_work)
+            await self._run(_expire_snapshot)
         cleanup.push_async_callback(self._run, self._close)
         await self._run(self._connect)
         return self
@@ -114,6 +132,8 @@ class _Transaction[S](LocalTransaction[S]):
         require_postgresql(bind.dialect.name)
         if session.twophase or not isinstance(bind, Engine):
             raise UsageError("A branch needs a session that is bound to an engine and does not set `twophase`.")
+        if not self._shared:
+            release_readers(self._scope, bind.pool)
         if not session.in_transaction():
             session.begin()
         try:
@@ -206,7 +226,8 @@ class _Transaction[S](LocalTransaction[S]):
             instances = list(session)
             session.reset()
             session.add_all(instances)
-            if session.expire_on_commit:
+            # An AsyncSession cannot load an expired attribute.
+            if session.expire_on_commit and not isinstance(self.db, AsyncSession):
                 session.expire_all()
 
 
@@ -219,7 +240,10 @@ def _require_no_work(session: Session) -> None:
     require_postgresql(session.get_bind().dialect.name)
     written = "SELECT pg_current_xact_id_if_assigned() IS NOT NULL"
     if has_changes(session) or (session.in_transaction() and first_value(session.connection().connection, written)):
-        raise UsageError("The session already has uncommitted changes. Commit them, or make them in the transaction.")
+        raise UsageError(
+            "The session already has uncommitted changes. Commit them, or make them in the transaction. "
+            "A Flask hook opens its request's branch with `request_db(assent)`."
+        )
     if session.in_transaction() and session.connection() in _locking:
         raise UsageError("The session holds a lock that opening the branch would release. Take it in the transaction.")
 
@@ -263,6 +287,7 @@ def _guard_statement(method: str, cursor: object, sql: str, *arguments: Any) -> 
     connection = execution.root_connection
     if _LOCAL_SETTING.match(sql) and len(settings := _settings.setdefault(connection, [])) <= _MAX_SETTINGS:
         settings.append((sql, *arguments[:-1]))
+    record_statement(connection, sql, streams=execution.execution_options.get("stream_results", False))
     owner = _owners.get(connection)
     if not owner and _LOCK.search(sql):
         _locking.add(connection)
@@ -288,3 +313,4 @@ def _add_listeners() -> None:
     for method in ("do_execute", "do_execute_no_params", "do_executemany"):
         event.listen(Engine, method, functools.partial(_guard_statement, method))
     watch_changes()
+    watch_readers()
