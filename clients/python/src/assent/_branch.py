@@ -32,6 +32,9 @@ class Participant[D]:
     def endpoint(self) -> str:
         return self.resolver.removesuffix("/assent/v1/branches") + "/assent/v1/branches"
 
+    def create_branch(self, scope: Scope) -> "LocalBranch[D]":
+        return LocalBranch(self, scope)
+
 
 class LocalBranch[D]:
     """After `open` has been called, `finish` must run, even if `open` has failed."""
@@ -52,11 +55,20 @@ class LocalBranch[D]:
 
     async def open(self) -> None:
         scope, participant = self._scope, self._participant
-        self._local = await participant.database.begin(scope, self._cleanup)
+        await self._begin()
+        await self._enter()
+        await self._local.restore_settings()
+        scope.branches[participant.id] = Branch(participant.id, participant.endpoint)
+        scope.waiting.append(participant.id)
+
+    async def _begin(self) -> None:
+        self._local = await self._participant.database.begin(self._scope, self._cleanup)
+
+    async def _enter(self) -> None:
         try:
             self._schema = await self._local.query(f"SELECT assent_begin({self._arguments})")
             await self._local.query("COMMIT AND CHAIN")
-            millis = math.ceil(scope.remaining * 1000)
+            millis = math.ceil(self._scope.remaining * 1000)
             enter = f"{self._schema}.assent_enter({self._arguments}, {millis})"
             self._role = await self._local.query(f"SELECT {_ROLE} FROM {enter}")
         except Exception as error:
@@ -75,9 +87,6 @@ class LocalBranch[D]:
             if rejection := _rejection(error):
                 raise rejection from error
             raise
-        await self._local.restore_settings()
-        scope.branches[participant.id] = Branch(participant.id, participant.endpoint)
-        scope.waiting.append(participant.id)
 
     async def flush(self) -> None:
         self._scope.check()
@@ -115,6 +124,9 @@ class LocalBranch[D]:
             return
         if enlist:
             await enlist()
+        await self._leave()
+
+    async def _leave(self) -> None:
         await self._restore_role()
         name = await self._local.query(f"SELECT {self._schema}.assent_leave({self._arguments})")
         try:
@@ -122,7 +134,7 @@ class LocalBranch[D]:
         except Exception as error:
             if sqlstate(error) != _NOT_SUPPORTED:
                 raise
-            raise scope.misuse(
+            raise self._scope.misuse(
                 f"PostgreSQL rejected the branch: {str(error).partition('\n')[0]}. A branch and its triggers cannot "
                 "use NOTIFY, LISTEN, temporary tables or WITH HOLD cursors. Use an outbox table, a WITH query or an "
                 "ordinary cursor instead."

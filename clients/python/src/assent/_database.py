@@ -44,11 +44,23 @@ class LocalTransaction[D](ABC):
         """Does the library's work before a commit, and returns the callbacks that it would run afterwards."""
         return ()
 
+    async def restart_in_test(self) -> None:
+        """Ends the work that preceded the branch, for `assent.testing`."""
+        await self.query("COMMIT AND CHAIN")
+
+    async def commit_in_test(self) -> None:
+        """Replaces `prepare` under `assent.testing`."""
+        await self.prepare("COMMIT")
+
 
 class Database[D](ABC):
     @abstractmethod
     async def begin(self, scope: Scope, cleanup: AsyncExitStack) -> LocalTransaction[D]:
         """Begins a transaction. Closing `cleanup` rolls back unprepared work and releases the connection."""
+
+    async def begin_in_test(self, scope: Scope, cleanup: AsyncExitStack) -> LocalTransaction[D]:
+        """Replaces `begin` under `assent.testing`."""
+        return await self.begin(scope, cleanup)
 
     async def lend(self, cleanup: AsyncExitStack) -> D:
         """Returns an ordinary session or connection. Closing `cleanup` discards its uncommitted work."""

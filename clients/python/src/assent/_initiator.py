@@ -100,7 +100,7 @@ class Initiation[D]:
 
     async def open_branch(self) -> None:
         if self._participant:
-            self.branch = LocalBranch(self._participant, self.scope)
+            self.branch = self._participant.create_branch(self.scope)
             await self.branch.open()
 
     async def finish(self, error: BaseException | None) -> None:

@@ -119,8 +119,8 @@ class Call:
             if not self._branch:
                 if participant.id in scope.waiting:
                     raise RejectedError(409, "branch-waiting", f"{participant.id} cannot be called by its own branch.")
+                self._branch = participant.create_branch(scope)
                 self.client = client
-                self._branch = LocalBranch(participant, scope)
                 await self._branch.open()
         except BaseException as error:
             scope.fail(error)

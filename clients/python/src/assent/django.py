@@ -58,6 +58,15 @@ class Django(BlockingDatabase[BaseDatabaseWrapper]):
             )
         return _Transaction(connection, scope, cleanup)
 
+    async def begin_in_test(self, scope: Scope, cleanup: AsyncExitStack) -> LocalTransaction[BaseDatabaseWrapper]:
+        connection = connections[self.using]
+        # Django's `atomic(durable=True)` recognizes the transaction of a TestCase in the same way.
+        if not (connection.atomic_blocks and connection.atomic_blocks[-1]._from_testcase):
+            return await self.begin(scope, cleanup)
+        require_postgresql(connection.vendor)
+        _guard_connections()
+        return _TestCaseTransaction(connection, scope, cleanup)
+
 
 class _Transaction(LocalTransaction[BaseDatabaseWrapper]):
     def __init__(self, connection: BaseDatabaseWrapper, scope: Scope, cleanup: AsyncExitStack) -> None:
@@ -68,7 +77,8 @@ class _Transaction(LocalTransaction[BaseDatabaseWrapper]):
         self._scope = scope
         self._prepared = False
         cleanup.enter_context(transaction.atomic(connection.alias))
-        cleanup.callback(connection.set_rollback, True)
+        self._earlier_callbacks = len(connection.run_on_commit)
+        cleanup.callback(self._mark_outcome)
         _owners[connection] = scope
         cleanup.callback(_owners.pop, connection)
         # These calls must fail the transaction even if the application catches their exception.
@@ -76,6 +86,9 @@ class _Transaction(LocalTransaction[BaseDatabaseWrapper]):
             setattr(connection, method, reject)
             cleanup.callback(delattr, connection, method)
         cleanup.push_async_callback(self._discard)
+
+    def _mark_outcome(self) -> None:
+        self.db.set_rollback(True)
 
     async def _discard(self) -> None:
         if not self._prepared:
@@ -95,7 +108,26 @@ class _Transaction(LocalTransaction[BaseDatabaseWrapper]):
                 "Django marked the branch for rollback, after `set_rollback` or a caught SQL error. "
                 "Use a savepoint (`atomic`) around a statement that may fail."
             )
-        return [Callback(callback, requested=True) for _, callback, _ in self.db.run_on_commit]
+        added = self.db.run_on_commit[self._earlier_callbacks :]
+        return [Callback(callback, requested=True) for _, callback, _ in added]
+
+
+class _TestCaseTransaction(_Transaction):
+    """A savepoint in the transaction that Django's TestCase rolls back after the test."""
+
+    async def restart_in_test(self) -> None:
+        return
+
+    async def commit_in_test(self) -> None:
+        await self.query("SET CONSTRAINTS ALL IMMEDIATE; SET CONSTRAINTS ALL DEFERRED")
+        del self.db.run_on_commit[self._earlier_callbacks :]
+        self._prepared = True
+
+    def _mark_outcome(self) -> None:
+        self.db.set_rollback(not self._prepared)
+
+    async def _discard(self) -> None:
+        return
 
 
 class AssentMiddleware:
