@@ -2,7 +2,7 @@
 
 import asyncio
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import suppress
+from contextlib import aclosing, suppress
 from typing import Any
 
 import httpx
@@ -10,7 +10,7 @@ import pytest
 from services import Service, done, entered
 from support import COORDINATOR, Counter
 
-from assent import Assent, TransactionAbortedError, UsageError, independent
+from assent import Assent, AsyncAssent, TransactionAbortedError, UsageError, independent
 
 FRAMEWORKS = pytest.mark.only("fastapi-psycopg", "flask-psycopg", "wsgi")
 
@@ -142,11 +142,35 @@ def test_duplicate_after_commit_has_no_effect(
     assert counter.values() == [1, 0]
 
 
-@pytest.mark.only("flask-psycopg")
-def test_ignored_second_call_aborts(service: Service, beta: Assent[Any], counter: Counter) -> None:
-    with pytest.raises(TransactionAbortedError, match="one call"), beta.transaction() as tx:
+SECOND_CALL = "already called this participant.*Send a list"
+
+
+@FRAMEWORKS
+def test_second_call_aborts_with_its_explanation(service: Service, beta: Assent[Any], counter: Counter) -> None:
+    with pytest.raises(TransactionAbortedError, match=SECOND_CALL), beta.transaction() as tx:
         first = service.call(tx.http, lambda: service.execute(counter.add))
-        assert tx.http.post(first.url).json()["type"] == "urn:assent:problem:branch-prepared"
+        second = tx.http.post(first.url)
+    assert second.json()["type"] == "urn:assent:problem:branch-prepared"
+    with pytest.raises(httpx.HTTPStatusError, match=SECOND_CALL):
+        second.raise_for_status()
+    assert counter.values() == [0, 0]
+
+
+@pytest.mark.only("flask-psycopg")
+def test_exception_that_follows_a_second_call_has_its_explanation(service: Service, counter: Counter) -> None:
+    async def work() -> Any:
+        await service.execute(counter.add)
+        return {"value": 1}
+
+    async def call_twice() -> None:
+        initiator: AsyncAssent[None] = AsyncAssent(COORDINATOR)
+        async with aclosing(initiator), initiator.transaction() as tx:
+            for _ in range(2):
+                assert (await tx.http.post(f"{service.url}/branch")).json()["value"]
+
+    service.work = work
+    with pytest.raises(KeyError, match=SECOND_CALL):
+        asyncio.run(call_twice())
     assert counter.values() == [0, 0]
 
 

@@ -2,7 +2,7 @@
 
 import functools
 from collections.abc import AsyncIterator, Callable, Iterator
-from contextlib import contextmanager
+from contextlib import aclosing, closing, contextmanager, suppress
 from typing import Any
 
 import httpx
@@ -11,6 +11,10 @@ from ._headers import Branch, format_duration, parse_branches, quote
 from ._scope import Scope
 
 SAFE_METHODS = ("GET", "HEAD", "OPTIONS")
+_SECOND_CALL = (
+    "The transaction has already called this participant, which accepts only one call in each transaction. "
+    "Send a list in one call instead."
+)
 
 
 class PropagatingTransport(httpx.BaseTransport):
@@ -20,7 +24,11 @@ class PropagatingTransport(httpx.BaseTransport):
 
     def handle_request(self, request: httpx.Request) -> httpx.Response:
         with _call(self._scope, request) as record:
-            return record(self._transport.handle_request(request))
+            response = self._transport.handle_request(request)
+            if _is_conflict(response):
+                with closing(_Body(self._scope, response.stream)) as body:
+                    _explain_conflict(response, b"".join(body))
+            return record(response)
 
 
 class AsyncPropagatingTransport(httpx.AsyncBaseTransport):
@@ -30,7 +38,11 @@ class AsyncPropagatingTransport(httpx.AsyncBaseTransport):
 
     async def handle_async_request(self, request: httpx.Request) -> httpx.Response:
         with _call(self._scope, request) as record:
-            return record(await self._transport.handle_async_request(request))
+            response = await self._transport.handle_async_request(request)
+            if _is_conflict(response):
+                async with aclosing(_Body(self._scope, response.stream)) as body:
+                    _explain_conflict(response, b"".join([chunk async for chunk in body]))
+            return record(response)
 
 
 class _Body(httpx.SyncByteStream, httpx.AsyncByteStream):
@@ -63,6 +75,20 @@ class _Body(httpx.SyncByteStream, httpx.AsyncByteStream):
 
 def _describe(request: httpx.Request) -> str:
     return f"{request.method} {request.url.copy_with(userinfo=b'', query=None)}"
+
+
+def _is_conflict(response: httpx.Response) -> bool:
+    media_type: str = response.headers.get("Content-Type", "")
+    return response.status_code == 409 and media_type.startswith("application/problem+json")
+
+
+def _explain_conflict(response: httpx.Response, body: bytes) -> None:
+    """Puts the explanation of a second call into the reason phrase, which `raise_for_status` quotes."""
+    response.stream = httpx.ByteStream(body)
+    with suppress(ValueError, AttributeError, httpx.DecodingError):
+        problem = httpx.Response(409, headers=response.headers, content=body).json()
+        if problem.get("type") == "urn:assent:problem:branch-prepared":
+            response.extensions["reason_phrase"] = _SECOND_CALL.encode()
 
 
 def _is_optional(request: httpx.Request) -> bool:
@@ -121,9 +147,8 @@ def _require_success(scope: Scope, request: httpx.Request, response: httpx.Respo
         scope.abort(f"{_describe(request)} was redirected. Call the final URL, and check its trailing slash.")
     elif request.method not in SAFE_METHODS:
         if not response.is_success:
-            hint = " A Python or Node.js participant accepts one call in a transaction."
-            repeated = response.status_code == 409 and scope.branches and not header
-            scope.abort(f"{_describe(request)} failed with status {response.status_code}.{hint if repeated else ''}")
+            hint = f" {_SECOND_CALL}" if response.reason_phrase == _SECOND_CALL else ""
+            scope.abort(f"{_describe(request)} failed with status {response.status_code}.{hint}")
         elif not header:
             scope.abort(
                 f"{_describe(request)} responded without Assent-Branch, so its work may have committed separately. "

@@ -116,6 +116,9 @@ class Initiation[D]:
             return
         await request_abort(self._coordinators, scope)
         if error:
+            # The application's exception is often a consequence, such as a field that an error response lacks.
+            if failure is not error and isinstance(failure, TransactionAbortedError):
+                error.add_note(str(failure))
             return
         if isinstance(failure, TransactionAbortedError):
             raise failure
