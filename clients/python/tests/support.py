@@ -2,11 +2,7 @@
 
 import os
 import socket
-import subprocess
-import sys
 import uuid
-from collections.abc import Iterator
-from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
@@ -45,20 +41,3 @@ def listen() -> tuple[socket.socket, str]:
     listener = socket.create_server(("127.0.0.1", 0))
     listener.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
     return listener, f"http://127.0.0.1:{listener.getsockname()[1]}"
-
-
-@contextmanager
-def uvicorn_process(directory: Path, arguments: list[str], environment: dict[str, str]) -> Iterator[str]:
-    listener, url = listen()
-    with listener:
-        process = subprocess.Popen(
-            [sys.executable, "-m", "uvicorn", "--fd", str(listener.fileno()), "--log-level", "warning", *arguments],
-            cwd=directory,
-            env={**os.environ, "PYTHONPATH": str(PROJECT / "src"), **environment},
-            pass_fds=[listener.fileno()],
-        )
-    try:
-        yield url
-    finally:
-        process.terminate()
-        process.wait()

@@ -1,113 +1,244 @@
-"""Runs the code in the guide, with only its addresses and names replaced."""
+"""Follows the guide in an empty directory, with only its paths, addresses and names replaced."""
 
+import os
 import re
-import runpy
-import uuid
+import shutil
+import signal
+import subprocess
+import sys
+import sysconfig
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import AbstractContextManager, ExitStack, contextmanager
 from pathlib import Path
 from typing import Any
 
 import psycopg
 import pytest
-from django.urls import path
-from services import Service, serve_asgi, serve_wsgi, urls
-from support import ALPHA, BETA, COORDINATOR, PROJECT, identity, uvicorn_process
+from support import ALPHA, PROJECT, listen
 
 from assent import Assent
 
-GUIDE = (PROJECT / "../../docs/developing/python.md").read_text()
-FILES = dict(re.findall(r"```python\n# (\S+)\n(.*?)```", GUIDE, re.DOTALL))
-MODEL = """
+ROOT = PROJECT.parents[1]
+SERVER = ALPHA.partition("@")[2].partition("/")[0]
+DJANGO_FILES = {
+    "accounts/models.py": """
 from django.db import models
 class Account(models.Model):
     id = models.TextField(primary_key=True)
     balance = models.BigIntegerField()
     class Meta:
-        app_label = "py"
-        db_table = "py_guide"
-"""
+        db_table = "account"
+""",
+    "django_site.py": f"""
+from django.conf import settings
+from django.core.asgi import get_asgi_application
+from django.urls import path
+host, port = "{SERVER}".split(":")
+database = dict(ENGINE="django.db.backends.postgresql", NAME="py_wallet", USER="py_demo", HOST=host, PORT=port)
+settings.configure(ALLOWED_HOSTS=["127.0.0.1"], ROOT_URLCONF=__name__, INSTALLED_APPS=["accounts"],
+    MIDDLEWARE=["assent.django.AssentMiddleware"], DATABASES=dict(default=database))
+app = get_asgi_application()
+from views import credit
+urlpatterns = [path("accounts/<id>/credit", credit)]
+""",
+}
+
+
+def blocks(page: str, language: str = r"\w*") -> list[str]:
+    return re.findall(rf"^ *```{language}\n(.*?)^ *```$", (ROOT / page).read_text(), re.DOTALL | re.MULTILINE)
 
 
 class Guide:
-    def __init__(self, directory: Path, databases: list[psycopg.Connection[Any]]) -> None:
+    """Hands out the code blocks, and remembers those that no step has asked for."""
+
+    def __init__(self, directory: Path, clone: Path) -> None:
         self.directory = directory
-        self._databases = databases
-        self._key = uuid.uuid4().hex
-
-    def write(self, name: str, wallet: str = "") -> str:
-        replacements = {
-            "://wallet@127.0.0.1/wallet": ALPHA.removeprefix("postgresql"),
-            "://shop@127.0.0.1/shop": BETA.removeprefix("postgresql"),
-            "http://127.0.0.1:8080": COORDINATOR,
-            "http://127.0.0.1:8090": identity("alpha")["resolver"],
-            "http://127.0.0.1:8091": identity("beta")["resolver"],
-            "http://127.0.0.1:8000": wallet,
-            '"wallet"': '"alpha"',
-            '"shop"': '"beta"',
-            " account ": " py_guide ",
-            "refund-17": self._key,
-            "from accounts.models import Account": MODEL,
+        self._blocks = blocks("docs/developing/python.md") + blocks("docs/reference/python.md")
+        self._blocks += blocks("README.md", "python")
+        self.unused = set(self._blocks)
+        self.replacements = {"/path/to/assent": str(clone), "@127.0.0.1/": f"@{SERVER}/"}
+        # The libraries come from the development environment, so that pip needs no package index.
+        self.environment = os.environ | {
+            "PATH": f"{Path(sys.executable).parent}:{os.environ['PATH']}",
+            "PYTHONPATH": str(directory.parent / "libraries"),
+            "PIP_NO_INDEX": "1",
+            "PIP_NO_DEPS": "1",
+            "PIP_NO_CACHE_DIR": "1",
+            "PIP_NO_BUILD_ISOLATION": "0",  # For this option, pip takes 0 to mean that the flag is given.
         }
-        code = FILES[name]
-        for old, new in replacements.items():
-            code = code.replace(old, new)
-        (self.directory / name).write_text(code)
-        return str(self.directory / name)
 
-    def run(self, name: str, wallet: str = "") -> dict[str, Any]:
-        return runpy.run_path(self.write(name, wallet), run_name="guide")
+    def block(self, start: str) -> str:
+        [code] = [block for block in self._blocks if block.startswith(start)]
+        self.unused.discard(code)
+        code = re.sub(r"\b(wallet|shop|demo)\b", r"py_\1", code)
+        for old, new in self.replacements.items():
+            code = code.replace(old, new)
+        return code
+
+    def write(self, name: str) -> None:
+        code = self.block(f"# {name}\n")
+        (self.directory / code.split()[1]).write_text(code)
+
+    def run(self, script: str) -> str:
+        with self.start(f"[ ! -d .venv ] || . .venv/bin/activate\n{script}") as process:
+            output: str = process.communicate(timeout=300)[0]
+        assert process.returncode == 0, output
+        return output
+
+    @contextmanager
+    def start(self, script: str, *descriptors: int) -> Iterator[subprocess.Popen[str]]:
+        with subprocess.Popen(
+            ["bash", "-ec", script],
+            cwd=self.directory,
+            env=self.environment,
+            stdout=subprocess.PIPE,
+            text=True,
+            pass_fds=descriptors,
+            process_group=0,
+        ) as process:
+            try:
+                yield process
+            finally:
+                if process.poll() is None:
+                    os.killpg(process.pid, signal.SIGTERM)
+
+    @contextmanager
+    def serve(self, command: str) -> Iterator[str]:
+        """Runs a uvicorn command as the wallet that later blocks call."""
+        listener, url = listen()
+        with ExitStack() as cleanup:
+            with listener:
+                options = f"--fd {listener.fileno()} --log-level warning"
+                cleanup.enter_context(self.start(f"{command.strip()} {options}", listener.fileno()))
+            self.replacements["http://127.0.0.1:8000"] = url
+            yield url
 
     def balances(self) -> list[int]:
-        return [db.execute("select balance from py_guide for update").fetchall()[0][0] for db in self._databases]
+        """Returns the balances of the shop and the wallet, once no branch has a lock on them."""
+
+        def balance(name: str) -> Any:
+            with psycopg.connect(ALPHA, dbname=name, options="-clock_timeout=60s") as connection:
+                return connection.execute("select balance from account for update").fetchall()[0][0]
+
+        return [balance("py_shop"), balance("py_wallet")]
 
 
 @pytest.fixture
 def guide(tmp_path: Path, databases: list[psycopg.Connection[Any]]) -> Iterator[Guide]:
-    for db in databases:
-        db.execute(re.findall(r"```sql\n(.*?)```", GUIDE, re.DOTALL)[0].replace(" account ", " py_guide "))
-    yield Guide(tmp_path, databases)
-    for db in databases:
-        db.execute("drop table py_guide")
+    # The copy includes changes that are not yet committed.
+    clone = tmp_path / "clone"
+    shutil.copytree(PROJECT, clone / "clients/python", ignore=shutil.ignore_patterns(".*", "__pycache__"))
+    commit = (
+        "git init -q && git add . && git -c user.name=Test -c user.email=t@example.com commit --no-gpg-sign -qmTest"
+    )
+    subprocess.run(commit, shell=True, cwd=clone, check=True)
+    (clone / "cli").symlink_to(ROOT / "cli")
+    (tmp_path / "libraries").mkdir()
+    for entry in Path(sysconfig.get_path("purelib")).iterdir():
+        if "assent" not in entry.name:
+            (tmp_path / "libraries" / entry.name).symlink_to(entry)
+    (tmp_path / "project").mkdir()
+    yield Guide(tmp_path / "project", clone)
+    for name in ("py_wallet", "py_shop"):
+        databases[0].execute(f"drop database if exists {name} with (force)")
+    databases[0].execute("drop role if exists py_demo")
+    databases[0].execute("alter system reset max_prepared_transactions")
 
 
-def test_every_example_is_covered_and_short() -> None:
-    assert len(FILES) == GUIDE.count("```python")
-    for name, code in FILES.items():
-        assert f'"{name}"' in Path(__file__).read_text()
-        assert len([line for line in code.splitlines() if line]) < 20
+def test_every_code_block_runs_and_commits(guide: Guide) -> None:
+    guide.run(guide.block("python3 -m venv"))
+    guide.run(f"psql -qX -v ON_ERROR_STOP=1 {ALPHA} <<'END'\n{guide.block('alter system')}END")
+    run_unit_test(guide)
+    with start_assent(guide):
+        commit_first_transaction(guide)
+        commit_with_two_workers(guide)
+        commit_with_other_libraries(guide)
+    assert guide.unused == set()
 
 
-def test_wallet_with_two_workers_on_one_port(guide: Guide) -> None:
-    wallet = Path(guide.write("wallet.py"))
-    wallet.write_text(wallet.read_text().replace("-> None", "-> int") + "    import os\n    return os.getpid()\n")
-    initiator: Assent[None] = Assent(COORDINATOR)
-    arguments = ["wallet:app", "--http", "h11", "--workers", "2", "--timeout-worker-healthcheck", "60"]
-    with uvicorn_process(guide.directory, arguments, {}) as url, ThreadPoolExecutor(4) as threads:
-        for name in ("shop.py", "refund.py", "refund.py"):
-            guide.run(name, url)
-        assert guide.balances() == [115, 90]
+def run_unit_test(guide: Guide) -> None:
+    """Runs before any server has started, on a database that no resolver has seen."""
+    guide.write("wallet.py")
+    guide.write("test_wallet.py")
+    assert "1 passed" in guide.run("python -m pytest -q test_wallet.py")
+    assert guide.balances() == [100, 107]
+    with psycopg.connect(ALPHA, dbname="py_wallet") as connection:
+        connection.execute("update account set balance = 100")
 
-        def credit(_: int) -> str:
-            with initiator.transaction() as tx:
-                return tx.http.post(f"{url}/accounts/ann/credit?amount=1", headers={"Connection": "close"}).text
 
-        workers: list[str] = []
+@contextmanager
+def start_assent(guide: Guide) -> Iterator[None]:
+    command = guide.block("/path/to/assent/cli/assent dev").replace(" dev ", " dev --port 0 --resolver-port 0 ")
+    with guide.start(command) as process:
+        assert process.stdout
+        output = ""
+        while not (line := process.stdout.readline()).startswith("Ready."):
+            assert line, output
+            output += line
+        urls = re.findall(r"^ *(?:Coordinator|Resolver) +(http\S+)", output, re.MULTILINE)
+        guide.replacements |= {f"http://127.0.0.1:{p}": url for p, url in zip((8080, 8090, 8091), urls, strict=True)}
+        yield
+
+
+def commit_first_transaction(guide: Guide) -> None:
+    guide.write("wallet.py")
+    with guide.serve(guide.block(".venv/bin/python -m uvicorn")) as url:
+        guide.write("shop.py")
+        shop, *queries = guide.block("python shop.py").splitlines()
+        guide.run(shop)
+        assert guide.balances() == [90, 110]
+        assert guide.run("\n".join(queries)).split() == ["90", "110"]
+
+        guide.write("refund.py")
+        assert guide.run("python refund.py; python refund.py") == "The order was already refunded\n"
+        assert guide.balances() == [90, 115]
+
+        setup = guide.block("# shop.py").partition("    with assent.transaction")[0]
+        readme = guide.block("with assent.transaction()").replace("\n", "\n    ")
+        (guide.directory / "readme.py").write_text(f"{setup}    py_wallet = {url!r}\n    {readme}")
+        guide.run("python readme.py")
+        assert guide.balances() == [80, 125]
+
+
+def commit_with_two_workers(guide: Guide) -> None:
+    code = guide.block("# wallet.py").replace("-> None", "-> int") + "    import os\n    return os.getpid()\n"
+    (guide.directory / "workers.py").write_text(code)
+    initiator: Assent[None] = Assent(guide.replacements["http://127.0.0.1:8080"])
+    shop, wallet = guide.balances()
+
+    def credit(url: str) -> str:
+        with initiator.transaction() as tx:
+            return tx.http.post(f"{url}/accounts/ann/credit", json={"amount": 1}, headers={"Connection": "close"}).text
+
+    workers: list[str] = []
+    with (
+        uvicorn(guide, "workers:app --workers 2 --timeout-worker-healthcheck 60") as url,
+        ThreadPoolExecutor(4) as pool,
+    ):
         while len(set(workers)) < 2:
             assert len(workers) < 2000
-            workers += threads.map(credit, range(8))
-    assert guide.balances() == [115 + len(workers), 90]
+            workers += pool.map(credit, [url] * 8)
+    assert guide.balances() == [shop, wallet + len(workers)]
 
 
-@pytest.mark.parametrize(("name", "serve"), [("async_wallet.py", serve_asgi), ("flask_wallet.py", serve_wsgi)])
-def test_other_wallets(guide: Guide, name: str, serve: Any) -> None:
-    with serve(guide.run(name)["app"]) as url:
-        guide.run("shop.py", url)
-    assert guide.balances() == [110, 90]
+def commit_with_other_libraries(guide: Guide) -> None:
+    (guide.directory / "accounts").mkdir()
+    for name, code in DJANGO_FILES.items():
+        (guide.directory / name).write_text(code)
+    for name, arguments, variables in [
+        ("sqlmodel_wallet.py", "sqlmodel_wallet:app", f"PYTHONPATH={PROJECT}/.venv/sqlmodel:$PYTHONPATH"),
+        ("async_wallet.py", "async_wallet:app", ""),
+        ("flask_wallet.py", "flask_wallet:app --interface wsgi", ""),
+        ("views.py", "django_site:app --lifespan off", ""),
+    ]:
+        guide.write(name)
+        shop, wallet = guide.balances()
+        with uvicorn(guide, arguments, variables):
+            guide.write("shop.py")
+            guide.run("python py_shop.py")
+        assert guide.balances() == [shop - 10, wallet + 10], name
 
 
-@pytest.mark.only("wsgi")
-def test_django_view(guide: Guide, service: Service) -> None:
-    urls.urlpatterns.append(path(f"{service.name}/accounts/<id>/credit", guide.run("views.py")["credit"]))
-    guide.run("shop.py", service.url)
-    assert guide.balances() == [110, 90]
+def uvicorn(guide: Guide, arguments: str, variables: str = "") -> AbstractContextManager[str]:
+    return guide.serve(f"{variables} .venv/bin/python -m uvicorn {arguments}")

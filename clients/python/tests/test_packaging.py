@@ -1,39 +1,21 @@
-"""Installs the package outside the checkout, without a package index."""
+"""Installs the wheel outside the checkout, without a package index. The test of the guide installs from Git."""
 
 import shutil
 import subprocess
 import sys
 from pathlib import Path
 
-import pytest
 from support import COORDINATOR, PROJECT
 
 
-@pytest.mark.parametrize("source", ["wheel", "git"])
-def test_installed_package_commits(source: str, tmp_path: Path) -> None:
+def test_installed_wheel_commits(tmp_path: Path) -> None:
     def run(directory: Path, *command: str | Path) -> None:
         subprocess.run(command, cwd=directory, check=True)
 
     repository, target = tmp_path / "repository", tmp_path / "target"
     copy = shutil.copytree(PROJECT, repository / "clients/python", ignore=shutil.ignore_patterns(".*", "__pycache__"))
-    if source == "wheel":
-        run(copy, sys.executable, "-m", "hatchling", "build", "-t", "wheel", "-d", tmp_path)
-        requirement = str(next(tmp_path.glob("*.whl")))
-    else:
-        run(repository, "git", "init", "-q")
-        run(repository, "git", "add", ".")
-        run(
-            repository,
-            "git",
-            "-c",
-            "user.name=Test",
-            "-c",
-            "user.email=t@example.com",
-            "commit",
-            "--no-gpg-sign",
-            "-qmTest",
-        )
-        requirement = f"assent-client @ git+file://localhost{repository}#subdirectory=clients/python"
+    run(copy, sys.executable, "-m", "hatchling", "build", "-t", "wheel", "-d", tmp_path)
+    requirement = next(tmp_path.glob("*.whl"))
     offline = ["--no-index", "--no-deps", "--no-build-isolation", "--no-cache-dir"]
     run(tmp_path, sys.executable, "-m", "pip", "install", *offline, "--target", target, requirement)
 
