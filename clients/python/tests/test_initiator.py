@@ -151,6 +151,7 @@ def reporting(parameters: str) -> httpx.Response:
         ([], "no response"),
         ([httpx.Response(200)], "without Assent-Branch"),
         ([httpx.Response(502)], "status 502"),
+        ([httpx.Response(500, headers={"Assent-Branch-Prepared": "A second call"})], "Send a list"),
         ([httpx.Response(307, headers={"Location": "/next"})], "redirected"),
         ([reporting('endpoint="cut')], "invalid"),
         ([reporting('endpoint="e";token="1"'), reporting('endpoint="e";token="2"')], "two branches"),

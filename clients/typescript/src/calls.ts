@@ -1,5 +1,5 @@
 import { serializeList } from "structured-headers";
-import { messageOf, TransactionAbortedError } from "./errors.js";
+import { messageOf, TransactionAbortedError, warn } from "./errors.js";
 import { isoDuration } from "./options.js";
 import type { Scope } from "./scope.js";
 
@@ -45,8 +45,12 @@ export async function call(
         const problem =
             !response.ok && (aborts || response.status === 409) ? await scope.inTime(problemOf(response)) : "";
         const secondCall = secondCallOf(response, problem);
-        // The application's own check of the status would replace the explanation with an error of its own.
-        if (secondCall) throw scope.abort("INITIATOR", `${description} was rejected (branch-prepared): ${secondCall}`);
+        if (secondCall) {
+            const explanation = `${description} was rejected (branch-prepared): ${secondCall}`;
+            // The application's own check of the status would replace the explanation with an error of its own.
+            if (aborts) throw scope.abort("INITIATOR", explanation);
+            warn(explanation);
+        }
         if (!aborts) return response;
         if (!response.ok) {
             scope.abort("INITIATOR", `${description} responded with ${response.status}. ${problem}`.trim());

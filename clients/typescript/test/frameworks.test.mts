@@ -284,7 +284,17 @@ describe("A second call", { timeout: 120_000 }, () => {
         plain.silent = true;
         const { url, close } = await serve(plain.callback());
         t.after(close);
-        for (const init of [POST, {}]) await assert.rejects(twice(url, init), /already received a call.*Send a list/);
+        await assert.rejects(twice(url, POST), /already received a call.*Send a list/);
+    });
+
+    it("is explained in a warning and does not abort if it only reads", async (t) => {
+        const { url, close } = await serve((_, response) => {
+            response.writeHead(500, { "assent-branch-prepared": "Send a list." }).end();
+        });
+        t.after(close);
+        const warning = t.mock.method(process, "emitWarning", () => {});
+        assert.equal(await initiator.transaction(async (tx) => (await tx.fetch(url)).status), 500);
+        assert.match(String(warning.mock.calls[0]?.arguments[0]), /branch-prepared.*Send a list/);
     });
 
     it("is explained if another client sends the problem without a length", async (t) => {

@@ -127,6 +127,8 @@ def _call(scope: Scope, request: httpx.Request) -> Iterator[Callable[[httpx.Resp
 def _record(
     scope: Scope, request: httpx.Request, joined: Callable[[], None], response: httpx.Response
 ) -> httpx.Response:
+    if "Assent-Branch-Prepared" in response.headers:
+        response.extensions["reason_phrase"] = _SECOND_CALL.encode()
     header = response.headers.get("Assent-Branch", "")
     try:
         for branch in parse_branches(header):
