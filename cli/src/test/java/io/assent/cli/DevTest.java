@@ -14,7 +14,7 @@ class DevTest {
 
     @Test
     void explainsAPortThatIsInUse() throws IOException {
-        try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
+        try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getByAddress(new byte[] {127, 0, 0, 1}))) {
             Run run = Run.at("unused", "dev --port 0 --resolver-port", taken.getLocalPort(), "postgres://127.0.0.1/w");
 
             assertThat(run.expect(ExitCode.FAILED).err())

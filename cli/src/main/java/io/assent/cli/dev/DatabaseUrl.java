@@ -11,7 +11,6 @@ import java.util.Optional;
 import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -173,8 +172,11 @@ record DatabaseUrl(
     }
 
     private static Optional<String> first(@Nullable String... values) {
-        return Stream.of(values)
-                .filter(value -> value != null && !value.isEmpty())
-                .findFirst();
+        for (String value : values) {
+            if (value != null && !value.isEmpty()) {
+                return Optional.of(value);
+            }
+        }
+        return Optional.empty();
     }
 }

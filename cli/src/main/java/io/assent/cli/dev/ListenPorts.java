@@ -4,6 +4,7 @@ import io.assent.cli.output.CommandException;
 import io.assent.cli.output.ExitCode;
 import io.assent.launcher.Ports;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.URI;
@@ -30,7 +31,7 @@ final class ListenPorts {
                     "The coordinator and a resolver both have port " + port + ". Change " + option + ".");
         }
         try (ServerSocket socket = new ServerSocket()) {
-            socket.bind(new InetSocketAddress(HOST, port));
+            socket.bind(new InetSocketAddress(InetAddress.getByAddress(new byte[] {127, 0, 0, 1}), port));
         } catch (IOException e) {
             throw new CommandException(
                     ExitCode.FAILED,
