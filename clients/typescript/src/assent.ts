@@ -16,7 +16,7 @@ export class Assent<Db = undefined> {
 
     /**
      * The `db` of the current transaction, or the pool or global client outside one. It chooses at each use, so a
-     * class can keep it. Code that a transaction's callback has left running receives an error instead of the pool.
+     * class can keep it. Code that a failed callback has left running receives an error instead of the pool.
      */
     readonly db: Db;
 

@@ -7,9 +7,12 @@ export type Check = (hint?: string) => void;
 /** Forbids the commit because of a write through the pool, and returns the error. A hint extends its message. */
 export type RejectWrite = (hint?: string) => Error;
 
+/** Forbids the commit and rejects, unless the branch has at least this isolation level. */
+export type RequireIsolation = (level: string) => Promise<void>;
+
 /** Tells an adapter about the transaction of the running code. */
 export interface Ambient {
-    /** Returns the `db` of the callback that started the running code, even if that callback has ended. */
+    /** Returns the `db` of the callback that started the running code, unless that callback has succeeded. */
     db(): unknown;
     /** Returns a function while a callback is running. It stays valid for a write that arrives later. */
     writeRejection(): RejectWrite | undefined;
@@ -34,7 +37,7 @@ export interface Lease<Db> {
     /** The driver's connection. */
     readonly connection: object;
     /** Builds the library's transaction object on the guarded view of the connection. */
-    open(guarded: object, misuse: (message: string) => Error): Db | Promise<Db>;
+    open(guarded: object, misuse: (message: string) => Error, requireIsolation: RequireIsolation): Db | Promise<Db>;
     /** Registers a listener for a timeout after which the library leaves its query running, or tries to cancel it. */
     onAbandon?(listener: (error: unknown, canceling?: boolean) => void): void;
     /** Runs the library's before-commit hooks. */

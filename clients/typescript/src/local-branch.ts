@@ -1,5 +1,5 @@
 import { Connection } from "./connection.js";
-import { type Database, ISOLATION_LEVELS } from "./database.js";
+import { type Database, type Isolation, ISOLATION_LEVELS } from "./database.js";
 import { Deadline } from "./deadline.js";
 import { type Dialect, entryFailure, mysqlDialect, postgresDialect } from "./dialects.js";
 import { messageOf, TransactionAbortedError, UsageError } from "./errors.js";
@@ -31,9 +31,10 @@ export class LocalBranch<Db> {
         private readonly participant: Participant<Db>,
         private readonly scope: Scope,
         private readonly connection: Connection<Db>,
+        private isolation: Isolation | undefined,
     ) {
         const postgres = participant.database.driver === "pg";
-        this.savepoints = new Savepoints(scope);
+        this.savepoints = new Savepoints(scope, (level) => this.requireIsolation(level));
         connection.lease.onAbandon?.((error, canceling) => this.savepoints.abandon(error, canceling));
         this.guard = new Guard(connection.lease.connection, postgres, scope, this.savepoints);
         this.dialect =
@@ -50,7 +51,7 @@ export class LocalBranch<Db> {
         const connection = await Connection.borrow(participant.database, scope.deadline, (error) =>
             scope.abort("VOTE_NO", `The database connection was lost: ${messageOf(error)}`, error),
         );
-        const branch = new LocalBranch(participant, scope, connection);
+        const branch = new LocalBranch(participant, scope, connection, level);
         try {
             await scope.inTime(branch.dialect.enter(level, Math.min(MAX_TIMEOUT, scope.deadline.left + SERVER_MARGIN)));
             return branch;
@@ -69,8 +70,33 @@ export class LocalBranch<Db> {
     }
 
     async open(): Promise<Db> {
-        const db = await this.connection.lease.open(this.guard.view, (message) => this.scope.misuse(message));
+        const db = await this.connection.lease.open(
+            this.guard.view,
+            (message) => this.scope.misuse(message),
+            (level) => this.requireIsolation(level),
+        );
         return this.savepoints.watch(db);
+    }
+
+    /** A nested transaction is only a savepoint, for which every library ignores the isolation level. */
+    private async requireIsolation(level: string): Promise<void> {
+        const required = oneOf("isolationLevel", level, ISOLATION_LEVELS);
+        const actual = (this.isolation ??= await this.defaultIsolation());
+        if (ISOLATION_LEVELS.indexOf(required) <= ISOLATION_LEVELS.indexOf(actual)) return;
+        throw this.scope.misuse(
+            `A nested transaction requires the isolation level ${required}, but its branch has ${actual}. ` +
+                `Pass { isolation: "${required}" } to the branch or to assent.transaction.`,
+        );
+    }
+
+    private async defaultIsolation(): Promise<Isolation> {
+        const sql =
+            this.participant.database.driver === "pg"
+                ? "SHOW transaction_isolation"
+                : "SHOW VARIABLES WHERE Variable_name IN ('transaction_isolation', 'tx_isolation')";
+        const end = this.scope.track("A nested transaction");
+        const row = await this.connection.query(sql).finally(end);
+        return oneOf("The server's isolation level", String(row.at(-1)), ISOLATION_LEVELS);
     }
 
     async flush(): Promise<void> {

@@ -1,5 +1,6 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { types } from "node:util";
+import type { RequireIsolation } from "./database.js";
 import { messageOf, UsageError } from "./errors.js";
 import type { Method } from "./intercept.js";
 import type { Scope } from "./scope.js";
@@ -48,7 +49,10 @@ export class Savepoints {
     /** The queries whose result the application did not wait for, and that no rollback has undone. */
     private abandoned: { position: number; cause: unknown; canceling: boolean }[] = [];
 
-    constructor(private readonly scope: Scope) {}
+    constructor(
+        private readonly scope: Scope,
+        private readonly requireIsolation: RequireIsolation,
+    ) {}
 
     /** Returns a view of a library's transaction object whose nested transactions can be told apart. */
     watch<Db>(db: Db): Db {
@@ -59,11 +63,19 @@ export class Savepoints {
                 const value: unknown = Reflect.get(target, name);
                 if (typeof value !== "function" || !NESTING_METHODS.includes(name)) return value;
                 return (...args: unknown[]) => {
-                    const begin = (value as Method).bind(target);
-                    return args.some((arg) => typeof arg === "function") ? this.nest(begin, args) : begin(...args);
+                    const begin = () => this.begin((value as Method).bind(target), args);
+                    const level = args.map(isolationIn).find(Boolean);
+                    return level ? this.requireIsolation(level).then(begin) : begin();
                 };
             },
         }) as Db;
+    }
+
+    private begin(begin: Method, args: unknown[]): unknown {
+        const [queries, ...options] = args;
+        // Prisma would send an array of queries through the pool, although they belong to this transaction.
+        if (Array.isArray(queries)) return this.nest(begin, [() => inSequence(queries), ...options]);
+        return args.some((arg) => typeof arg === "function") ? this.nest(begin, args) : begin(...args);
     }
 
     private async nest(begin: Method, args: unknown[]): Promise<unknown> {
@@ -149,4 +161,15 @@ export class Savepoints {
         calls.slice(mark.calls).forEach((call) => (call.undone = true));
         this.abandoned = this.abandoned.filter(({ position }) => position <= mark.position);
     }
+}
+
+/** Finds the isolation level in an argument of a nested transaction. TypeORM passes it as text, the others as an option. */
+function isolationIn(argument: unknown): string | undefined {
+    return typeof argument === "string" ? argument : (argument as { isolationLevel?: string } | null)?.isolationLevel;
+}
+
+async function inSequence(queries: unknown[]): Promise<unknown[]> {
+    const results = [];
+    for (const query of queries) results.push(await query);
+    return results;
 }

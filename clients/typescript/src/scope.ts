@@ -32,6 +32,8 @@ export class Scope {
     readonly independent = new Set<object>();
     state: "opening" | "running" | "ended" = "opening";
     failure: Error | undefined;
+    /** Whether the callback has returned with all of its work done. Code that it left running is then independent. */
+    complete = false;
     /** Whether the callback is executing, which it can continue to do after the deadline. */
     busy = false;
     /** Whether another service or a coordinator may know of this work, so that a local rollback cannot undo it. */
@@ -95,7 +97,12 @@ export class Scope {
     finish(): void {
         this.state = "ended";
         const [operation] = this.pending;
-        if (operation) this.misuse(`${operation.description} was still running when the callback returned. Await it.`);
+        if (operation) {
+            this.misuse(
+                `${operation.description} was still running when the callback returned. Await it. If an event ` +
+                    "listener started it, await the listener, or emit the event in assent.outside().",
+            );
+        }
         const call = this.calls.find(({ joined, undone }) => joined && undone);
         if (call) {
             this.misuse(
@@ -104,6 +111,7 @@ export class Scope {
             );
         }
         this.check();
+        this.complete = true;
     }
 
     inTime<T>(work: T | PromiseLike<T>): Promise<T> {

@@ -53,9 +53,10 @@ export class Service<Db> {
         });
     }
 
-    /** The transaction whose callback started the running code. It rejects all work once that callback has ended. */
+    /** The transaction of the running code. That of a failed callback stays, to reject the rest of its work. */
     get current(): Transaction<Db> | undefined {
-        return this.context()?.transaction;
+        const context = this.context();
+        return context?.scope.complete ? undefined : context?.transaction;
     }
 
     private context(): OwnContext<Db> | undefined {

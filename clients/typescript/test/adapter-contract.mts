@@ -13,6 +13,8 @@ export interface Library<Db> {
     nested(db: Db, work: (db: Db) => Promise<unknown>): Promise<unknown>;
     /** Whether `nested` writes its own savepoint statements, because the library has no nested transactions. */
     manualSavepoints?: boolean;
+    /** The ways to run a nested transaction that asks for the isolation level serializable. */
+    serializable?: ((db: Db, work: (db: Db) => PromiseLike<unknown>) => Promise<unknown>)[];
     /** The ways to write through the pool or the global client. */
     strays: ((id: string) => PromiseLike<unknown>)[];
     /** Runs a query through the pool or the global client. */
@@ -219,16 +221,45 @@ export function adapterContract<Db>(name: string, site: Site, open: (connections
             await Promise.all([site.assertPresent(kept), site.assertAbsent(undone), site.assertPresent(alone)]);
         });
 
-        it("rejects a write through assent.db that the callback left behind", async () => {
+        it("gives the pool to code that a successful callback left running", async () => {
             const [id, ended] = [randomUUID(), signal()];
             const { late } = await assent.transaction(() => ({
                 late: ended.promise.then(() => raw(assent.db, insert(id))),
             }));
+            ended.resolve();
+            await late;
+            await site.assertPresent(id);
+        });
+
+        it("rejects a write through assent.db that a failed callback left running", async () => {
+            const [id, ended] = [randomUUID(), signal()];
+            let late: Promise<unknown> = Promise.resolve();
+            const failed = assent.transaction(() => {
+                late = ended.promise.then(() => raw(assent.db, insert(id)));
+                throw new Error("declined");
+            });
+            await assert.rejects(failed, /declined/);
             await assent.transaction(async () => {
                 ended.resolve();
                 await assert.rejects(late);
             });
             await site.assertAbsent(id);
+        });
+
+        library.serializable?.forEach((begin, index) => {
+            it(`runs serializable nested transaction ${index + 1} only in a serializable branch`, async () => {
+                const [id, lost] = [randomUUID(), randomUUID()];
+                await assent.transaction({ isolation: "serializable" }, ({ db }) =>
+                    begin(db, (inner) => add(inner, id)),
+                );
+                // Without a level of its own, the branch has the server's.
+                const options = library.database.isolation ? ({ isolation: "read committed" } as const) : {};
+                await assert.rejects(
+                    assent.transaction(options, ({ db }) => caught(() => begin(db, (inner) => add(inner, lost)))),
+                    /Pass { isolation: "serializable" }/,
+                );
+                await Promise.all([site.assertPresent(id), site.assertAbsent(lost)]);
+            });
         });
 
         it("aborts if queries are not awaited", () =>

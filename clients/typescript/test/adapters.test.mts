@@ -106,6 +106,12 @@ adapterContract("Drizzle", alpha, (connections) => {
                 .then(() => db.query.item.findFirst()),
         raw: (db, sql) => db.execute(sql),
         nested: (db, work) => db.transaction(work),
+        serializable: [
+            (db, work) =>
+                (db as unknown as typeof orm).transaction(async (inner) => work(inner), {
+                    isolationLevel: "serializable",
+                }),
+        ],
         strays: [(id) => orm.insert(item).values({ id }), (id) => orm.transaction((db) => db.execute(insert(id)))],
         pooled: (sql) => orm.execute(sql),
         reads: [() => orm.transaction((db) => db.query.item.findFirst(), { isolationLevel: "serializable" })],
@@ -121,6 +127,12 @@ adapterContract("Drizzle", gamma, (connections) => {
         add: (db, id) => db.insert(item).values({ id }),
         raw: (db, sql) => db.execute(sql),
         nested: (db, work) => db.transaction(work),
+        serializable: [
+            (db, work) =>
+                (db as unknown as typeof orm).transaction(async (inner) => work(inner), {
+                    isolationLevel: "serializable",
+                }),
+        ],
         strays: [(id) => orm.insert(item).values({ id })],
         pooled: (sql) => orm.execute(sql),
         close: () => pool.end(),
@@ -139,6 +151,9 @@ for (const site of [alpha, gamma]) {
             add: (db, id) => builder("ts_item").insert({ id }).transacting(db),
             raw: (db, sql) => db.raw(sql),
             nested: (db, work) => db.transaction(work),
+            serializable: [
+                (db, work) => db.transaction(async (inner) => work(inner), { isolationLevel: "serializable" }),
+            ],
             strays: [
                 (id) => builder("ts_item").insert({ id }),
                 (id) => builder.transaction((db) => db("ts_item").insert({ id })),
@@ -186,6 +201,14 @@ for (const site of [alpha, gamma]) {
             add: (db, id) => db.insert(Item, { id }).then(() => db.save(Item, { id: `${id}-saved` })),
             raw: (db, sql) => db.query(sql),
             nested: (db, work) => db.transaction(work),
+            serializable: [
+                (db, work) => db.transaction("SERIALIZABLE", async (inner) => work(inner)),
+                async (db, work) => {
+                    await db.queryRunner?.startTransaction("SERIALIZABLE");
+                    await work(db);
+                    await db.queryRunner?.commitTransaction();
+                },
+            ],
             strays: [(id) => source.getRepository(Item).save({ id })],
             forbidden: [(db) => db.queryRunner?.commitTransaction(), (db) => db.queryRunner?.rollbackTransaction()],
             pooled: (sql) => source.query(sql),
@@ -218,9 +241,9 @@ for (const site of [alpha, gamma]) {
             };
         });
         ended.resolve();
-        await Promise.all([assert.rejects(left.write, /has ended/), left.transaction]);
-        for (const id of [kept, next]) assert.ok(await items().existsBy({ id }));
-        for (const id of [undone, late]) await site.assertAbsent(id);
+        await Promise.all([left.write, left.transaction]);
+        for (const id of [kept, late, next]) assert.ok(await items().existsBy({ id }));
+        await site.assertAbsent(undone);
     });
 
     adapterContract("Prisma", site, (max) => {
@@ -235,6 +258,10 @@ for (const site of [alpha, gamma]) {
             add: (db, id) => db.item.create({ data: { id } }),
             raw: (db, sql) => db.$executeRawUnsafe(sql),
             nested: (db, work) => db.$transaction(work),
+            serializable: [
+                (db, work) => db.$transaction(async (inner) => work(inner), { isolationLevel: "Serializable" }),
+                (db, work) => db.$transaction([work(db) as never], { isolationLevel: "Serializable" }),
+            ],
             strays: [
                 (id) => base.item.create({ data: { id } }),
                 (id) => extended.$executeRawUnsafe(insert(id)),

@@ -26,9 +26,9 @@ export function drizzle<Tx>(instance: Drizzle<Tx>): Database<Tx> {
             const lease = await pool.borrow();
             return {
                 ...lease,
-                async open(guarded, misuse) {
+                async open(...args) {
                     const bound = Object.create(session, {
-                        client: { value: await lease.open(guarded, misuse) },
+                        client: { value: await lease.open(...args) },
                     }) as Drizzle<Tx>;
                     return new Promise<Tx>((resolve, reject) => {
                         // The callback never settles, so Drizzle never commits. It holds no resources of its own.

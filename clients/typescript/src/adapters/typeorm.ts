@@ -37,8 +37,12 @@ export function typeorm(source: DataSource, options: TypeOrmOptions = {}): Datab
             if (options.ambient) runner.release = () => Promise.resolve();
             return {
                 connection: (await owner.connect()) as object,
-                async open(guarded) {
+                async open(guarded, _, requireIsolation) {
                     await Object.assign(runner, { databaseConnection: guarded }).startTransaction();
+                    replace(runner, "startTransaction", (start) => async (level) => {
+                        if (typeof level === "string") await requireIsolation(level);
+                        return start.call(runner, level);
+                    });
                     return runner.manager;
                 },
                 flush: () => runner.broadcaster.broadcast("BeforeTransactionCommit"),
