@@ -1,5 +1,6 @@
 """The rules that are specific to one library."""
 
+import asyncio
 from collections.abc import AsyncIterator, Iterator
 from contextlib import suppress
 from typing import Annotated, Any
@@ -13,14 +14,15 @@ from psycopg_pool import ConnectionPool
 from pydantic import BaseModel
 from services import URL, DjangoRow, Row, Service, done, entered
 from sqlalchemy import NullPool, create_engine, event, make_url, text
+from sqlalchemy.ext.asyncio import async_sessionmaker, create_async_engine
 from sqlalchemy.orm import Session, sessionmaker
 from support import ALPHA, BETA, COORDINATOR, Counter, identity
 
-from assent import Assent, RejectedError, TransactionAbortedError, UsageError
+from assent import Assent, AsyncAssent, RejectedError, TransactionAbortedError, UsageError
 from assent.django import Django
 from assent.fastapi import branch
 from assent.psycopg import Psycopg
-from assent.sqlalchemy import SQLAlchemy
+from assent.sqlalchemy import AsyncSQLAlchemy, SQLAlchemy
 
 ENGINE = create_engine(URL, poolclass=NullPool)
 
@@ -55,6 +57,31 @@ def test_scoped_session_joins_and_stays_usable(service: Service, counter: Counte
             pass
         service.source.commit()
     assert counter.values() == [2, 0]
+
+
+def test_pool_of_asyncpg_recovers_after_the_server_closes_its_connections(counter: Counter) -> None:
+    async def run() -> None:
+        name = {"server_settings": {"application_name": counter.id}}
+        engine = create_async_engine(make_url(URL).set(drivername="postgresql+asyncpg"), connect_args=name)
+        client = AsyncAssent(COORDINATOR, database=AsyncSQLAlchemy(async_sessionmaker(engine)), **identity("alpha"))
+
+        async def add() -> None:
+            async with client.transaction() as tx:
+                (await tx.db.get_one(Row, counter.id)).value += 1
+
+        async with engine.connect(), engine.connect():
+            pass
+        with ENGINE.connect() as other:
+            kill = "select pg_terminate_backend(pid, 20000) from pg_stat_activity where application_name = :name"
+            assert other.scalars(text(kill), {"name": counter.id}).all() == [True, True]
+        with pytest.raises(Exception, match="connection is closed"):
+            await add()
+        await add()
+        await client.aclose()
+        await engine.dispose()
+
+    asyncio.run(run())
+    assert counter.values() == [1, 0]
 
 
 class RowView(BaseModel):

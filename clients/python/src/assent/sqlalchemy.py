@@ -8,7 +8,7 @@ import functools
 import re
 from collections.abc import Awaitable, Callable, Sequence
 from contextlib import AsyncExitStack, suppress
-from typing import Any
+from typing import Any, cast
 from weakref import WeakKeyDictionary, WeakSet
 
 from sqlalchemy import Connection, Engine, Pool, event, exc
@@ -190,7 +190,7 @@ class _Transaction[S](LocalTransaction[S]):
         await self._run(step)
 
     async def query(self, sql: str) -> Any:
-        return await self._run(lambda _: first_value(self._connection.connection, sql))
+        return await self._run(lambda _: _raw_value(self._connection, sql))
 
     async def prepare(self, sql: str) -> None:
         await self.query(sql)
@@ -236,10 +236,27 @@ def _check_bind(sessions: Any) -> None:
         require_postgresql(bind.dialect.name)
 
 
+def _raw_value(connection: Connection, sql: str) -> Any:
+    """Runs a statement that no listener sees. SQLAlchemy must still discard a connection that it finds broken."""
+    raw = connection.connection
+    try:
+        return first_value(raw, sql)
+    except Exception as error:
+        if connection.dialect.is_disconnect(cast(Any, error), raw, None):
+            # After this failure, SQLAlchemy also replaces the pool's other connections.
+            with suppress(Exception):
+                connection.exec_driver_sql("SELECT 1")
+            connection.invalidate()
+        raise
+    except BaseException:  # The statement was canceled, and may still be running.
+        connection.invalidate()
+        raise
+
+
 def _require_no_work(session: Session) -> None:
     require_postgresql(session.get_bind().dialect.name)
     written = "SELECT pg_current_xact_id_if_assigned() IS NOT NULL"
-    if has_changes(session) or (session.in_transaction() and first_value(session.connection().connection, written)):
+    if has_changes(session) or (session.in_transaction() and _raw_value(session.connection(), written)):
         raise UsageError(
             "The session already has uncommitted changes. Commit them, or make them in the transaction. "
             "A Flask hook opens its request's branch with `request_db(assent)`."
@@ -251,15 +268,15 @@ def _require_no_work(session: Session) -> None:
 def _expire_snapshot(session: Session) -> None:
     """Expires the objects of a snapshot that ends when the branch opens, as PostgreSQL then detects no lost update."""
     isolated = "SELECT current_setting('transaction_isolation') IN ('repeatable read', 'serializable')"
-    if session.in_transaction() and first_value(session.connection().connection, isolated):
+    if session.in_transaction() and _raw_value(session.connection(), isolated):
         session.expire_all()
 
 
 def _end_local_role(connection: Connection) -> None:
     """Ends a hook's SET LOCAL ROLE, under which the branch could not open. `restore_settings` repeats it."""
     has_role = "SELECT current_setting('role') <> 'none' AND pg_current_xact_id_if_assigned() IS NULL"
-    if first_value(connection.connection, has_role):
-        first_value(connection.connection, "COMMIT AND CHAIN")
+    if _raw_value(connection, has_role):
+        _raw_value(connection, "COMMIT AND CHAIN")
 
 
 def _flush(session: Session) -> None:
