@@ -16,6 +16,7 @@ from django.http import JsonResponse
 from django.test import override_settings
 from django.urls import path
 from fastapi import Depends, FastAPI, Response
+from flask.views import MethodView
 from flask_sqlalchemy import SQLAlchemy as FlaskSQLAlchemy
 from psycopg_pool import AsyncConnectionPool, ConnectionPool
 from services import URL, DjangoRow, Row, done, entered, serve_asgi, serve_wsgi, urls
@@ -156,6 +157,15 @@ class Shop:
             view = decorate(lambda work=work: run_blocking(work(flask.g.db, flask.g.row)) or "")
             self.app.post(f"/{name}", endpoint=name)(view)
 
+        work = self.routes()["branch"]
+
+        class Method(MethodView):
+            @assent.flask.branch(self.client)
+            def post(self) -> str:
+                return run_blocking(work(flask.g.db, flask.g.row)) or ""
+
+        self.app.add_url_rule("/method", view_func=Method.as_view("method"))
+
     def post(self, http: httpx.Client, route: str, counter: Counter, mode: str = "") -> httpx.Response:
         return http.post(f"{self.url}/{route}", params={"id": counter.id, "mode": mode})
 
@@ -187,6 +197,13 @@ def test_branches_commit_with_more_callers_than_connections(shop: Shop, counter:
     callers = 48 if isinstance(shop.app, FastAPI) and shop.orm and not shop.asynchronous else 4
     together(callers, lambda http: shop.post(http, "branch", counter, "writes"))
     assert counter.values() == [11 * callers, 0]
+
+
+def test_hook_joins_the_branch_of_a_class_based_view(counter: Counter) -> None:
+    with ExitStack() as cleanup:
+        shop = Shop(next(kind for kind in KINDS if "flask" in kind), cleanup)
+        together(1, lambda http: shop.post(http, "method", counter, "writes"))
+    assert counter.values() == [11, 0]
 
 
 def test_write_of_a_dependency_or_hook_aborts_with_the_transaction(shop: Shop, counter: Counter) -> None:

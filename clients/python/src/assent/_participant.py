@@ -124,6 +124,9 @@ class Call:
                 await self._branch.open()
         except BaseException as error:
             scope.fail(error)
+            # The caller's error names only the status.
+            if isinstance(error, RejectedError) and error.status >= 500:
+                log.error("No branch could open in transaction %s: %s", scope.id, error)
             raise
         return self._branch
 

@@ -74,13 +74,22 @@ def request_db[D](assent: Assent[D]) -> D:
     if assent.active:
         return assent.db
     call: Call = request.environ.get(_CALL) or Call.current(_SETUP)
-    view = current_app.view_functions.get(request.endpoint or "")
     # Flask responds to this request without calling the view.
     automatic = request.method == "OPTIONS" and getattr(request.url_rule, "provide_automatic_options", False)
-    if is_branch(view, assent) and not (automatic or call.finished):
+    if any(is_branch(view, assent) for view in _views()) and not (automatic or call.finished):
         return cast(D, run_blocking(call.join(assent)))
     g.setdefault(_BORROWERS, set()).add((call, assent))
     return cast(D, run_blocking(call.borrow(assent)))
+
+
+def _views() -> list[object]:
+    """Returns the request's view function, and the methods that serve the request if the view is a class."""
+    view = current_app.view_functions.get(request.endpoint or "")
+    view_class = getattr(view, "view_class", None)
+    method = getattr(view_class, request.method.lower(), None)
+    if method is None and request.method == "HEAD":
+        method = getattr(view_class, "get", None)
+    return [view, method, getattr(view_class, "dispatch_request", None)]
 
 
 def _end_loans(_: Flask, **__: object) -> None:
