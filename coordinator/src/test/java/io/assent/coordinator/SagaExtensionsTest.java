@@ -1,80 +1,24 @@
 package io.assent.coordinator;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
-import io.assent.coordinator.leader.AdjustableClock;
-import io.assent.coordinator.leader.SteadyClock;
 import io.micrometer.core.instrument.MeterRegistry;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Locale;
-import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.boot.test.web.server.LocalServerPort;
-import org.springframework.test.annotation.DirtiesContext;
-import org.springframework.test.context.DynamicPropertyRegistry;
-import org.springframework.test.context.DynamicPropertySource;
-import org.springframework.test.context.TestConstructor;
-import org.springframework.test.context.bean.override.convention.TestBean;
 
 /** Tests Assent's extensions of the LRA protocol on one real node with an adjustable clock. */
-@SpringBootTest(
-        classes = CoordinatorApplication.class,
-        webEnvironment = SpringBootTest.WebEnvironment.RANDOM_PORT,
-        properties = {
-            "assent.lra.url=http://127.0.0.1:0/lra-coordinator",
-            "assent.delivery.connect-timeout=30s",
-            "assent.delivery.request-timeout=5m",
-            "assent.raft.election.step-down-wait=1h"
-        })
-@TestConstructor(autowireMode = TestConstructor.AutowireMode.ALL)
-@DirtiesContext
-class SagaExtensionsTest {
+class SagaExtensionsTest extends SagaNodeFixture {
 
-    private static final AdjustableClock TIME = new AdjustableClock();
     private static final String ROW = "0f".repeat(32);
     private static final String SDK_STEP = "assent/v1/sagas/shop/room/" + ROW;
 
-    @TempDir
-    private static Path directory;
-
-    @TestBean
-    SteadyClock steadyClock;
-
-    private final Api api;
-    private final Lra lra;
-    private final MeterRegistry meters;
-
-    @AutoClose
-    private final LraParticipant shop = new LraParticipant();
-
     SagaExtensionsTest(@LocalServerPort int port, MeterRegistry meters) {
-        this.api = new Api(port);
-        this.lra = new Lra(api);
-        this.meters = meters;
-    }
-
-    static SteadyClock steadyClock() {
-        return TIME.steadyClock();
-    }
-
-    @DynamicPropertySource
-    static void dataDirectory(DynamicPropertyRegistry registry) {
-        registry.add("assent.node.data-dir", () -> directory.resolve("data").toString());
-    }
-
-    @BeforeEach
-    void awaitReady() {
-        await().atMost(Lra.TIMEOUT)
-                .pollDelay(Duration.ZERO)
-                .until(() -> api.get("/actuator/health/readiness").status() == 200);
+        super(port, meters);
     }
 
     private String startWithStep(String data) {
