@@ -2,33 +2,27 @@ package io.assent.system.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.sun.net.httpserver.HttpExchange;
-import com.sun.net.httpserver.HttpServer;
 import io.assent.launcher.Polling;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.api.Headers;
 import io.assent.system.PlainHttp;
 import io.assent.system.Timeouts;
+import io.assent.system.YesVotingParticipant;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
-import tools.jackson.databind.node.ArrayNode;
-import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Runs transactions with idempotency keys and two branches, one after another and under each protocol in turn, and
@@ -43,12 +37,9 @@ final class KeyedLoad implements AutoCloseable {
     private static final int ABORT_INTERVAL = 5;
 
     private final List<URI> nodes;
-    private final HttpServer participants;
+    private final YesVotingParticipant participants;
     private final AtomicInteger nextNode = new AtomicInteger();
     private final List<Finished> finished = new CopyOnWriteArrayList<>();
-
-    /** One entry for each COMMIT that a branch has received: the transaction ID, a space and the branch. */
-    private final Set<String> commits = ConcurrentHashMap.newKeySet();
 
     private CompletableFuture<Void> worker = CompletableFuture.completedFuture(null);
     private volatile boolean running;
@@ -57,36 +48,7 @@ final class KeyedLoad implements AutoCloseable {
 
     KeyedLoad(List<URI> nodes) throws IOException {
         this.nodes = nodes;
-        participants = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-        participants.createContext("/", this::reply);
-        participants.start();
-    }
-
-    /** Votes YES and acknowledges every other message. */
-    private void reply(HttpExchange exchange) throws IOException {
-        try (exchange) {
-            ObjectNode response = JSON.createObjectNode();
-            ArrayNode replies = response.putArray("replies");
-            for (JsonNode message : JSON.readTree(exchange.getRequestBody()).path("messages")) {
-                String transaction = message.path("transaction").asString();
-                String branch = message.path("branch").asString();
-                ObjectNode reply =
-                        replies.addObject().put("transaction", transaction).put("branch", branch);
-                switch (message.path("type").asString()) {
-                    case "PREPARE" -> reply.put("type", "VOTE").put("vote", "YES");
-                    case "INQUIRE" -> reply.put("type", "STATE").put("state", "PREPARED");
-                    case "COMMIT" -> {
-                        commits.add(transaction + " " + branch);
-                        reply.put("type", "ACK");
-                    }
-                    default -> reply.put("type", "ACK");
-                }
-            }
-            byte[] body = JSON.writeValueAsBytes(response);
-            exchange.getResponseHeaders().set("Content-Type", "application/json");
-            exchange.sendResponseHeaders(200, body.length);
-            exchange.getResponseBody().write(body);
-        }
+        participants = new YesVotingParticipant("127.0.0.1", 0);
     }
 
     void start() {
@@ -133,7 +95,7 @@ final class KeyedLoad implements AutoCloseable {
 
     private Finished run(int number) {
         String id = begin(number).path("id").asString();
-        String endpoint = "http://127.0.0.1:" + participants.getAddress().getPort() + "/assent/v1/branches";
+        String endpoint = "http://127.0.0.1:" + participants.port() + "/assent/v1/branches";
         List<Map<String, Object>> branches = BRANCHES.stream()
                 .map(name -> Map.<String, Object>of(
                         "participant", name, "endpoint", endpoint, "protocols", List.of(protocolOf(number))))
@@ -188,14 +150,14 @@ final class KeyedLoad implements AutoCloseable {
             assertThat(Stream.of("id", "outcome")
                             .map(field -> repeated.path(field).asString()))
                     .containsExactly(transaction.id(), transaction.outcome());
-            List<String> branches = BRANCHES.stream()
-                    .map(branch -> transaction.id() + " " + branch)
-                    .toList();
+            Predicate<String> committed = branch -> participants.hasCommitted(transaction.id(), branch);
             if (transaction.outcome().equals("COMMITTED")) {
                 Polling.until(
-                        transaction + " reaches its branches", Timeouts.CONDITION, () -> commits.containsAll(branches));
+                        transaction + " reaches its branches",
+                        Timeouts.CONDITION,
+                        () -> BRANCHES.stream().allMatch(committed));
             } else {
-                assertThat(branches).noneMatch(commits::contains);
+                assertThat(BRANCHES).as("the branches of %s", transaction).noneMatch(committed);
             }
         }
     }
@@ -211,6 +173,6 @@ final class KeyedLoad implements AutoCloseable {
     @Override
     public void close() {
         running = false;
-        participants.stop(0);
+        participants.close();
     }
 }

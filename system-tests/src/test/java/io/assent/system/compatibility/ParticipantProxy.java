@@ -5,6 +5,7 @@ import com.sun.net.httpserver.HttpServer;
 import io.assent.demo.cluster.ClusterClient;
 import io.assent.protocol.api.Headers;
 import io.assent.protocol.api.LraHeaders;
+import io.assent.system.YesVotingParticipant;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -149,7 +150,9 @@ final class ParticipantProxy implements AutoCloseable {
                     iterator.remove();
                 }
             }
-            byte[] response = (host.equals(BANK) ? forwardToBank(batch) : simulateShop(messages))
+            byte[] response = (host.equals(BANK)
+                            ? forwardToBank(batch)
+                            : YesVotingParticipant.responseTo(messages).toString())
                     .getBytes(StandardCharsets.UTF_8);
             exchange.getResponseHeaders().set("Content-Type", MediaType.APPLICATION_JSON_VALUE);
             exchange.sendResponseHeaders(200, response.length);
@@ -171,23 +174,6 @@ final class ParticipantProxy implements AutoCloseable {
                         + message.path("transaction").asString()));
         batch.path("horizons").forEach(received -> horizon = received.asString());
         return response;
-    }
-
-    /** Simulates a stateless shop that always votes YES. */
-    private String simulateShop(ArrayNode messages) {
-        ObjectNode response = json.createObjectNode();
-        ArrayNode replies = response.putArray("replies");
-        for (JsonNode message : messages) {
-            ObjectNode reply = replies.addObject();
-            reply.set("transaction", message.path("transaction"));
-            reply.set("branch", message.path("branch"));
-            if (message.path("type").asString().equals("PREPARE")) {
-                reply.put("type", "VOTE").put("vote", "YES");
-            } else {
-                reply.put("type", "ACK");
-            }
-        }
-        return response.toString();
     }
 
     @Override

@@ -2,7 +2,6 @@ package io.assent.system.coordinator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.sun.net.httpserver.HttpServer;
 import io.assent.demo.cluster.ClusterClient;
 import io.assent.launcher.Coordinators;
 import io.assent.launcher.Coordinators.Node;
@@ -14,13 +13,10 @@ import io.assent.system.PlainHttp;
 import io.assent.system.ServerGroup;
 import io.assent.system.TestJars;
 import io.assent.system.Timeouts;
+import io.assent.system.YesVotingParticipant;
 import java.io.IOException;
-import java.io.OutputStream;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.http.HttpResponse;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -31,10 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
-import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
-import tools.jackson.databind.node.ArrayNode;
-import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Tests that a coordinator reaches a host at its new address without a restart. A recreated container keeps its name
@@ -78,33 +71,6 @@ class MovedHostIT {
         return directory.resolve("hosts");
     }
 
-    /** Starts a participant at {@code 127.0.0.<lastOctet>} that votes YES and acknowledges every other message. */
-    private static HttpServer startParticipant(int lastOctet, int port) throws IOException {
-        InetAddress address = InetAddress.getByAddress(new byte[] {127, 0, 0, (byte) lastOctet});
-        HttpServer server = HttpServer.create(new InetSocketAddress(address, port), 0);
-        server.createContext("/", exchange -> {
-            ObjectNode response = JSON.createObjectNode();
-            ArrayNode replies = response.putArray("replies");
-            for (JsonNode message : JSON.readTree(exchange.getRequestBody()).path("messages")) {
-                ObjectNode reply = replies.addObject();
-                reply.set("transaction", message.path("transaction"));
-                reply.set("branch", message.path("branch"));
-                boolean isPrepare = message.path("type").asString().equals("PREPARE");
-                reply.put("type", isPrepare ? "VOTE" : "ACK");
-                if (isPrepare) {
-                    reply.put("vote", "YES");
-                }
-            }
-            byte[] body = response.toString().getBytes(StandardCharsets.UTF_8);
-            exchange.sendResponseHeaders(200, body.length);
-            try (OutputStream out = exchange.getResponseBody()) {
-                out.write(body);
-            }
-        });
-        server.start();
-        return server;
-    }
-
     @Test
     void aParticipantIsReachedAtItsNewAddress() throws IOException {
         int port = Ports.free();
@@ -114,13 +80,13 @@ class MovedHostIT {
                 .toString();
         servers.awaitReady();
 
-        HttpServer before = startParticipant(1, port);
+        YesVotingParticipant before = new YesVotingParticipant("127.0.0.1", port);
         commit(coordinator, port);
-        before.stop(0);
+        before.close();
         Files.writeString(hostsFile(), "bank.test 127.0.0.2");
-        HttpServer after = startParticipant(2, port);
+        YesVotingParticipant after = new YesVotingParticipant("127.0.0.2", port);
         commit(coordinator, port);
-        after.stop(0);
+        after.close();
     }
 
     @Test
