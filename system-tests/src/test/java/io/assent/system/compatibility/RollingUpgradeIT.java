@@ -58,14 +58,14 @@ class RollingUpgradeIT {
     void singleNodeCanBeRolledBackUntilTheVersionIsRaised() throws IOException {
         startCluster(new Release("92eda31"), 1);
 
-        cluster.replace(0, current);
+        cluster.start(0, current);
         cluster.awaitLog(0, NOT_RAISED);
         cluster.awaitSnapshot(0);
-        cluster.replace(0, released);
+        cluster.start(0, released);
         load.stop();
         load.verify();
 
-        cluster.replace(0, current);
+        cluster.start(0, current);
         assertThat(cluster.raiseVersion(0).getStatusCode()).isEqualTo(HttpStatus.ACCEPTED);
         cluster.awaitVersion(0, ClusterVersion.LATEST);
         load.verify();
@@ -85,12 +85,12 @@ class RollingUpgradeIT {
         cluster.start(first, current);
         cluster.awaitLog(first, INSTALLED_BY_CURRENT);
         assertRejected(cluster.raiseVersion(first), "node n" + last + " supports only version 0");
-        cluster.replace(second, current);
-        cluster.replace(last, current);
+        cluster.start(second, current);
+        cluster.start(last, current);
         cluster.awaitLog(last, NOT_RAISED);
 
         rollBack(second, last);
-        cluster.replace(second, current);
+        cluster.start(second, current);
         raiseWithACrash(first, last);
         replaceLostNode(second, last);
 
@@ -117,8 +117,8 @@ class RollingUpgradeIT {
             stopUntilSnapshotIsNeeded(0, 2);
             cluster.start(0, program);
             cluster.awaitLog(0, INSTALLED_BY_CURRENT);
-            cluster.replace(1, program);
-            cluster.replace(2, program);
+            cluster.start(1, program);
+            cluster.start(2, program);
             load.awaitCommits();
             load.verify();
         }
@@ -176,7 +176,6 @@ class RollingUpgradeIT {
     }
 
     private void assertReleaseRejectsTheData(int node) {
-        cluster.process(node).close();
         Server refusing = cluster.launch(node, released);
         assertThat(refusing.awaitExit(Timeouts.CONDITION)).isTrue();
         assertThat(cluster.log(node)).contains("APPLICATION FAILED TO START", "format 3");

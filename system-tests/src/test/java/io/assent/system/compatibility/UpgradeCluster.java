@@ -1,25 +1,23 @@
 package io.assent.system.compatibility;
 
 import io.assent.demo.cluster.ClusterClient;
-import io.assent.launcher.Coordinators;
-import io.assent.launcher.Coordinators.Node;
 import io.assent.launcher.Polling;
-import io.assent.launcher.Ports;
 import io.assent.launcher.Server;
 import io.assent.protocol.state.ClusterVersion;
-import io.assent.system.ServerGroup;
+import io.assent.system.TestJars;
 import io.assent.system.Timeouts;
+import io.assent.system.failure.ChangingCluster;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -41,71 +39,64 @@ final class UpgradeCluster implements AutoCloseable {
     private static final Pattern SEGMENT = Pattern.compile("log_(?:inprogress_)?([0-9]+).*");
     private static final Pattern SNAPSHOT = Pattern.compile("[a-z]+[.-][0-9]+_([0-9]+)");
 
-    private final Path directory;
-    private final ServerGroup servers;
+    private final ChangingCluster nodes;
+    private final List<String> ids;
     private final ClusterClient client = new ClusterClient(REQUEST_TIMEOUT);
     private final RestClient http = ClusterClient.restClient(REQUEST_TIMEOUT)
             .defaultStatusHandler(status -> true, (request, response) -> {})
             .build();
-    private final List<Node> nodes;
     private final List<String> properties = new ArrayList<>(List.of(
             "--assent.raft.snapshot.threshold=20",
             "--assent.raft.segment.size=4KB",
             "--assent.raft.segment.preallocated=4KB",
             "--assent.raft.space.ballast=0B"));
-    private final Map<Integer, Server> latest = new ConcurrentHashMap<>();
-    private int starts;
+
+    /** The length of each node's log file when its most recent process started. */
+    private final Map<Integer, Integer> logOffsets = new HashMap<>();
 
     UpgradeCluster(Path directory, int size) {
-        this.directory = directory;
-        this.servers = new ServerGroup(directory);
-        this.nodes = IntStream.range(0, size)
-                .mapToObj(node -> new Node("n" + node, Ports.freeUrl()))
-                .toList();
-        properties.addAll(Coordinators.listing(nodes));
+        nodes = new ChangingCluster(directory, TestJars.coordinator().program());
+        ids = IntStream.range(0, size).mapToObj(node -> "n" + node).toList();
+        properties.addAll(nodes.listing(ids.toArray(String[]::new)));
     }
 
     List<URI> urls() {
-        return nodes.stream().map(Node::url).toList();
+        return ids.stream().map(id -> nodes.member(id).url()).toList();
     }
 
     Path dataOf(int node) {
-        return directory.resolve("n" + node);
+        return nodes.dataOf(ids.get(node));
     }
 
-    /** Starts a node without waiting for it. Every start has a log file of its own. */
+    /** Starts a node without waiting for it. If the node is running, it is stopped gracefully first. */
     Server launch(int node, List<String> program, String... arguments) {
-        List<String> all = new ArrayList<>(nodes.get(node).arguments(directory, properties));
-        all.addAll(List.of(arguments));
-        Server server = servers.start(++starts + "-n" + node, urls().get(node), program, all);
-        latest.put(node, server);
+        Server server = nodes.define(ids.get(node), program, properties);
+        logOffsets.put(node, Math.toIntExact(server.log().toFile().length()));
+        server.start(arguments);
         return server;
     }
 
     void startAll(List<String> program) {
-        IntStream.range(0, nodes.size()).forEach(node -> launch(node, program));
-        latest.values().forEach(client::awaitReady);
+        IntStream.range(0, ids.size()).forEach(node -> launch(node, program));
+        nodes.members().forEach(client::awaitReady);
     }
 
+    /** Starts or restarts a node with the given program, and waits until it is ready. */
     void start(int node, List<String> program, String... arguments) {
         client.awaitReady(launch(node, program, arguments));
     }
 
-    /** Stops a node gracefully and starts it with the given program. */
-    void replace(int node, List<String> program) {
-        process(node).close();
-        start(node, program);
-    }
-
     /** Returns the node's most recent process. */
     Server process(int node) {
-        return Objects.requireNonNull(latest.get(node));
+        return nodes.member(ids.get(node));
     }
 
-    /** Returns the log of the node's most recent process. */
+    /** Returns the output of the node's most recent process, without that of earlier ones. */
     String log(int node) {
         try {
-            return Files.readString(process(node).log());
+            byte[] log = Files.readAllBytes(process(node).log());
+            int offset = logOffsets.get(node);
+            return new String(log, offset, log.length - offset, StandardCharsets.UTF_8);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -193,6 +184,6 @@ final class UpgradeCluster implements AutoCloseable {
 
     @Override
     public void close() {
-        servers.close();
+        nodes.close();
     }
 }

@@ -36,7 +36,7 @@ import java.util.stream.Stream;
 import tools.jackson.databind.json.JsonMapper;
 
 /** Coordinator processes that join and leave, and the operator who changes them through the REST API. */
-final class ChangingCluster implements AutoCloseable {
+public final class ChangingCluster implements AutoCloseable {
 
     private static final JsonMapper JSON = JsonMapper.shared();
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
@@ -55,7 +55,7 @@ final class ChangingCluster implements AutoCloseable {
     private Runnable whileWaiting = () -> {};
     private int requests;
 
-    ChangingCluster(Path directory, List<String> program) {
+    public ChangingCluster(Path directory, List<String> program) {
         this(directory, program, id -> Host.LOOPBACK);
     }
 
@@ -66,18 +66,18 @@ final class ChangingCluster implements AutoCloseable {
     }
 
     /** Returns a live view of the nodes that should be running. */
-    List<Server> members() {
+    public List<Server> members() {
         return Collections.unmodifiableList(members);
     }
 
-    Server member(String id) {
+    public Server member(String id) {
         return members.stream()
                 .filter(node -> node.name().equals(id))
                 .findFirst()
                 .orElseThrow();
     }
 
-    Path dataOf(String id) {
+    public Path dataOf(String id) {
         return directory.resolve(id);
     }
 
@@ -103,12 +103,12 @@ final class ChangingCluster implements AutoCloseable {
     }
 
     /** Returns the arguments that list the first nodes of a cluster. */
-    List<String> listing(String... ids) {
+    public List<String> listing(String... ids) {
         return Coordinators.listing(Stream.of(ids).map(this::node).toList());
     }
 
     /** Defines a node without starting it. An earlier process of the node is stopped. */
-    Server define(String id, List<String> nodeProgram, List<String> arguments) {
+    public Server define(String id, List<String> nodeProgram, List<String> arguments) {
         List<Server> earlier =
                 members.stream().filter(node -> node.name().equals(id)).toList();
         earlier.forEach(Server::close);
