@@ -30,20 +30,19 @@ public final class PlainHttp {
 
     /** Posts JSON. The headers alternate between names and values. */
     public static HttpResponse<String> post(String url, String json, String... headers) throws IOException {
+        return send("POST", url, json, headers);
+    }
+
+    /** Sends a JSON body with any method. The headers alternate between names and values. */
+    public static HttpResponse<String> send(String method, String url, String json, String... headers)
+            throws IOException {
         HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(url))
                 .header("Content-Type", "application/json")
-                .POST(HttpRequest.BodyPublishers.ofString(json));
+                .method(method, HttpRequest.BodyPublishers.ofString(json));
         if (headers.length > 0) {
             request.headers(headers);
         }
         return send(request);
-    }
-
-    /** Sends a JSON body with any method. */
-    public static HttpResponse<String> send(String method, String url, String json) throws IOException {
-        return send(HttpRequest.newBuilder(URI.create(url))
-                .header("Content-Type", "application/json")
-                .method(method, HttpRequest.BodyPublishers.ofString(json)));
     }
 
     private static HttpResponse<String> send(HttpRequest.Builder request) throws IOException {

@@ -5,11 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.assent.launcher.Polling;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.api.Headers;
-import io.assent.system.PlainHttp;
 import io.assent.system.Timeouts;
 import io.assent.system.YesVotingParticipant;
+import io.assent.system.failure.ChangingCluster;
 import java.io.IOException;
-import java.net.URI;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.List;
@@ -17,7 +16,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -36,9 +34,8 @@ final class KeyedLoad implements AutoCloseable {
     private static final Duration PAUSE = Duration.ofMillis(40);
     private static final int ABORT_INTERVAL = 5;
 
-    private final List<URI> nodes;
+    private final ChangingCluster nodes;
     private final YesVotingParticipant participants;
-    private final AtomicInteger nextNode = new AtomicInteger();
     private final List<Finished> finished = new CopyOnWriteArrayList<>();
 
     private CompletableFuture<Void> worker = CompletableFuture.completedFuture(null);
@@ -46,7 +43,7 @@ final class KeyedLoad implements AutoCloseable {
 
     private record Finished(int number, String id, String outcome) {}
 
-    KeyedLoad(List<URI> nodes) throws IOException {
+    KeyedLoad(ChangingCluster nodes) throws IOException {
         this.nodes = nodes;
         participants = new YesVotingParticipant("127.0.0.1", 0);
     }
@@ -103,7 +100,8 @@ final class KeyedLoad implements AutoCloseable {
         boolean abort = number % ABORT_INTERVAL == 0;
         String body = abort ? "{}" : JSON.writeValueAsString(Map.of("branches", branches));
         String path = "/v1/transactions/" + id + (abort ? "/abort" : "/commit");
-        HttpResponse<String> response = retry(path, () -> post(path, body).filter(sent -> sent.statusCode() != 202));
+        HttpResponse<String> response =
+                retry(path, () -> nodes.sendOnce("POST", path, body).filter(sent -> sent.statusCode() != 202));
         if (response.statusCode() == 200) {
             return new Finished(
                     number, id, JSON.readTree(response.body()).path("outcome").asString());
@@ -115,24 +113,14 @@ final class KeyedLoad implements AutoCloseable {
     private JsonNode begin(int number) {
         String body = JSON.writeValueAsString(Map.of("protocol", protocolOf(number), "timeout", "PT2M"));
         HttpResponse<String> response = retry(
-                "begin " + number, () -> post("/v1/transactions", body, Headers.IDEMPOTENCY_KEY, "key-" + number));
+                "begin " + number,
+                () -> nodes.sendOnce("POST", "/v1/transactions", body, Headers.IDEMPOTENCY_KEY, "key-" + number));
         assertThat(response.statusCode()).as(response.body()).isIn(200, 201);
         return JSON.readTree(response.body());
     }
 
     private static <T> T retry(String description, Supplier<Optional<T>> request) {
         return Polling.untilPresent(description, Timeouts.CONDITION, PAUSE, request);
-    }
-
-    /** Posts to the next node. Returns empty if the request should be retried. */
-    private Optional<HttpResponse<String>> post(String path, String body, String... headers) {
-        URI node = nodes.get(nextNode.getAndIncrement() % nodes.size());
-        try {
-            return Optional.of(PlainHttp.post(node + path, body, headers))
-                    .filter(response -> response.statusCode() != 503);
-        } catch (IOException e) {
-            return Optional.empty();
-        }
     }
 
     /**

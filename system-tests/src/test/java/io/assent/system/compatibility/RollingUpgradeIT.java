@@ -49,7 +49,7 @@ class RollingUpgradeIT {
         released = Jvm.jar(release.coordinatorJar());
         cluster = new UpgradeCluster(directory, size);
         cluster.startAll(released);
-        load = new KeyedLoad(cluster.urls());
+        load = new KeyedLoad(cluster.nodes());
         load.start();
         load.awaitCommits();
     }
@@ -164,7 +164,7 @@ class RollingUpgradeIT {
     private void replaceLostNode(int node, int witness) throws IOException {
         assertReleaseRejectsTheData(node);
         FileSystemUtils.deleteRecursively(cluster.dataOf(node));
-        String join = "--assent.cluster.join=" + cluster.urls().get(witness);
+        String join = "--assent.cluster.join=" + cluster.process(witness).url();
 
         cluster.launch(node, released, join);
         cluster.awaitLog(node, "the cluster has version " + ClusterVersion.LATEST);

@@ -9,7 +9,6 @@ import io.assent.system.Timeouts;
 import io.assent.system.failure.ChangingCluster;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -60,8 +59,8 @@ final class UpgradeCluster implements AutoCloseable {
         properties.addAll(nodes.listing(ids.toArray(String[]::new)));
     }
 
-    List<URI> urls() {
-        return ids.stream().map(id -> nodes.member(id).url()).toList();
+    ChangingCluster nodes() {
+        return nodes;
     }
 
     Path dataOf(int node) {
@@ -118,7 +117,7 @@ final class UpgradeCluster implements AutoCloseable {
             int leader = leader(node);
             if (leader != node) {
                 http.post()
-                        .uri(urls().get(leader) + "/v1/cluster/groups/0/leader")
+                        .uri(process(leader).url() + "/v1/cluster/groups/0/leader")
                         .contentType(MediaType.APPLICATION_JSON)
                         .body(Map.of("node", "n" + node))
                         .retrieve()
@@ -129,12 +128,12 @@ final class UpgradeCluster implements AutoCloseable {
     }
 
     JsonNode status(int node) {
-        return http.get().uri(urls().get(node) + "/v1/cluster").retrieve().requiredBody(JsonNode.class);
+        return http.get().uri(process(node).url() + "/v1/cluster").retrieve().requiredBody(JsonNode.class);
     }
 
     ResponseEntity<String> raiseVersion(int node) {
         return http.patch()
-                .uri(urls().get(node) + "/v1/cluster")
+                .uri(process(node).url() + "/v1/cluster")
                 .contentType(MediaType.APPLICATION_JSON)
                 .body(Map.of("version", ClusterVersion.LATEST))
                 .retrieve()

@@ -28,6 +28,7 @@ import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -52,8 +53,8 @@ public final class ChangingCluster implements AutoCloseable {
     private final List<Server> created = new ArrayList<>();
     private final Map<String, Node> nodes = new HashMap<>();
     private final Map<String, String> keys = new LinkedHashMap<>();
+    private final AtomicInteger requests = new AtomicInteger();
     private Runnable whileWaiting = () -> {};
-    private int requests;
 
     public ChangingCluster(Path directory, List<String> program) {
         this(directory, program, id -> Host.LOOPBACK);
@@ -161,19 +162,16 @@ public final class ChangingCluster implements AutoCloseable {
     // Requests
 
     /** Sends a request to the nodes in turn, until one responds with a status other than 503. */
-    HttpResponse<String> send(String method, String path, String json) {
-        return awaitPresent(
-                method + " " + path + " gets a response",
-                () -> sendOnce(url -> PlainHttp.send(method, url + path, json)));
+    HttpResponse<String> send(String method, String path, String json, String... headers) {
+        return awaitPresent(method + " " + path + " gets a response", () -> sendOnce(method, path, json, headers));
     }
 
-    private interface Call {
-        HttpResponse<String> to(URI node) throws IOException;
-    }
-
-    private Optional<HttpResponse<String>> sendOnce(Call call) {
+    /** Sends a request to the next node, from any thread. Returns empty if the request should be retried. */
+    public Optional<HttpResponse<String>> sendOnce(String method, String path, String json, String... headers) {
+        List<Server> current = List.copyOf(members);
+        URI node = current.get(requests.getAndIncrement() % current.size()).url();
         try {
-            return Optional.of(call.to(members.get(requests++ % members.size()).url()))
+            return Optional.of(PlainHttp.send(method, node + path, json, headers))
                     .filter(response -> response.statusCode() != 503);
         } catch (IOException e) {
             return Optional.empty();
@@ -253,9 +251,7 @@ public final class ChangingCluster implements AutoCloseable {
     }
 
     private String begin(String key) {
-        HttpResponse<String> response = awaitPresent(
-                "the begin with " + key + " gets a response",
-                () -> sendOnce(url -> PlainHttp.post(url + "/v1/transactions", "{}", Headers.IDEMPOTENCY_KEY, key)));
+        HttpResponse<String> response = send("POST", "/v1/transactions", "{}", Headers.IDEMPOTENCY_KEY, key);
         assertThat(response.statusCode()).as(response.body()).isIn(200, 201);
         return JSON.readTree(response.body()).path("id").asString();
     }
@@ -263,7 +259,7 @@ public final class ChangingCluster implements AutoCloseable {
     /** Verifies that some keys, chosen in turn, still return their transactions. */
     void verifyKeys(int count) {
         List<String> all = List.copyOf(keys.keySet());
-        int first = requests;
+        int first = requests.get();
         IntStream.range(0, Math.min(count, all.size()))
                 .mapToObj(i -> all.get((first + i) % all.size()))
                 .forEach(key -> assertThat(begin(key)).as(key).isEqualTo(keys.get(key)));
