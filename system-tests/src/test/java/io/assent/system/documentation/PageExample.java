@@ -39,6 +39,12 @@ final class PageExample {
      * @param libraries a regular expression for the optional libraries that the page lists, or an empty string
      */
     static List<String> compile(String page, ExtractedJar sample, String libraries, Path directory) throws IOException {
+        return compile(page, Files.readString(Path.of("..", "docs", "developing", page)), sample, libraries, directory);
+    }
+
+    /** Compiles the code blocks of {@code text} instead of those in the page's file. */
+    static List<String> compile(String page, String text, ExtractedJar sample, String libraries, Path directory)
+            throws IOException {
         Path classes = Files.createDirectory(directory.resolve(page + ".classes"));
         Predicate<String> unused = OPTIONAL.asPredicate()
                 .and(name -> libraries.isEmpty()
@@ -53,7 +59,6 @@ final class PageExample {
         }
         List<String> arguments =
                 new ArrayList<>(List.of("-parameters", "-proc:none", "-cp", classPath, "-d", classes.toString()));
-        String text = Files.readString(Path.of("..", "docs", "developing", page));
         for (MatchResult block : BLOCK.matcher(text).results().toList()) {
             String name = switch (block.group(1)) {
                 case "java" -> block.group(2).replaceFirst("(?s).*?\\bclass (\\w+).*", "$1.java");

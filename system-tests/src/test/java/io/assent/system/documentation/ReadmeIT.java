@@ -1,0 +1,181 @@
+package io.assent.system.documentation;
+
+import static io.assent.system.documentation.PageExample.get;
+import static io.assent.system.documentation.PageExample.post;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.assent.launcher.ChildProcess;
+import io.assent.launcher.Command;
+import io.assent.launcher.Polling;
+import io.assent.launcher.Ports;
+import io.assent.launcher.Server;
+import io.assent.protocol.SystemTest;
+import io.assent.system.PlainHttp;
+import io.assent.system.RequiredProgram;
+import io.assent.system.ServerGroup;
+import io.assent.system.TestJars;
+import io.assent.system.Timeouts;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs the README's examples for Spring Boot and curl. The tests of the clients' guides run its other examples. */
+@SystemTest
+class ReadmeIT {
+
+    private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
+
+    /** The application around the README's two methods. */
+    private static final String APPLICATION = """
+            ```java
+            package example;
+
+            import io.assent.participant.*;
+            import io.assent.participant.initiator.*;
+            import jakarta.persistence.*;
+            import org.springframework.boot.*;
+            import org.springframework.boot.autoconfigure.*;
+            import org.springframework.data.repository.*;
+            import org.springframework.web.bind.annotation.*;
+            import org.springframework.web.client.*;
+
+            @SpringBootApplication(proxyBeanMethods = false)
+            @RestController
+            public class Shop {
+                private final Accounts accounts;
+                private final RestClient restClient;
+
+                public Shop(Accounts accounts, RestClient.Builder builder) {
+                    this.accounts = accounts;
+                    restClient = builder.build();
+                    accounts.save(new Account());
+                }
+
+                public static void main(String[] arguments) { SpringApplication.run(Shop.class, arguments); }
+
+                %s
+
+                @PostMapping("/transfers")
+                %s
+
+                @GetMapping("/balance")
+                public long balance() { return accounts.findById("ann").orElseThrow().balance; }
+            }
+
+            @Entity
+            class Account {
+                @Id public String id = "ann";
+                public long balance = 100;
+
+                Account debit(Amount amount) { balance -= amount.value(); return this; }
+            }
+
+            interface Accounts extends CrudRepository<Account, String> {}
+            record Amount(long value) {}
+            record Transfer(String debitUrl, String creditUrl, Amount amount) {}
+            ```
+            """;
+
+    @TempDir
+    static Path directory;
+
+    @AutoClose
+    private static ServerGroup servers;
+
+    private static String coordinator;
+
+    @BeforeAll
+    static void startCoordinator() {
+        servers = new ServerGroup(directory);
+        coordinator =
+                servers.startCoordinator(TestJars.coordinator().program()).url().toString();
+        servers.awaitReady();
+    }
+
+    @Test
+    void springExampleCommitsBothCallsOrNeither() throws IOException {
+        String initiator = block("@DistributedTransactional").replace("(Transfer ", "(@RequestBody Transfer ");
+        String text = APPLICATION.formatted(block("@Branch"), initiator);
+        List<String> program = PageExample.compile(
+                "README.md", text, TestJars.bank(), "jpa|hibernate|spring-data|boot-data|spring-orm", directory);
+        Server bank = start("bank", program);
+        Server shop = start("shop", program);
+        for (Server server : List.of(bank, shop)) {
+            server.awaitReady(Timeouts.CONDITION, () -> PlainHttp.status(server.url() + "/balance") == 200);
+        }
+        String transfer = """
+                {"debitUrl":"%1$s/accounts/ann/debit","creditUrl":"%1$s/accounts/%2$s/debit","amount":{"value":%3$d}}""";
+
+        assertThat(post(shop.url() + "/transfers", transfer.formatted(bank.url(), "nobody", 7))
+                        .statusCode())
+                .isEqualTo(500);
+        assertThat(post(shop.url() + "/transfers", transfer.formatted(bank.url(), "ann", 10))
+                        .statusCode())
+                .isEqualTo(200);
+
+        assertThat(get(bank.url() + "/balance")).isEqualTo("80");
+    }
+
+    private static Server start(String name, List<String> program) {
+        List<String> arguments = List.of(
+                "--assent.coordinators=" + coordinator,
+                "--assent.participant.id=" + name,
+                "--spring.datasource.url=jdbc:h2:file:" + directory.resolve(name) + ";DB_CLOSE_ON_EXIT=FALSE",
+                "--spring.jpa.hibernate.ddl-auto=update");
+        return servers.start(Server.springBoot(
+                name, Ports.freeUrl(), Timeouts.withLongServiceTimeouts(program), arguments, directory));
+    }
+
+    @Test
+    void dependencyAndCoordinatorJarAreThoseOfTheBuild() throws IOException {
+        String sdk = block("<dependency>")
+                .replaceFirst("(?s).*<artifactId>(.*)</artifactId>.*<version>(.*)</version>.*", "$1-$2.jar");
+
+        assertThat(TestJars.bank().libraries().resolve(sdk)).exists();
+        assertThat(ROOT.resolve(block("mvn -q").replaceFirst("(?s).*java -jar ", "")))
+                .exists();
+    }
+
+    @Test
+    void curlExamplePrintsItsOutputAndSellsTheStock() throws IOException {
+        List.of("python3", "curl", "jq").forEach(name -> new RequiredProgram(name, name).assumeInstalled());
+        int port = Ports.free();
+        String stock = "http://127.0.0.1:" + port;
+        List<String> command = List.of(block("python3")
+                .replace("8091 http://127.0.0.1:8080", port + " " + coordinator)
+                .replace("docs/", ROOT + "/docs/")
+                .replace("stock.db", directory.resolve("stock.db").toString())
+                .split(" "));
+        ChildProcess participant = new ChildProcess("participant", command, directory);
+        participant.start();
+        try {
+            participant.awaitReady(Timeouts.CONDITION, () -> PlainHttp.status(stock) == 200);
+            String script = block("id=$(curl")
+                    .replace("http://127.0.0.1:8080", coordinator)
+                    .replace("http://127.0.0.1:8091", stock);
+
+            assertThat(Command.of("sh", "-ec", script).output().strip()).isEqualTo(block("{\"state\""));
+
+            Polling.until(
+                    "the stock is sold", Timeouts.CONDITION, () -> get(stock).contains("\"sold\": 3"));
+        } finally {
+            participant.kill();
+        }
+    }
+
+    private static String block(String start) throws IOException {
+        return Pattern.compile("(?ms)^```\\w+\n(.*?)^```")
+                .matcher(Files.readString(ROOT.resolve("README.md")))
+                .results()
+                .map(block -> block.group(1).strip())
+                .filter(code -> code.startsWith(start))
+                .findFirst()
+                .orElseThrow();
+    }
+}
