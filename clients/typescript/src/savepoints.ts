@@ -20,7 +20,7 @@ interface Nested {
 const NESTING_METHODS: unknown[] = ["transaction", "$transaction"];
 const OVERLAP =
     "A nested transaction rolled back after other code had used the same connection, which can undo the wrong work. " +
-    "Await nested transactions one at a time, and run no other query beside them.";
+    "Await a nested transaction before you run another query.";
 const LATE =
     "A failed nested transaction sent a query after its rollback. " +
     "Let its queries finish before it throws, for example with Promise.allSettled.";
@@ -40,6 +40,8 @@ const enclosingCallbacks = new AsyncLocalStorage<Nested[]>();
  */
 export class Savepoints {
     private readonly running = new Set<Nested>();
+    /** The latest nested transaction inside each other one, or directly in the branch. */
+    private readonly latest = new WeakMap<object, Promise<unknown>>();
     /** The open savepoints, each with the number of calls that preceded it and the position of its query. */
     private readonly marks: { name: string; calls: number; position: number }[] = [];
     /** The position of the latest query, counted from 1. */
@@ -74,8 +76,17 @@ export class Savepoints {
     private begin(begin: Method, args: unknown[]): unknown {
         const [queries, ...options] = args;
         // Prisma would send an array of queries through the pool, although they belong to this transaction.
-        if (Array.isArray(queries)) return this.nest(begin, [() => inSequence(queries), ...options]);
-        return args.some((arg) => typeof arg === "function") ? this.nest(begin, args) : begin(...args);
+        if (Array.isArray(queries)) return this.enqueue(begin, [() => inSequence(queries), ...options]);
+        return args.some((arg) => typeof arg === "function") ? this.enqueue(begin, args) : begin(...args);
+    }
+
+    /** Runs the nested transactions of one level in turn, because their savepoints cannot overlap. */
+    private enqueue(begin: Method, args: unknown[]): Promise<unknown> {
+        const level = enclosing.getStore()?.at(-1) ?? this;
+        const run = () => this.nest(begin, args);
+        const result = this.latest.get(level)?.then(run, run) ?? run();
+        this.latest.set(level, result);
+        return result;
     }
 
     private async nest(begin: Method, args: unknown[]): Promise<unknown> {

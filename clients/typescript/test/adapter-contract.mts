@@ -100,7 +100,7 @@ export function adapterContract<Db>(name: string, site: Site, open: (connections
         });
 
         it("aborts if a nested transaction undoes a concurrent write", { skip: library.manualSavepoints }, () =>
-            assertAborts(/one at a time/, async (db) => {
+            assertAborts(/Await a nested transaction/, async (db) => {
                 const [started, written] = [signal(), signal()];
                 const failing = caught(() =>
                     nested(db, async () => {
@@ -117,26 +117,21 @@ export function adapterContract<Db>(name: string, site: Site, open: (connections
         );
 
         it(
-            "keeps exactly the successful concurrent nested transactions, or aborts",
+            "keeps exactly the successful concurrent nested transactions",
             { skip: library.manualSavepoints },
             async () => {
-                const ids = [randomUUID(), randomUUID()];
-                const kept = await assent
-                    .transaction(async ({ db }) => {
-                        const attempts = ids.map((id, index) =>
-                            nested(db, async (inner) => {
-                                await add(inner, id);
-                                if (index === 0) await raw(inner, "SELECT no_such_column");
-                            }),
-                        );
-                        return (await Promise.allSettled(attempts)).map(({ status }) => status === "fulfilled");
-                    })
-                    .catch((error: unknown) => {
-                        assert.match(String(error), /one at a time/);
-                        return [];
-                    });
-                for (const [index, id] of ids.entries())
-                    await (kept[index] ? site.assertPresent(id) : site.assertAbsent(id));
+                const [undone, ...kept] = [randomUUID(), randomUUID(), randomUUID()];
+                await assent.transaction(async ({ db }) => {
+                    const attempts = [undone, ...kept].map((id) =>
+                        nested(db, async (inner) => {
+                            await add(inner, id);
+                            if (id === undone) await raw(inner, "SELECT no_such_column");
+                        }),
+                    );
+                    const statuses = (await Promise.allSettled(attempts)).map(({ status }) => status);
+                    assert.deepEqual(statuses, ["rejected", "fulfilled", "fulfilled"]);
+                });
+                await Promise.all([site.assertAbsent(undone), ...kept.map((id) => site.assertPresent(id))]);
             },
         );
 
