@@ -8,6 +8,7 @@ import io.assent.protocol.TransactionId;
 import io.assent.protocol.Vote;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
@@ -18,6 +19,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -250,6 +252,11 @@ public final class ContextState {
     /** Records the branches in which the initiating service itself has worked. */
     public void workedLocally(List<BranchMember> members) {
         branches.addReported(members).ifPresent(this::setRollbackOnly);
+    }
+
+    /** Returns the tokens, by participant id, of the branches reported in responses from the given host. */
+    public Map<String, String> tokensAt(String host) {
+        return liveAt(host).stream().collect(Collectors.toMap(LiveMember::participant, LiveMember::token));
     }
 
     /** Returns the live branches reported in responses from the given host. */

@@ -10,7 +10,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -271,7 +270,7 @@ public final class TransactionContext {
      */
     @Deprecated
     public Map<String, String> tokensAt(String host) {
-        return state.liveAt(host).stream().collect(Collectors.toMap(LiveMember::participant, LiveMember::token));
+        return state.tokensAt(host);
     }
 
     /**
