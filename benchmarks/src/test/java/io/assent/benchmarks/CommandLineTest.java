@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.assent.benchmarks.stage.Settings;
 import io.assent.launcher.Engine;
+import io.assent.protocol.Repository;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.stream.Stream;
@@ -35,7 +36,7 @@ class CommandLineTest {
 
     @Test
     void thePerformancePageHasAMarkerForEachStage() {
-        assertThat(Path.of("../docs/internals/performance.md"))
+        assertThat(Repository.path("docs/internals/performance.md"))
                 .content()
                 .contains(Stream.of(Stage.values())
                         .map(stage -> "<!-- " + stage.word() + ": begin -->")

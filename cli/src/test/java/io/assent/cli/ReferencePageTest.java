@@ -3,6 +3,7 @@ package io.assent.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.cli.output.ExitCode;
+import io.assent.protocol.Repository;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,7 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests that the tool's reference page has every option and exit code. */
 class ReferencePageTest {
 
-    private static final Path PAGE = Path.of("..", "docs", "reference", "cli.md");
+    private static final Path PAGE = Repository.path("docs/reference/cli.md");
 
     @ParameterizedTest
     @ValueSource(

@@ -2,11 +2,11 @@ package io.assent.compliance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.assent.protocol.Repository;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -40,7 +40,7 @@ class ComplianceKitTest {
 
     @Test
     void manualListsEachScenarioWithItsRule() throws IOException {
-        assertThat(Files.readAllLines(Path.of("..", "docs", "developing", "compliance.md")))
+        assertThat(Files.readAllLines(Repository.path("docs/developing/compliance.md")))
                 .containsAll(Stream.of(Scenario.values())
                         .map(scenario -> "| `" + scenario + "` | " + scenario.rule() + " |")
                         .toList());

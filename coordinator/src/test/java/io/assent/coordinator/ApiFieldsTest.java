@@ -2,6 +2,7 @@ package io.assent.coordinator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.assent.protocol.Repository;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,7 +22,7 @@ import org.junit.jupiter.api.Test;
 class ApiFieldsTest {
 
     private static final Path FILE = Path.of("src", "main", "resources", "api-fields.properties");
-    private static final Path RECORDS = Path.of("..", "protocol", "src", "main", "java", "io", "assent", "protocol");
+    private static final Path RECORDS = Repository.path("protocol/src/main/java/io/assent/protocol");
 
     /** A comment and the record, or the constructor, that it belongs to. */
     private static final Pattern COMMENTED =

@@ -2,6 +2,7 @@ package io.assent.coordinator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.assent.protocol.Repository;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,7 +27,7 @@ class CommandLineTest {
 
     @Test
     void propertiesAndDefaultsInTheHelpMatchTheManual() throws IOException {
-        String manual = Files.readString(Path.of("..", "docs", "reference", "configuration.md"));
+        String manual = Files.readString(Repository.path("docs/reference/configuration.md"));
 
         List<MatchResult> properties = PROPERTY.matcher(outputFor("--server.port=0", "--help"))
                 .results()

@@ -4,6 +4,7 @@ import com.networknt.schema.Schema;
 import com.networknt.schema.SchemaLocation;
 import com.networknt.schema.SchemaRegistry;
 import com.networknt.schema.dialect.Dialects;
+import io.assent.protocol.Repository;
 import io.swagger.v3.core.util.Yaml31;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -27,7 +28,7 @@ import tools.jackson.databind.json.JsonMapper;
  */
 final class ResponseValidator {
 
-    static final Path FILE = Path.of("..", "docs", "reference", "openapi.yaml");
+    static final Path FILE = Repository.path("docs/reference/openapi.yaml");
 
     /** The routes between coordinators. */
     static final Set<String> INTERNAL_ROUTES = Set.of(

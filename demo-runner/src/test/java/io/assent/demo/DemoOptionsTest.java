@@ -7,6 +7,7 @@ import io.assent.demo.cluster.Databases;
 import io.assent.demo.cluster.DemoException;
 import io.assent.launcher.Engine;
 import io.assent.protocol.Protocol;
+import io.assent.protocol.Repository;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -43,7 +44,7 @@ class DemoOptionsTest {
 
     @Test
     void theDemoScriptListsEveryProtocolAndDatabaseEngine() throws IOException {
-        assertThat(Files.readString(Path.of("..", "demo")))
+        assertThat(Files.readString(Repository.path("demo")))
                 .contains("PROTOCOLS=\""
                         + Arrays.stream(Protocol.values())
                                 .map(DemoOptionsTest::nameOf)

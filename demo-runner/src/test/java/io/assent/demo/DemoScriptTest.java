@@ -3,6 +3,7 @@ package io.assent.demo;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.launcher.Command;
+import io.assent.protocol.Repository;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,7 +37,7 @@ class DemoScriptTest {
                 "exit|Unknown option 'exit'"
             })
     void demoScriptReportsTheInvalidOption(String options, String reason) {
-        Command.Result demo = run("../demo", options.split(" "));
+        Command.Result demo = run(Repository.path("demo").toString(), options.split(" "));
 
         assertThat(demo.output()).startsWith(reason).contains("Usage: ./demo");
         assertThat(demo.status()).isEqualTo(2);
@@ -48,7 +49,7 @@ class DemoScriptTest {
             delimiter = '|',
             value = {"postgres", "oracle data 5432", "postgres data port", "mariadb data", "mariadb data 3306 more"})
     void databaseScriptPrintsUsageForInvalidArguments(String options) {
-        Command.Result database = run("../sample-bank/database", options.split(" "));
+        Command.Result database = run(Repository.path("sample-bank/database").toString(), options.split(" "));
 
         assertThat(database.output()).startsWith("Usage: sample-bank/database postgres|mariadb <folder> <port>");
         assertThat(database.status()).isEqualTo(2);

@@ -7,6 +7,7 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import io.assent.protocol.MarkdownCode;
+import io.assent.protocol.Repository;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,14 +33,14 @@ class PackagesTest {
 
     /** The pages that show application code. */
     private static final List<Path> PAGES = List.of(
-            Path.of("..", "README.md"),
-            Path.of("..", "docs", "getting-started", "tutorial.md"),
-            Path.of("..", "docs", "developing", "spring-boot.md"),
-            Path.of("..", "docs", "reference", "spring-boot.md"),
-            Path.of("..", "docs", "developing", "errors.md"),
-            Path.of("..", "docs", "developing", "databases.md"),
-            Path.of("..", "docs", "developing", "sagas.md"),
-            Path.of("..", "docs", "developing", "testing.md"));
+            Repository.path("README.md"),
+            Repository.path("docs/getting-started/tutorial.md"),
+            Repository.path("docs/developing/spring-boot.md"),
+            Repository.path("docs/reference/spring-boot.md"),
+            Repository.path("docs/developing/errors.md"),
+            Repository.path("docs/developing/databases.md"),
+            Repository.path("docs/developing/sagas.md"),
+            Repository.path("docs/developing/testing.md"));
 
     private static final Pattern TYPE = Pattern.compile("(?<![\\w-])[A-Z]\\w+");
 

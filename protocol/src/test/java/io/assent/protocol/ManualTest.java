@@ -22,7 +22,6 @@ import org.junit.jupiter.api.Test;
  */
 class ManualTest {
 
-    private static final Path ROOT = Path.of("..");
     private static final String[] MODULES = {"protocol", "coordinator", "participant-sdk"};
     private static final Pattern CLASS = Pattern.compile("`([A-Z][a-z]\\w*)[.`]");
     private static final Pattern LINK = Pattern.compile("]\\(([^)\\s]+)\\)");
@@ -45,7 +44,7 @@ class ManualTest {
                     .map(match -> match.group(1))
                     .filter(link -> !link.contains("://"))
                     .filter(link -> !targetExists(page, link))
-                    .forEach(link -> broken.add(ROOT.relativize(page) + ": " + link));
+                    .forEach(link -> broken.add(Repository.ROOT.relativize(page) + ": " + link));
         }
         assertThat(broken).isEmpty();
     }
@@ -54,7 +53,7 @@ class ManualTest {
     void everyCodeBlockIsFencedAndNamesItsLanguage() throws IOException {
         List<String> violations = new ArrayList<>();
         for (Path page : pages()) {
-            Path name = ROOT.relativize(page);
+            Path name = Repository.ROOT.relativize(page);
             FENCED.matcher(Sources.read(page))
                     .results()
                     .filter(block -> block.group(1).isEmpty())
@@ -87,7 +86,7 @@ class ManualTest {
         for (String module : MODULES) {
             classes.addAll(Sources.names(module, "src"));
         }
-        assertThat(CLASS.matcher(Sources.read(ROOT.resolve("docs/internals/architecture.md")))
+        assertThat(CLASS.matcher(Sources.read(Repository.path("docs/internals/architecture.md")))
                         .results())
                 .isNotEmpty()
                 .allSatisfy(name -> assertThat(classes).contains(name.group(1)));
@@ -97,7 +96,7 @@ class ManualTest {
     private static List<String> quotedLines() throws IOException {
         List<String> quotes = new ArrayList<>();
         boolean quoting = false;
-        for (String line : Files.readAllLines(ROOT.resolve("docs/operating/runbook.md"))) {
+        for (String line : Files.readAllLines(Repository.path("docs/operating/runbook.md"))) {
             quoting = line.startsWith("| Log message") || quoting && line.startsWith("|");
             if (quoting) {
                 QUOTE.matcher(line.split("\\|", -1)[1]).results().forEach(match -> quotes.add(match.group(1)));
@@ -107,8 +106,8 @@ class ManualTest {
     }
 
     private static List<Path> pages() throws IOException {
-        try (Stream<Path> top = Files.list(ROOT);
-                Stream<Path> docs = Files.walk(ROOT.resolve("docs"))) {
+        try (Stream<Path> top = Files.list(Repository.ROOT);
+                Stream<Path> docs = Files.walk(Repository.path("docs"))) {
             return Stream.concat(top, docs)
                     .filter(file -> file.toString().endsWith(".md"))
                     .toList();

@@ -3,7 +3,6 @@ package io.assent.protocol;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -47,7 +46,7 @@ public final class ReferencePage {
     /** Reads the page with the given file name. */
     public static ReferencePage read(String fileName) {
         try {
-            return new ReferencePage(Files.readAllLines(Path.of("..", "docs", "reference", fileName)));
+            return new ReferencePage(Files.readAllLines(Repository.path("docs/reference", fileName)));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

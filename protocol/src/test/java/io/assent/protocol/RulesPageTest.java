@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
@@ -56,7 +55,7 @@ class RulesPageTest {
     }
 
     private static String page(String name) throws IOException {
-        return Files.readString(Path.of("..", "docs", "internals", name + ".md"));
+        return Files.readString(Repository.path("docs/internals", name + ".md"));
     }
 
     private static Set<String> cited(Pattern pattern) throws IOException {

@@ -25,7 +25,7 @@ final class Sources {
     }
 
     private static List<Path> files(String module, String directory) throws IOException {
-        try (Stream<Path> files = Files.walk(Path.of("..", module, directory))) {
+        try (Stream<Path> files = Files.walk(Repository.path(module, directory))) {
             return files.filter(file -> file.toString().endsWith(".java")).toList();
         }
     }

@@ -3,6 +3,7 @@ package io.assent.system;
 import io.assent.demo.cluster.Databases;
 import io.assent.launcher.BankDatabase;
 import io.assent.launcher.Engine;
+import io.assent.protocol.Repository;
 import io.assent.protocol.RequiredDatabase;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -14,7 +15,7 @@ import java.util.Optional;
 /** Chooses the database servers of a test cluster. */
 public final class TestDatabases {
 
-    public static final Path SCRIPT = Path.of("..", "sample-bank", "database").toAbsolutePath();
+    public static final Path SCRIPT = Repository.path("sample-bank/database");
 
     private TestDatabases() {}
 

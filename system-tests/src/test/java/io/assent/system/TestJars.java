@@ -7,6 +7,7 @@ import io.assent.launcher.Command;
 import io.assent.launcher.Jvm;
 import io.assent.launcher.Server;
 import io.assent.protocol.Protocol;
+import io.assent.protocol.Repository;
 import io.assent.system.BankRequests.Account;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -46,7 +47,7 @@ public final class TestJars {
     private TestJars() {}
 
     private static Path module(String module, String jar) {
-        return Path.of("..", module, "target", jar).toAbsolutePath().normalize();
+        return Repository.path(module, "target", jar);
     }
 
     public static ExtractedJar coordinator() {

@@ -3,6 +3,7 @@ package io.assent.benchmarks.report;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.assent.protocol.Repository;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
@@ -102,7 +103,7 @@ class ReportTest {
 
     @Test
     void thePerformancePageHasARowForEachTarget() {
-        assertThat(Path.of("../docs/internals/performance.md"))
+        assertThat(Repository.path("docs/internals/performance.md"))
                 .content()
                 .contains(Stream.of(Target.values())
                         .map(target -> "| " + target.title() + " | " + target.limit() + " |")

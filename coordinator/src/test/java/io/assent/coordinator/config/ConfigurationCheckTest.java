@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.assent.coordinator.node.StartupRefusedException;
+import io.assent.protocol.Repository;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -70,8 +71,8 @@ class ConfigurationCheckTest {
 
     @Test
     void acceptsEveryDocumentedOrReleasedPropertyOfTheCoordinatorAndTheSdk() throws IOException {
-        StringBuilder text = new StringBuilder(Files.readString(Path.of("../docs/reference/configuration.md")));
-        try (Stream<Path> files = Files.list(Path.of("../system-tests/src/test/resources/released"))) {
+        StringBuilder text = new StringBuilder(Files.readString(Repository.path("docs/reference/configuration.md")));
+        try (Stream<Path> files = Files.list(Repository.path("system-tests/src/test/resources/released"))) {
             for (Path file :
                     files.filter(each -> each.toString().endsWith(".txt")).toList()) {
                 text.append(Files.readString(file));

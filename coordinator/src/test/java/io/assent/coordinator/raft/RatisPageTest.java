@@ -2,6 +2,7 @@ package io.assent.coordinator.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.assent.protocol.Repository;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.reflect.Method;
@@ -21,7 +22,7 @@ import org.junit.platform.commons.support.AnnotationSupport;
 /** Tests that {@code docs/internals/ratis.md} describes the version of Ratis and the code that are in use. */
 class RatisPageTest {
 
-    private static final Path PAGE = Path.of("../docs/internals/ratis.md");
+    private static final Path PAGE = Repository.path("docs/internals/ratis.md");
     private static final Path SOURCES = Path.of("src/main/java/io/assent/coordinator/raft");
     private static final Pattern NAME = Pattern.compile("`([^`]+)`");
     private static final Pattern REFLECTION =

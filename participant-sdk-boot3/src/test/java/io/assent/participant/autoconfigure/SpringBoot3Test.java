@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.annotation.JsonSerializeAs;
+import io.assent.protocol.Repository;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -49,17 +50,15 @@ class SpringBoot3Test {
 
     @Test
     void repeatedVersionsMatchTheRootPom() throws IOException {
-        Map<String, String> repeated = versions("pom.xml");
-        repeated.putAll(versions("../boot3/pom.xml"));
+        Map<String, String> repeated = versions(Path.of("pom.xml"));
+        repeated.putAll(versions(Repository.path("boot3/pom.xml")));
         repeated.keySet().removeIf(name -> name.startsWith("boot3."));
-        assertThat(versions("../pom.xml")).containsAllEntriesOf(repeated);
+        assertThat(versions(Repository.path("pom.xml"))).containsAllEntriesOf(repeated);
     }
 
-    private static Map<String, String> versions(String pom) throws IOException {
+    private static Map<String, String> versions(Path pom) throws IOException {
         Map<String, String> versions = new HashMap<>();
-        VERSION.matcher(Files.readString(Path.of(pom)))
-                .results()
-                .forEach(found -> versions.put(found.group(1), found.group(2)));
+        VERSION.matcher(Files.readString(pom)).results().forEach(found -> versions.put(found.group(1), found.group(2)));
         return versions;
     }
 

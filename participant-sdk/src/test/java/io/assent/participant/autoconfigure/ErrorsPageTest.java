@@ -2,6 +2,7 @@ package io.assent.participant.autoconfigure;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.assent.protocol.Repository;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,7 +21,7 @@ class ErrorsPageTest {
     private static final Pattern REFUSAL = Pattern.compile("new StartupRefusedException\\(\\s*\"([^\"\\\\]+)");
 
     private static String page() throws IOException {
-        return Files.readString(Path.of("../docs/developing/errors.md"));
+        return Files.readString(Repository.path("docs/developing/errors.md"));
     }
 
     @Test

@@ -2,9 +2,9 @@ package io.assent.participant.parity;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.assent.protocol.Repository;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -23,7 +23,7 @@ class DifferencesTest {
 
     @Test
     void everyDifferenceHasARowInTheManual() throws IOException {
-        String page = Files.readString(Path.of("..", "docs", "reference", "spring-boot.md"));
+        String page = Files.readString(Repository.path("docs/reference/spring-boot.md"));
 
         assertThat(Difference.values())
                 .allSatisfy(difference -> assertThat(page).contains("| " + difference.text + " |"));

@@ -3,6 +3,7 @@ package io.assent.participant.server;
 import io.assent.launcher.ChildProcess;
 import io.assent.launcher.Command;
 import io.assent.launcher.Ports;
+import io.assent.protocol.Repository;
 import io.assent.protocol.RequiredDatabase;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -19,7 +20,7 @@ import org.springframework.util.FileSystemUtils;
 /** A server whose programs are installed on this machine. It has a temporary directory and a free port. */
 abstract class InstalledServer extends DatabaseServer {
 
-    private static final Path SCRIPT = Path.of("..", "sample-bank", "database").toAbsolutePath();
+    private static final Path SCRIPT = Repository.path("sample-bank/database");
 
     private static final Duration START = Duration.ofMinutes(2);
 

@@ -1,6 +1,7 @@
 package io.assent.protocol.states;
 
 import io.assent.protocol.Protocol;
+import io.assent.protocol.Repository;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
@@ -114,7 +115,7 @@ enum Role {
 
     Path page() {
         String name = name().toLowerCase(Locale.ROOT).replace('_', '-');
-        return Path.of("..", "docs", "internals", "states", name + ".md");
+        return Repository.path("docs/internals/states", name + ".md");
     }
 
     /** Finds all transitions of this role. */

@@ -1,6 +1,7 @@
 package io.assent.system.compatibility;
 
 import io.assent.launcher.Command;
+import io.assent.protocol.Repository;
 import io.assent.system.ExtractedJar;
 import io.assent.system.Maven;
 import io.assent.system.TestJars;
@@ -83,7 +84,7 @@ public record Release(String commit) {
     private void export(Path checkout) throws IOException {
         Path zip = checkout.resolve("source.zip");
         Command.of("git", "archive", "--output=" + zip, commit)
-                .in(Path.of(".."))
+                .in(Repository.ROOT)
                 .outputIfFailed()
                 .ifPresent(reason -> {
                     throw new IllegalStateException("Release " + commit + " is built from the Git history, which is"

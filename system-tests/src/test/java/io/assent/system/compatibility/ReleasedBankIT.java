@@ -11,6 +11,7 @@ import io.assent.launcher.Polling;
 import io.assent.launcher.Server;
 import io.assent.participant.internal.http.coordinator.RestCoordinatorClient;
 import io.assent.protocol.Protocol;
+import io.assent.protocol.Repository;
 import io.assent.protocol.SystemTest;
 import io.assent.system.BankRequests;
 import io.assent.system.ServerGroup;
@@ -72,7 +73,7 @@ class ReleasedBankIT {
         transferBetweenAll(coordinator, banks);
         killBetweenVoteAndCommit(coordinator, released, current);
 
-        assertThat(new ReleasedNames().of(Path.of(".."), coordinator, current))
+        assertThat(new ReleasedNames().of(Repository.ROOT, coordinator, current))
                 .containsAll(Files.readAllLines(release.namesFile()));
         assertThat(new ReleasedNames().scrapeMetricNames(coordinator, current))
                 .as("the metrics that the alerts and the dashboard in deploy/ query")

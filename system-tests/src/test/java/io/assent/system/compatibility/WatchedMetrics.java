@@ -1,5 +1,6 @@
 package io.assent.system.compatibility;
 
+import io.assent.protocol.Repository;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,7 +20,7 @@ import org.yaml.snakeyaml.Yaml;
  */
 final class WatchedMetrics {
 
-    private static final Path DEPLOY = Path.of("..", "deploy");
+    private static final Path DEPLOY = Repository.path("deploy");
     private static final List<Path> QUERY_FILES = List.of(
             DEPLOY.resolve(Path.of("prometheus", "alerts.yaml")), DEPLOY.resolve(Path.of("grafana", "assent.json")));
 

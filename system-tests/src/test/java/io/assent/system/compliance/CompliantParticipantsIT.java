@@ -11,6 +11,7 @@ import io.assent.launcher.BankDatabase;
 import io.assent.launcher.ClientLibrary;
 import io.assent.launcher.Command;
 import io.assent.launcher.Jvm;
+import io.assent.protocol.Repository;
 import io.assent.protocol.Sampled;
 import io.assent.protocol.SystemTest;
 import io.assent.system.ExtractedJar;
@@ -39,8 +40,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 @SystemTest
 class CompliantParticipantsIT {
 
-    private static final Path KIT = Path.of("..", "compliance-kit", "target", "assent-compliance.jar");
-    private static final Path CLIENTS = Path.of("..", "clients");
+    private static final Path KIT = Repository.path("compliance-kit/target/assent-compliance.jar");
+    private static final Path CLIENTS = Repository.path("clients");
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     Path directory;

@@ -3,6 +3,7 @@ package io.assent.system.compliance;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.compliance.Scenario;
+import io.assent.protocol.Repository;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,7 +17,7 @@ import java.util.List;
  */
 record Defect(Scenario scenario, String description, String observation, boolean timesOut, List<Edit> edits) {
 
-    static final Path EXAMPLE = Path.of("..", "docs", "examples", "participant.py");
+    static final Path EXAMPLE = Repository.path("docs/examples/participant.py");
     static final Path COUNTER = Path.of("src", "test", "resources", "compliance", "counter.py");
 
     private static final Edit ENLIST_ONCE =

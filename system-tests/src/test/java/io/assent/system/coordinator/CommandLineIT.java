@@ -7,6 +7,7 @@ import io.assent.launcher.Jvm;
 import io.assent.launcher.Ports;
 import io.assent.launcher.Server;
 import io.assent.protocol.FullTierTest;
+import io.assent.protocol.Repository;
 import io.assent.protocol.SystemTest;
 import io.assent.system.PlainHttp;
 import io.assent.system.ServerGroup;
@@ -45,10 +46,7 @@ class CommandLineIT {
     @FullTierTest
     void anUnpackedCoordinatorStartsWithTheGeneratedJvmOptions() throws IOException {
         Path home = directory.resolve("with a space");
-        Command.of(
-                        Path.of("../deploy/unpack").toAbsolutePath().toString(),
-                        TestJars.COORDINATOR.toString(),
-                        home.toString())
+        Command.of(Repository.path("deploy/unpack").toString(), TestJars.COORDINATOR.toString(), home.toString())
                 .environment(variables -> variables.put("JAVA_HOME", System.getProperty("java.home")))
                 .output();
         URI url = Ports.freeUrl();

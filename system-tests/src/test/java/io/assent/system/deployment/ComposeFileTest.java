@@ -6,6 +6,7 @@ import com.sun.net.httpserver.HttpServer;
 import io.assent.launcher.Command;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Ports;
+import io.assent.protocol.Repository;
 import io.assent.protocol.SystemTest;
 import io.assent.system.RequiredProgram;
 import io.assent.system.TestDatabases;
@@ -31,8 +32,7 @@ import tools.jackson.databind.json.JsonMapper;
 /** Tests that the Compose file is valid, starts the same servers as the demo and has working health checks. */
 class ComposeFileTest {
 
-    private static final Path FILE =
-            Path.of("..", "docker-compose.yml").toAbsolutePath().normalize();
+    private static final Path FILE = Repository.path("docker-compose.yml");
 
     @ParameterizedTest
     @CsvSource(

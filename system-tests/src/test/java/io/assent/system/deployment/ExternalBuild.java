@@ -2,6 +2,7 @@ package io.assent.system.deployment;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.assent.protocol.Repository;
 import io.assent.system.Maven;
 import java.io.IOException;
 import java.net.URI;
@@ -24,18 +25,16 @@ import org.springframework.web.client.RestClient;
  */
 record ExternalBuild(Path directory, String version) {
 
-    private static final Path ROOT = Path.of("..");
-
     /** Creates a build in the directory and installs the SDK and its test support in its repository. */
     static ExternalBuild in(Path directory) throws IOException {
         Path sdk = jar("participant-sdk");
         ExternalBuild build = new ExternalBuild(directory, version(sdk));
-        build.install("assent", ".pom", ROOT.resolve("pom.xml"));
+        build.install("assent", ".pom", Repository.path("pom.xml"));
         for (String module : List.of("protocol", "transport", "participant-sdk")) {
-            build.install("assent-" + module, ".pom", ROOT.resolve(module).resolve("pom.xml"));
+            build.install("assent-" + module, ".pom", Repository.path(module).resolve("pom.xml"));
             build.install("assent-" + module, ".jar", jar(module));
         }
-        build.install("assent-test", ".pom", ROOT.resolve("test-support/pom.xml"));
+        build.install("assent-test", ".pom", Repository.path("test-support/pom.xml"));
         build.install("assent-test", ".jar", jar("test-support", "assent-test"));
         Files.writeString(
                 directory.resolve("settings.xml"), """
@@ -59,7 +58,7 @@ record ExternalBuild(Path directory, String version) {
 
     private static Path jar(String module, String artifact) throws IOException {
         String name = artifact + "-[0-9.]+(-SNAPSHOT)?\\.jar";
-        try (Stream<Path> files = Files.list(ROOT.resolve(module).resolve("target"))) {
+        try (Stream<Path> files = Files.list(Repository.path(module).resolve("target"))) {
             return files.filter(file -> String.valueOf(file.getFileName()).matches(name))
                     .findFirst()
                     .orElseThrow();

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.marcnuri.helm.Helm;
 import com.marcnuri.helm.LintResult;
+import io.assent.protocol.Repository;
 import io.assent.protocol.SystemTest;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -48,7 +48,7 @@ class HelmChartTest {
 
     @Test
     void chartSetsOnlyDocumentedProperties() throws IOException {
-        String manual = Files.readString(Path.of("..", "docs", "reference", "configuration.md"));
+        String manual = Files.readString(Repository.path("docs/reference/configuration.md"));
 
         List<String> arguments = RenderedChart.withSet(requiredValuesWith("settings.assent\\.log\\.retention=48h"))
                 .arguments();

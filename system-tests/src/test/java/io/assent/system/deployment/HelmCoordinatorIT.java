@@ -6,6 +6,7 @@ import io.assent.launcher.Command;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Ports;
 import io.assent.launcher.Server;
+import io.assent.protocol.Repository;
 import io.assent.protocol.SystemTest;
 import io.assent.system.RequiredProgram;
 import io.assent.system.ServerGroup;
@@ -160,7 +161,7 @@ class HelmCoordinatorIT {
     void exportsTheMetricThatTheCertificateAlertsQuery() throws IOException {
         HttpResponse<String> response = scrape();
 
-        assertThat(Files.readString(Path.of("..", "deploy", "prometheus", "alerts.yaml")))
+        assertThat(Files.readString(Repository.path("deploy/prometheus/alerts.yaml")))
                 .contains("bundle, source) (ssl_chain_expiry_seconds)");
         assertThat(expirySamples(response, "truststore")).hasSize(2);
         assertThat(expirySamples(response, "keystore"))

@@ -3,6 +3,7 @@ package io.assent.system.deployment;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.launcher.Command;
+import io.assent.protocol.Repository;
 import io.assent.protocol.SystemTest;
 import java.io.File;
 import java.io.IOException;
@@ -24,8 +25,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @SystemTest
 class HelmRolloutTest {
 
-    private static final Path SCRIPT =
-            Path.of("..", "deploy", "helm", "rollout").toAbsolutePath();
+    private static final Path SCRIPT = Repository.path("deploy/helm/rollout");
     private static final String ALL_OUTDATED = "tx-0|old|True| tx-1|old|True| tx-2|old|True|";
     private static final String KUBECTL = """
             #!/bin/sh

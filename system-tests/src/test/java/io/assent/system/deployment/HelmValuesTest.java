@@ -3,10 +3,10 @@ package io.assent.system.deployment;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.assent.protocol.Repository;
 import io.assent.protocol.SystemTest;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -87,7 +87,7 @@ class HelmValuesTest {
 
     @Test
     void theManualsSagaSettingsNameTheChartsServiceAndBecomeArguments() throws IOException {
-        String page = Files.readString(Path.of("..", "docs", "operating", "sagas.md"));
+        String page = Files.readString(Repository.path("docs/operating/sagas.md"));
         int start = page.indexOf("settings:\n");
         // The page calls the release "assent".
         String settings = page.substring(start, page.indexOf("```", start)).replace("//assent.", "//tx.");

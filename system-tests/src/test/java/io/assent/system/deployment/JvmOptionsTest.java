@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.launcher.Command;
 import io.assent.launcher.Jvm;
+import io.assent.protocol.Repository;
 import io.assent.protocol.SystemTest;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -20,7 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests {@code deploy/jvm.options} and the options that {@code deploy/unpack} derives from it. */
 class JvmOptionsTest {
 
-    private static final Path DEPLOY = Path.of("..", "deploy").toAbsolutePath();
+    private static final Path DEPLOY = Repository.path("deploy");
     private static final Path OPTIONS = DEPLOY.resolve("jvm.options");
     private static final String TRIM = "-XX:TrimNativeHeapInterval=10000";
     private static final String UNLOCK = "-XX:+UnlockDiagnosticVMOptions";

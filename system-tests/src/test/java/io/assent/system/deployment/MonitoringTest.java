@@ -2,6 +2,7 @@ package io.assent.system.deployment;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.assent.protocol.Repository;
 import io.assent.protocol.SystemTest;
 import io.assent.system.RequiredProgram;
 import java.io.IOException;
@@ -17,10 +18,10 @@ import org.yaml.snakeyaml.Yaml;
 /** Tests that the alerts fire under the right conditions and link to instructions for operators. */
 class MonitoringTest {
 
-    private static final Path PROMETHEUS = Path.of("..", "deploy", "prometheus");
+    private static final Path PROMETHEUS = Repository.path("deploy/prometheus");
     private static final Path TESTS = PROMETHEUS.resolve("alerts-test.yaml");
     private static final Path TESTS_OVER_DAYS = PROMETHEUS.resolve("alerts-days-test.yaml");
-    private static final Path DOCS = Path.of("..", "docs");
+    private static final Path DOCS = Repository.path("docs");
     private static final RequiredProgram PROMTOOL = new RequiredProgram("promtool", "prometheus");
 
     /** The part of an alert that this test reads. */

@@ -2,6 +2,7 @@ package io.assent.system.deployment;
 
 import com.marcnuri.helm.Helm;
 import com.marcnuri.helm.TemplateCommand;
+import io.assent.protocol.Repository;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -20,8 +21,7 @@ import tools.jackson.databind.json.JsonMapper;
 /** The manifests that the Helm chart renders for the release "tx" in the namespace "shop". */
 record RenderedChart(List<JsonNode> documents) {
 
-    static final Path CHART =
-            Path.of("..", "deploy", "helm", "assent").toAbsolutePath().normalize();
+    static final Path CHART = Repository.path("deploy/helm/assent");
 
     private static final JsonMapper JSON = JsonMapper.builder().build();
     private static final Pattern EXPANSION = Pattern.compile("\\$\\$|\\$\\(([^)]*)\\)");

@@ -1,6 +1,7 @@
 package io.assent.system.deployment;
 
 import io.assent.launcher.Command;
+import io.assent.protocol.Repository;
 import io.assent.system.RequiredProgram;
 import java.io.File;
 import java.io.IOException;
@@ -15,8 +16,7 @@ final class ScaleDownScript {
 
     static final String SECRET = "0123456789abcdef0123456789abcdef";
 
-    private static final Path SCRIPT =
-            Path.of("..", "deploy", "helm", "scale-down").toAbsolutePath();
+    private static final Path SCRIPT = Repository.path("deploy/helm/scale-down");
     private static final String KUBECTL = """
             #!/bin/sh
             case "$1 $2 $3 $4 $5" in

@@ -1,5 +1,6 @@
 package io.assent.system.deployment;
 
+import io.assent.protocol.Repository;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,10 +17,10 @@ import java.util.regex.Pattern;
  */
 record Tutorial(String markdown) {
 
-    private static final Path PAGE = Path.of("..", "docs", "getting-started", "tutorial.md");
+    private static final Path PAGE = Repository.path("docs/getting-started/tutorial.md");
 
     /** The page that adds further tests to the tutorial's stock service. */
-    private static final Path TESTING_PAGE = Path.of("..", "docs", "developing", "testing.md");
+    private static final Path TESTING_PAGE = Repository.path("docs/developing/testing.md");
 
     private static final Pattern PORT = Pattern.compile("\\b808\\d\\b");
 

@@ -7,6 +7,7 @@ import io.assent.launcher.Jvm;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Ports;
 import io.assent.launcher.Server;
+import io.assent.protocol.Repository;
 import io.assent.protocol.SystemTest;
 import io.assent.system.RequiredProgram;
 import io.assent.system.ServerGroup;
@@ -30,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 @SystemTest
 class ClusterPageIT {
 
-    private static final Path PAGE = Path.of("..", "docs", "operating", "cluster.md");
+    private static final Path PAGE = Repository.path("docs/operating/cluster.md");
     private static final Pattern CODE_BLOCK = Pattern.compile("(?ms)^```\\w+\\n(.*?)^```$");
     private static final String LAUNCH = "java -jar assent-coordinator.jar ";
 
@@ -99,7 +100,7 @@ class ClusterPageIT {
     /** Returns a shell that has the command-line tool's script on its path. */
     private Command shell(String script, Node host) {
         return Command.of("sh", "-ec", localize(script, host)).environment(variables -> {
-            variables.put("PATH", Path.of("..", "cli").toAbsolutePath() + ":" + variables.get("PATH"));
+            variables.put("PATH", Repository.path("cli") + ":" + variables.get("PATH"));
             variables.put("JAVA_HOME", System.getProperty("java.home"));
         });
     }

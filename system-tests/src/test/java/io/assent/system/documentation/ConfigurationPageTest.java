@@ -2,6 +2,7 @@ package io.assent.system.documentation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.assent.protocol.Repository;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,7 +21,7 @@ import tools.jackson.databind.json.JsonMapper;
  */
 class ConfigurationPageTest {
 
-    private static final Path PAGE = Path.of("..", "docs", "reference", "configuration.md");
+    private static final Path PAGE = Repository.path("docs/reference/configuration.md");
     private static final String METADATA = "target/classes/META-INF/spring-configuration-metadata.json";
 
     private static final Set<String> COMMON_IN_COORDINATOR = Set.of(
@@ -116,7 +117,7 @@ class ConfigurationPageTest {
     }
 
     private static List<ConfigurationProperty> read(String module, Set<String> common) throws IOException {
-        Path metadata = Path.of("..", module, METADATA);
+        Path metadata = Repository.path(module, METADATA);
         JsonNode all = JsonMapper.builder().build().readTree(Files.readString(metadata));
         List<ConfigurationProperty> properties = all.path("properties")
                 .valueStream()

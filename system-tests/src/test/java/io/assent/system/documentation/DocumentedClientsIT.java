@@ -7,6 +7,7 @@ import io.assent.launcher.ChildProcess;
 import io.assent.launcher.Command;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Ports;
+import io.assent.protocol.Repository;
 import io.assent.protocol.SystemTest;
 import io.assent.system.PlainHttp;
 import io.assent.system.RequiredProgram;
@@ -32,8 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 @SystemTest
 class DocumentedClientsIT {
 
-    private static final Path EXAMPLES =
-            Path.of("..", "docs", "examples").toAbsolutePath().normalize();
+    private static final Path EXAMPLES = Repository.path("docs/examples");
 
     @TempDir
     static Path coordinatorDirectory;

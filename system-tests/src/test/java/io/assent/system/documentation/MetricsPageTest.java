@@ -2,6 +2,7 @@ package io.assent.system.documentation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.assent.protocol.Repository;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,7 +17,7 @@ import org.junit.jupiter.api.Test;
 /** Tests that the metrics reference lists every metric in the main sources and every released tag. */
 class MetricsPageTest {
 
-    private static final Path PAGE = Path.of("..", "docs", "reference", "metrics.md");
+    private static final Path PAGE = Repository.path("docs/reference/metrics.md");
     private static final Path RELEASES = Path.of("src", "test", "resources", "released");
     private static final List<String> MODULES = List.of("coordinator", "participant-sdk", "transport");
 
@@ -37,7 +38,7 @@ class MetricsPageTest {
     void listsExactlyTheMetricsInTheSources() throws IOException {
         Set<String> names = new TreeSet<>(CONCATENATED);
         for (String module : MODULES) {
-            for (Path file : files(Path.of("..", module, "src", "main", "java"), ".java")) {
+            for (Path file : files(Repository.path(module, "src/main/java"), ".java")) {
                 String source = Files.readString(file);
                 if (CREATES_METERS.matcher(source).find()) {
                     NAME_LITERAL.matcher(source).results().forEach(name -> names.add(name.group(1)));

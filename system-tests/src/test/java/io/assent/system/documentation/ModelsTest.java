@@ -3,6 +3,7 @@ package io.assent.system.documentation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.launcher.Command;
+import io.assent.protocol.Repository;
 import io.assent.protocol.Sampled;
 import io.assent.protocol.SystemTest;
 import io.assent.system.RequiredProgram;
@@ -21,7 +22,7 @@ import org.junit.jupiter.api.Test;
 @Sampled
 class ModelsTest {
 
-    private static final Path MODELS = Path.of("..", "docs", "internals", "models");
+    private static final Path MODELS = Repository.path("docs/internals/models");
 
     /** One model of each commit protocol. */
     private static final List<String> SAMPLE = List.of("intent-log", "three-phase", "paxos-commit");

@@ -2,6 +2,7 @@ package io.assent.system.documentation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.assent.protocol.Repository;
 import io.assent.system.ExtractedJar;
 import io.assent.system.PlainHttp;
 import java.io.File;
@@ -39,7 +40,7 @@ final class PageExample {
      * @param libraries a regular expression for the optional libraries that the page lists, or an empty string
      */
     static List<String> compile(String page, ExtractedJar sample, String libraries, Path directory) throws IOException {
-        return compile(page, Files.readString(Path.of("..", "docs", "developing", page)), sample, libraries, directory);
+        return compile(page, Files.readString(Repository.path("docs/developing", page)), sample, libraries, directory);
     }
 
     /** Compiles the code blocks of {@code text} instead of those in the page's file. */

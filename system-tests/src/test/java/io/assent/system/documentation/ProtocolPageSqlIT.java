@@ -3,6 +3,7 @@ package io.assent.system.documentation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.launcher.BankDatabase;
+import io.assent.protocol.Repository;
 import io.assent.protocol.SystemTest;
 import io.assent.system.TestDatabases;
 import java.nio.file.Files;
@@ -59,7 +60,7 @@ class ProtocolPageSqlIT {
 
     @BeforeAll
     static void createTables() throws Exception {
-        String page = Files.readString(Path.of("..", "docs", "reference", "participant-protocol.md"));
+        String page = Files.readString(Repository.path("docs/reference/participant-protocol.md"));
         blocks = SQL.matcher(page).results().map(block -> block.group(1)).toList();
         assertThat(blocks).hasSameSizeAs(Block.values());
         database = TestDatabases.startPostgres(directory);

@@ -9,6 +9,7 @@ import io.assent.launcher.Command;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Ports;
 import io.assent.launcher.Server;
+import io.assent.protocol.Repository;
 import io.assent.protocol.SystemTest;
 import io.assent.system.PlainHttp;
 import io.assent.system.RequiredProgram;
@@ -28,8 +29,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Runs the README's examples for Spring Boot and curl. The tests of the clients' guides run its other examples. */
 @SystemTest
 class ReadmeIT {
-
-    private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
 
     /** The application around the README's two methods. */
     private static final String APPLICATION = """
@@ -138,7 +137,7 @@ class ReadmeIT {
                 .replaceFirst("(?s).*<artifactId>(.*)</artifactId>.*<version>(.*)</version>.*", "$1-$2.jar");
 
         assertThat(TestJars.bank().libraries().resolve(sdk)).exists();
-        assertThat(ROOT.resolve(block("mvn -q").replaceFirst("(?s).*java -jar ", "")))
+        assertThat(Repository.path(block("mvn -q").replaceFirst("(?s).*java -jar ", "")))
                 .exists();
     }
 
@@ -149,7 +148,7 @@ class ReadmeIT {
         String stock = "http://127.0.0.1:" + port;
         List<String> command = List.of(block("python3")
                 .replace("8091 http://127.0.0.1:8080", port + " " + coordinator)
-                .replace("docs/", ROOT + "/docs/")
+                .replace("docs/", Repository.ROOT + "/docs/")
                 .replace("stock.db", directory.resolve("stock.db").toString())
                 .split(" "));
         ChildProcess participant = new ChildProcess("participant", command, directory);
@@ -171,7 +170,7 @@ class ReadmeIT {
 
     private static String block(String start) throws IOException {
         return Pattern.compile("(?ms)^```\\w+\n(.*?)^```")
-                .matcher(Files.readString(ROOT.resolve("README.md")))
+                .matcher(Files.readString(Repository.path("README.md")))
                 .results()
                 .map(block -> block.group(1).strip())
                 .filter(code -> code.startsWith(start))

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.contentOf;
 
 import io.assent.participant.server.DatabaseServer;
+import io.assent.protocol.Repository;
 import io.assent.system.Timeouts;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
@@ -20,7 +21,7 @@ import java.util.regex.Pattern;
 /** One database session of a thin client. It takes its statements from the client protocol page. */
 final class ContractClient implements AutoCloseable {
 
-    private static final Path PAGE = Path.of("..", "docs", "reference", "client-protocol.md");
+    private static final Path PAGE = Repository.path("docs/reference/client-protocol.md");
 
     private final String url;
     private final Connection connection;
