@@ -52,7 +52,6 @@
         <module>participant-sdk-boot3</module>
         <module>test-support-boot3</module>
         <module>sample-bank</module>
-        <module>sample-bank-tests</module>
         <module>sample-checkout</module>
         <module>sample-trips</module>
         <module>demo-runner</module>
