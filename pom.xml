@@ -39,24 +39,24 @@
     </scm>
 
     <modules>
-        <module>protocol</module>
-        <module>launcher</module>
-        <module>transport</module>
+        <module>libraries/protocol</module>
+        <module>testing/launcher</module>
+        <module>libraries/transport</module>
         <module>coordinator</module>
         <module>cli</module>
-        <module>compliance-kit</module>
+        <module>clients/compliance-kit</module>
         <module>participant-sdk</module>
         <module>resolver</module>
-        <module>test-support</module>
-        <module>boot3</module>
-        <module>participant-sdk-boot3</module>
-        <module>test-support-boot3</module>
+        <module>libraries/test-support</module>
+        <module>libraries/boot3</module>
+        <module>libraries/boot3/participant-sdk</module>
+        <module>libraries/boot3/test-support</module>
         <module>sample-bank</module>
-        <module>sample-checkout</module>
-        <module>sample-trips</module>
-        <module>demo-runner</module>
-        <module>system-tests</module>
-        <module>benchmarks</module>
+        <module>samples/checkout</module>
+        <module>samples/trips</module>
+        <module>samples/demo-runner</module>
+        <module>testing/system-tests</module>
+        <module>testing/benchmarks</module>
     </modules>
 
     <properties>
@@ -108,7 +108,7 @@
         <spotless-maven-plugin.version>3.11.0</spotless-maven-plugin.version>
 
         <!-- What "check" complains about, "mvn spotless:apply" rewrites, and where Maven runs on a JDK before 21,
-             "mvn -pl launcher verify -Dlint -DskipTests -Dformat=apply"; either takes -DspotlessFiles=<regex of paths>. -->
+             "mvn -pl :assent-launcher verify -Dlint -DskipTests -Dformat=apply"; either takes -DspotlessFiles=<regex of paths>. -->
         <format>check</format>
 
         <!-- Set by modules whose tests have Mockito on the class path. -->
@@ -758,7 +758,7 @@
                                     <goal>check</goal>
                                 </goals>
                                 <configuration>
-                                    <configLocation>${maven.multiModuleProjectDirectory}/config/checkstyle/main.xml</configLocation>
+                                    <configLocation>${maven.multiModuleProjectDirectory}/.mvn/checkstyle/main.xml</configLocation>
                                     <sourceDirectories>
                                         <sourceDirectory>${project.build.sourceDirectory}</sourceDirectory>
                                     </sourceDirectories>
@@ -771,7 +771,7 @@
                                     <goal>check</goal>
                                 </goals>
                                 <configuration>
-                                    <configLocation>${maven.multiModuleProjectDirectory}/config/checkstyle/test.xml</configLocation>
+                                    <configLocation>${maven.multiModuleProjectDirectory}/.mvn/checkstyle/test.xml</configLocation>
                                     <sourceDirectories>
                                         <sourceDirectory>${project.build.testSourceDirectory}</sourceDirectory>
                                     </sourceDirectories>

@@ -3,7 +3,7 @@
 
 # report <command> [list]...: evaluates the test reports. The class comment of TestReport describes the commands.
 report() {
-    java system-tests/src/main/java/io/assent/system/report/TestReport.java "$@"
+    java testing/system-tests/src/main/java/io/assent/system/report/TestReport.java "$@"
 }
 
 running=

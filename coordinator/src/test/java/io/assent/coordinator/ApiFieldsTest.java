@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 class ApiFieldsTest {
 
     private static final Path FILE = Path.of("src", "main", "resources", "api-fields.properties");
-    private static final Path RECORDS = Repository.path("protocol/src/main/java/io/assent/protocol");
+    private static final Path RECORDS = Repository.path("libraries/protocol/src/main/java/io/assent/protocol");
 
     /** A comment and the record, or the constructor, that it belongs to. */
     private static final Pattern COMMENTED =

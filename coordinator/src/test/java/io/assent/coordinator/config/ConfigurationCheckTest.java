@@ -72,7 +72,7 @@ class ConfigurationCheckTest {
     @Test
     void acceptsEveryDocumentedOrReleasedPropertyOfTheCoordinatorAndTheSdk() throws IOException {
         StringBuilder text = new StringBuilder(Files.readString(Repository.path("docs/reference/configuration.md")));
-        try (Stream<Path> files = Files.list(Repository.path("system-tests/src/test/resources/released"))) {
+        try (Stream<Path> files = Files.list(Repository.path("testing/system-tests/src/test/resources/released"))) {
             for (Path file :
                     files.filter(each -> each.toString().endsWith(".txt")).toList()) {
                 text.append(Files.readString(file));

@@ -1,0 +1,67 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 https://maven.apache.org/xsd/maven-4.0.0.xsd">
+    <modelVersion>4.0.0</modelVersion>
+
+    <parent>
+        <groupId>io.assent</groupId>
+        <artifactId>assent</artifactId>
+        <version>0.1.0-SNAPSHOT</version>
+        <relativePath>../../pom.xml</relativePath>
+    </parent>
+
+    <artifactId>assent-demo-runner</artifactId>
+    <name>Assent demo runner</name>
+    <description>The program behind ./demo, and the local cluster that it shares with the system tests.</description>
+
+    <dependencies>
+        <dependency>
+            <groupId>io.assent</groupId>
+            <artifactId>assent-launcher</artifactId>
+        </dependency>
+        <!-- ./demo runs this module on the libraries of the bank's jar: the SDK, the HTTP client and the JDBC drivers. -->
+        <dependency>
+            <groupId>io.assent</groupId>
+            <artifactId>assent-sample-bank</artifactId>
+        </dependency>
+    </dependencies>
+
+    <build>
+        <finalName>assent-demo-runner</finalName>
+    </build>
+
+    <profiles>
+        <profile>
+            <!-- A build with -Dmaven.test.skip, such as that of ./demo, downloads none of this. -->
+            <id>tests</id>
+            <activation>
+                <property>
+                    <name>!maven.test.skip</name>
+                </property>
+            </activation>
+            <dependencies>
+                <dependency>
+                    <groupId>io.assent</groupId>
+                    <artifactId>assent-protocol</artifactId>
+                    <type>test-jar</type>
+                    <scope>test</scope>
+                </dependency>
+                <dependency>
+                    <groupId>com.tngtech.archunit</groupId>
+                    <artifactId>archunit-junit5</artifactId>
+                    <scope>test</scope>
+                </dependency>
+                <dependency>
+                    <groupId>org.junit.jupiter</groupId>
+                    <artifactId>junit-jupiter</artifactId>
+                    <scope>test</scope>
+                </dependency>
+                <dependency>
+                    <groupId>org.assertj</groupId>
+                    <artifactId>assertj-core</artifactId>
+                    <scope>test</scope>
+                </dependency>
+            </dependencies>
+        </profile>
+    </profiles>
+</project>
