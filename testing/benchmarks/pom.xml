@@ -19,7 +19,6 @@
         <start-class>io.assent.benchmarks.LoadGenerator</start-class>
         <!-- Assembling that jar is slow and no test needs it, so only testing/benchmarks/run requests it. -->
         <benchmarks.skipJar>true</benchmarks.skipJar>
-        <test.agent>-javaagent:@{org.mockito:mockito-core:jar}</test.agent>
     </properties>
 
     <dependencies>
@@ -137,29 +136,16 @@
                     <scope>test</scope>
                 </dependency>
                 <dependency>
-                    <groupId>org.springframework.boot</groupId>
-                    <artifactId>spring-boot-starter-test</artifactId>
+                    <groupId>org.junit.jupiter</groupId>
+                    <artifactId>junit-jupiter</artifactId>
+                    <scope>test</scope>
+                </dependency>
+                <dependency>
+                    <groupId>org.assertj</groupId>
+                    <artifactId>assertj-core</artifactId>
                     <scope>test</scope>
                 </dependency>
             </dependencies>
-            <build>
-                <plugins>
-                    <plugin>
-                        <groupId>org.apache.maven.plugins</groupId>
-                        <artifactId>maven-dependency-plugin</artifactId>
-                        <executions>
-                            <!-- Exposes the path of the Mockito jar as a property for the agent below. -->
-                            <execution>
-                                <id>path-of-the-test-agent</id>
-                                <phase>process-test-classes</phase>
-                                <goals>
-                                    <goal>properties</goal>
-                                </goals>
-                            </execution>
-                        </executions>
-                    </plugin>
-                </plugins>
-            </build>
         </profile>
     </profiles>
 </project>

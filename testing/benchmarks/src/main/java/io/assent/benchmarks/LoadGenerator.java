@@ -4,14 +4,12 @@ import io.assent.benchmarks.process.Pinning;
 import io.assent.benchmarks.report.Machine;
 import io.assent.benchmarks.report.Page;
 import io.assent.benchmarks.report.Report;
-import io.assent.benchmarks.retention.RetentionStage;
 import io.assent.benchmarks.scaling.ScalingStage;
 import io.assent.benchmarks.stage.ClientStage;
 import io.assent.benchmarks.stage.ContentionStage;
 import io.assent.benchmarks.stage.FailoverStage;
 import io.assent.benchmarks.stage.OverloadStage;
 import io.assent.benchmarks.stage.PeerStage;
-import io.assent.benchmarks.stage.ProtocolStage;
 import io.assent.benchmarks.stage.SagaStage;
 import io.assent.benchmarks.stage.Settings;
 import io.assent.benchmarks.stage.StartupStage;
@@ -112,8 +110,6 @@ public final class LoadGenerator {
             case STARTUP -> new StartupStage(settings, pinning, directory).run(report);
             case CLIENTS -> new ClientStage(settings, pinning, directory).run(report);
             case CONTENTION -> ContentionStage.run(settings, pinning, directory, report);
-            case PROTOCOLS -> new ProtocolStage(settings, pinning, directory).run(report);
-            case RETENTION -> new RetentionStage(settings, pinning, directory).run(report);
             case SCALING -> new ScalingStage(stage.word(), settings, pinning, directory).run(report);
             case RESHARDING -> new ScalingStage(stage.word(), settings, pinning, directory).runWithFullStore(report);
         }

@@ -14,10 +14,8 @@ enum Stage {
     FAILOVER,
     STARTUP,
     SAGAS,
-    PROTOCOLS,
     CLIENTS,
     CONTENTION,
-    RETENTION,
     SCALING,
     RESHARDING;
 
@@ -32,14 +30,16 @@ enum Stage {
             Map.entry("micro", "\"peers\" for the CPU time of a transaction"),
             Map.entry("engine", "\"peers\" for the CPU time of a transaction"),
             Map.entry("profile", "\"peers --jvm=-XX:StartFlightRecording=filename=testing/benchmarks/target/%p.jfr\""),
-            Map.entry("soak", "\"overload\" for errors under load, or \"retention\" for memory"),
-            Map.entry("memory", "\"retention\""),
-            Map.entry("growth", "\"peers\" for more callers, or \"retention\" for a full store"),
+            Map.entry("soak", "\"overload\" for errors under load, or \"resharding\" for memory"),
+            Map.entry("memory", "\"resharding\""),
+            Map.entry("growth", "\"peers\" for more callers, or \"resharding\" for a full store"),
             Map.entry("actions", "\"transfers\" for the cost of a transfer without an action"),
             Map.entry("banks", "\"transfers\""),
             Map.entry("kill", "\"failover\""),
-            Map.entry("delays", "\"protocols\""),
-            Map.entry("stores", "\"retention\""));
+            Map.entry("delays", "\"peers\" for two-phase commit"),
+            Map.entry("protocols", "\"peers\" for two-phase commit"),
+            Map.entry("retention", "\"resharding\" for a full store"),
+            Map.entry("stores", "\"resharding\""));
 
     /**
      * Returns the stage with the given name.
@@ -89,12 +89,10 @@ enum Stage {
             case CONTENTION -> Map.of("nodes", "1", "jvm", "-XX:TieredStopAtLevel=1", "window", "30s");
             case OVERLOAD -> Map.of("warm-up", "60s", "ramp", "2s", "window", "6s");
             case FAILOVER -> Map.of("warm-up", "20s", "rounds", "5");
-            case RETENTION -> Map.of("warm-up", "20s", "window", "16s");
             // The optimizing compilers of four new JVMs would saturate a small machine.
             case SCALING ->
                 Map.of("jvm", "-Xms256m,-Xmx512m,-XX:TieredStopAtLevel=1", "warm-up", "60s", "window", "8s");
-            case RESHARDING -> Map.of("jvm", "-Xms256m,-Xmx512m", "keys", "42000000");
-            case PROTOCOLS -> Map.of("warm-up", "60s", "ramp", "2s", "window", "6s");
+            case RESHARDING -> Map.of("jvm", "-Xms256m,-Xmx512m");
             case STARTUP -> Map.of();
         };
     }

@@ -54,14 +54,14 @@ class CommandLineTest {
 
     @Test
     void explicitOptionsOverrideQuickModeWhichOverridesStageDefaults() {
-        CommandLine line = CommandLine.parse("retention", "--quick", "--window=7s", "--write=page.md");
+        CommandLine line = CommandLine.parse("resharding", "--quick", "--window=7s", "--write=page.md");
 
         assertThat(line.common().window()).isEqualTo(Duration.ofSeconds(7));
         assertThat(line.common().warmUp()).isEqualTo(Duration.ofSeconds(4));
         assertThat(line.common().keys()).isEqualTo(1_000_000);
         assertThat(line.common().write()).isEqualTo(Path.of("page.md"));
-        assertThat(line.command(Stage.RETENTION)).isEqualTo("testing/benchmarks/run retention --quick --window=7s");
-        assertThat(CommandLine.parse("retention").common().keys()).isEqualTo(86_400_000);
+        assertThat(line.command(Stage.RESHARDING)).isEqualTo("testing/benchmarks/run resharding --quick --window=7s");
+        assertThat(CommandLine.parse("resharding").common().keys()).isEqualTo(42_000_000);
     }
 
     @Test

@@ -18,7 +18,6 @@ import org.apache.hc.core5.http.Header;
 import org.apache.hc.core5.http.io.entity.EntityUtils;
 import org.apache.hc.core5.http.io.support.ClassicRequestBuilder;
 import org.apache.hc.core5.pool.PoolConcurrencyPolicy;
-import org.apache.hc.core5.util.TimeValue;
 import org.apache.hc.core5.util.Timeout;
 import org.jspecify.annotations.Nullable;
 
@@ -28,7 +27,6 @@ public final class HttpCalls implements AutoCloseable {
     private static final Timeout CONNECT = Timeout.ofSeconds(2);
     private static final Timeout RESPONSE_TIMEOUT = Timeout.ofSeconds(30);
 
-    private final PoolingHttpClientConnectionManager pool;
     private final CloseableHttpClient http;
 
     /**
@@ -37,7 +35,7 @@ public final class HttpCalls implements AutoCloseable {
      * @param connections the maximum number of connections per server
      */
     public HttpCalls(int connections) {
-        pool = PoolingHttpClientConnectionManagerBuilder.create()
+        PoolingHttpClientConnectionManager pool = PoolingHttpClientConnectionManagerBuilder.create()
                 .setMaxConnPerRoute(connections)
                 .setMaxConnTotal(4 * connections)
                 .setPoolConcurrencyPolicy(PoolConcurrencyPolicy.LAX)
@@ -107,11 +105,6 @@ public final class HttpCalls implements AutoCloseable {
     /** Returns the failure label of a response: its problem type or status code. */
     public static String failureLabel(Response response) {
         return FailureLabels.of(response);
-    }
-
-    /** Closes idle connections, so that the servers release their memory. */
-    public void closeIdle() {
-        pool.closeIdle(TimeValue.ZERO_MILLISECONDS);
     }
 
     private static Response read(ClassicHttpResponse response) throws IOException {

@@ -6,17 +6,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.apache.catalina.Context;
 import org.apache.catalina.LifecycleException;
-import org.apache.catalina.Wrapper;
 import org.apache.catalina.startup.Tomcat;
 
 /**
- * A process that simulates any number of participants. Every path under a {@link ResponseMode} prefix is an endpoint. It
- * prints its port and exits when standard input is closed, so it cannot outlive its parent.
+ * A process that simulates any number of participants. Every path is an endpoint. It prints its port
+ * and exits when standard input is closed, so it cannot outlive its parent.
  */
 public final class NoOpParticipant {
-
-    /** The path that reports the number of requests and messages received. */
-    public static final String COUNTS = "/counts";
 
     private NoOpParticipant() {}
 
@@ -29,11 +25,7 @@ public final class NoOpParticipant {
         tomcat.getConnector().setProperty("maxKeepAliveRequests", "-1");
         tomcat.getConnector().setProperty("keepAliveTimeout", "-1");
         Context context = tomcat.addContext("", null);
-        Wrapper wrapper = Tomcat.addServlet(context, "participants", new NoOpServlet());
-        for (ResponseMode responseMode : ResponseMode.values()) {
-            wrapper.addMapping(responseMode.path() + "/*");
-        }
-        wrapper.addMapping(COUNTS);
+        Tomcat.addServlet(context, "participants", new NoOpServlet()).addMapping("/*");
         tomcat.start();
         System.out.println(tomcat.getConnector().getLocalPort());
         System.in.transferTo(OutputStream.nullOutputStream());

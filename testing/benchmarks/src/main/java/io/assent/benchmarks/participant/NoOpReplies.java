@@ -13,7 +13,7 @@ import tools.jackson.databind.json.JsonMapper;
 /** The replies of a no-op participant: YES to PREPARE and ACK to every other message. */
 public final class NoOpReplies {
 
-    static final JsonMapper JSON = JsonMapper.builder()
+    private static final JsonMapper JSON = JsonMapper.builder()
             .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
             .changeDefaultPropertyInclusion(inclusion -> inclusion.withValueInclusion(JsonInclude.Include.NON_NULL))
             .build();
@@ -35,22 +35,17 @@ public final class NoOpReplies {
      */
     public static BatchResponse to(String batch) {
         List<MessageForm> messages = messages(batch);
-        ReplyBatch replies = new ReplyBatch(
-                messages.stream().map(message -> to(message, false)).toList());
+        ReplyBatch replies =
+                new ReplyBatch(messages.stream().map(NoOpReplies::to).toList());
         return new BatchResponse(messages, JSON.writeValueAsString(replies));
     }
 
-    static List<MessageForm> messages(String batch) {
+    private static List<MessageForm> messages(String batch) {
         return Optional.ofNullable(JSON.readValue(batch, MessageBatch.class).messages())
                 .orElse(List.of());
     }
 
-    /**
-     * Returns the reply to one message.
-     *
-     * @param direct whether the vote is also sent to the acceptors
-     */
-    static ReplyForm to(MessageForm message, boolean direct) {
+    private static ReplyForm to(MessageForm message) {
         boolean prepare = "PREPARE".equals(message.type());
         return new ReplyForm(
                 message.transaction(),
@@ -62,6 +57,6 @@ public final class NoOpReplies {
                 null,
                 null,
                 null,
-                direct ? true : null);
+                null);
     }
 }

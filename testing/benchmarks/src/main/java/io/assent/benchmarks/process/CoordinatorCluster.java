@@ -9,7 +9,6 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
@@ -102,18 +101,6 @@ public final class CoordinatorCluster implements AutoCloseable {
                                 .filter(group -> node.id().equals(group.leader()))
                                 .isPresent())
                         .findFirst());
-    }
-
-    /** Returns the index of the leader's last log entry. */
-    public long lastIndex() {
-        CoordinatorNode leader = leader();
-        return group(leader).stream()
-                .flatMap(group -> group.replicas().stream())
-                .filter(replica -> replica.node().equals(leader.id()))
-                .map(ClusterView.Replica::lastIndex)
-                .filter(Objects::nonNull)
-                .findFirst()
-                .orElse(0L);
     }
 
     /** Waits until every running replica has nearly caught up with the leader. */

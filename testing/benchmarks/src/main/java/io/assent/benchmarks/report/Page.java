@@ -3,12 +3,8 @@ package io.assent.benchmarks.report;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
-import java.util.Map;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
-/** A Markdown document that has a pair of markers for the results of each stage, and may have a table of targets. */
+/** A Markdown document that has a pair of markers for the results of each stage. */
 public record Page(Path file) {
 
     /**
@@ -24,20 +20,9 @@ public record Page(Path file) {
         }
     }
 
-    /** Replaces the text between the stage's markers and the rows of its targets, and writes its images. */
+    /** Replaces the text between the stage's markers, and writes its images. */
     public void update(String stage, Report report) throws IOException {
         String text = replace(Files.readString(file), stage, report.body());
-        for (Map.Entry<Target, Double> measured : report.targets().entrySet()) {
-            Target target = measured.getKey();
-            Limit limit = target.limit();
-            String row = Table.line(List.of(
-                    target.title(),
-                    limit.toString(),
-                    limit.format(measured.getValue()),
-                    Report.verdict(limit.isMetBy(measured.getValue()))));
-            text = text.replaceFirst(
-                    "(?m)^" + Pattern.quote("| " + target.title() + " |") + ".*$", Matcher.quoteReplacement(row));
-        }
         report.writeImagesNextTo(file);
         Files.writeString(file, text);
     }

@@ -5,7 +5,6 @@ import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -19,7 +18,6 @@ public final class Report {
     private final PrintStream progress;
     private final List<String> paragraphs = new ArrayList<>();
     private final Map<String, String> images = new TreeMap<>();
-    private final Map<Target, Double> targets = new EnumMap<>(Target.class);
     private final Table checks = new Table("Stage", "Measurement", "Target", "Measured", "Met");
     private boolean failed;
     private boolean failedRequests;
@@ -73,7 +71,6 @@ public final class Report {
 
     /** Records the measurement for one of the project's targets. */
     public void target(Target target, double measured) {
-        targets.put(target, measured);
         target(target.stage(), target.title(), target.limit(), measured);
     }
 
@@ -88,7 +85,7 @@ public final class Report {
         failed |= count != 0;
     }
 
-    static String verdict(boolean met) {
+    private static String verdict(boolean met) {
         return met ? "Yes" : "**No**";
     }
 
@@ -108,10 +105,6 @@ public final class Report {
         out.println();
         out.println(paragraph);
         out.flush();
-    }
-
-    Map<Target, Double> targets() {
-        return targets;
     }
 
     /** Returns the text for a document. A single section has no heading, because the document provides one. */

@@ -33,7 +33,7 @@ public final class Table {
         return lines.size() == HEADER_LINES;
     }
 
-    static String line(List<String> cells) {
+    private static String line(List<String> cells) {
         return cells.stream().collect(Collectors.joining(" | ", "| ", " |"));
     }
 

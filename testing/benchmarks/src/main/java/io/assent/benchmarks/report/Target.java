@@ -1,6 +1,6 @@
 package io.assent.benchmarks.report;
 
-/** The performance targets of the project. The performance page has a table with one row for each. */
+/** The performance targets of the project. Each stage prints its own after its results. */
 public enum Target {
     TRANSFER_COST("transfers", "CPU time of a PostgreSQL transfer, relative to two local transactions"),
     LATENCY_OF_1("peers", "Median latency of one caller through the SDK, relative to plain REST"),

@@ -11,8 +11,6 @@ import io.assent.benchmarks.process.Pinning;
 import io.assent.benchmarks.report.Limit;
 import io.assent.benchmarks.report.Report;
 import io.assent.benchmarks.report.Table;
-import io.assent.benchmarks.retention.DiskUse;
-import io.assent.benchmarks.retention.StoreFiller;
 import io.assent.benchmarks.scaling.MixedLoad.Result;
 import io.assent.benchmarks.scaling.PlannedChanges.Period;
 import io.assent.benchmarks.stage.OutcomeCheck;

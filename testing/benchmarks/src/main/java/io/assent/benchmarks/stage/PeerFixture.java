@@ -60,13 +60,12 @@ final class PeerFixture implements AutoCloseable {
         this.ours = ours;
         this.theirs = theirs;
         List<Participant> two = participants.two();
-        RestTransaction.TransactionOptions options = RestTransaction.TransactionOptions.twoPhase(Duration.ZERO);
         workloads.put(Approach.SDK, new SdkTransaction(ours.urls(), two));
-        workloads.put(Approach.REST, new RestTransaction(http, ours.urls(), two, options));
+        workloads.put(Approach.REST, new RestTransaction(http, ours.urls(), two));
         workloads.put(Approach.REST_AT, new RestAtTransaction(http, theirs.url(), participants.base()));
         if (baseline != null) {
             workloads.put(Approach.BASELINE_SDK, new SdkTransaction(baseline.urls(), two));
-            workloads.put(Approach.BASELINE_REST, new RestTransaction(http, baseline.urls(), two, options));
+            workloads.put(Approach.BASELINE_REST, new RestTransaction(http, baseline.urls(), two));
         }
     }
 

@@ -60,7 +60,7 @@ public record Settings(
         @DefaultValue("12s") Duration window,
         @DefaultValue("3") int rounds,
         @DefaultValue("6s") Duration steady,
-        @DefaultValue("86400000") int keys,
+        @DefaultValue("42000000") int keys,
         @DefaultValue("6000") int maxInFlight,
         @DefaultValue({"-Xms1g", "-Xmx1g"}) List<String> jvm,
         @DefaultValue List<String> argument,

@@ -15,19 +15,6 @@ class ProcessOutputParsingTest {
     }
 
     @Test
-    void readsTheLiveBytesFromTheTotalOfAHeapHistogram() {
-        String histogram = """
-                 num     #instances         #bytes  class name (module)
-                -------------------------------------------------------
-                   1:         12345        9876543  [B (java.base@25)
-                Total        100000       45390136
-                """;
-
-        assertThat(Java.parseLiveBytes(histogram)).contains(45_390_136L);
-        assertThat(Java.parseLiveBytes("nothing")).isEmpty();
-    }
-
-    @Test
     void readsAFieldOfAProcessStatusAndFailsIfItIsMissing() {
         assertThat(Footprint.field("Name:\tjava\nThreads:\t41\n", "Threads")).isEqualTo(41);
         assertThatThrownBy(() -> Footprint.field("Name:\tjava\n", "Threads")).hasMessageContaining("Threads");

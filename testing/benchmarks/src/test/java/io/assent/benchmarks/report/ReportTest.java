@@ -3,7 +3,6 @@ package io.assent.benchmarks.report;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.assent.protocol.Repository;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
@@ -11,7 +10,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -62,10 +60,8 @@ class ReportTest {
     }
 
     @Test
-    void updatingAPageReplacesOnlyTheResultsTargetsAndImagesOfOneStage(@TempDir Path directory) throws IOException {
+    void updatingAPageReplacesOnlyTheResultsAndImagesOfOneStage(@TempDir Path directory) throws IOException {
         Path file = Files.writeString(directory.resolve("page.md"), """
-                | Time from start to ready | At most 4 s | 6.50 s | **No** |
-                | Another row | 1 | 2 | 3 |
                 <!-- peers: begin -->
                 old
                 <!-- peers: end -->
@@ -81,8 +77,6 @@ class ReportTest {
         new Page(file).update("startup", report);
 
         assertThat(file).content().isEqualTo("""
-                | Time from start to ready | At most 4 s | 3.50 s | Yes |
-                | Another row | 1 | 2 | 3 |
                 <!-- peers: begin -->
                 old
                 <!-- peers: end -->
@@ -99,15 +93,6 @@ class ReportTest {
                 .hasMessageContaining("<!-- failover: begin -->");
         assertThatThrownBy(() -> new Page(directory.resolve("missing.md")).requireMarkers("peers"))
                 .hasMessageContaining("Cannot read");
-    }
-
-    @Test
-    void thePerformancePageHasARowForEachTarget() {
-        assertThat(Repository.path("docs/internals/performance.md"))
-                .content()
-                .contains(Stream.of(Target.values())
-                        .map(target -> "| " + target.title() + " | " + target.limit() + " |")
-                        .toList());
     }
 
     @Test

@@ -1,4 +1,4 @@
-package io.assent.benchmarks.retention;
+package io.assent.benchmarks.scaling;
 
 import io.assent.benchmarks.load.HttpCalls;
 import io.assent.benchmarks.process.Control;
@@ -40,10 +40,10 @@ import org.springframework.util.FileSystemUtils;
  * Adds committed transactions with idempotency keys to the latest checkpoint of a stopped coordinator, which is far
  * faster than running them. Each has a random UUID as its key, two branches, and a request digest of its own.
  */
-public final class StoreFiller {
+final class StoreFiller {
 
     /** The number of transactions that {@link #countMissing} looks up. */
-    public static final int SAMPLES = 1_000;
+    static final int SAMPLES = 1_000;
 
     /** The first sequence number, above any that the coordinator has issued in its first term. */
     private static final long FIRST_SEQUENCE = 1L << 30;
@@ -57,7 +57,7 @@ public final class StoreFiller {
     private record Row(String key, GroupState.KeyedBegin begin) {}
 
     /** Reads the latest checkpoint of the only group in a data directory. */
-    public StoreFiller(Path dataDir) throws IOException {
+    StoreFiller(Path dataDir) throws IOException {
         try (Stream<Path> manifests =
                 Files.find(dataDir, 5, (path, attributes) -> path.endsWith(Checkpoint.MANIFEST))) {
             List<Checkpoint> checkpoints = new ArrayList<>();
@@ -87,7 +87,7 @@ public final class StoreFiller {
     }
 
     /** Replaces the checkpoint with one that also holds the transactions numbered from 0 to {@code count - 1}. */
-    public void fill(int count, Path scratch) throws IOException {
+    void fill(int count, Path scratch) throws IOException {
         Path filled = scratch.resolve("filled");
         DiskFacts.Settings settings = new DiskFacts.Settings(scratch, 8 << 20, failure -> {});
         // Rows are added in the order in which they are stored, which spares the store most of its compaction.
@@ -110,7 +110,7 @@ public final class StoreFiller {
     }
 
     /** Looks up filled transactions by id, and repeats their keys with another request, which must be a conflict. */
-    public long countMissing(int count, URI node) throws IOException {
+    long countMissing(int count, URI node) throws IOException {
         Control control = new Control();
         long missing = 0;
         try (HttpCalls http = new HttpCalls(1)) {

@@ -1,4 +1,4 @@
-package io.assent.benchmarks.retention;
+package io.assent.benchmarks.scaling;
 
 import java.io.IOException;
 import java.nio.file.FileVisitResult;
@@ -11,12 +11,12 @@ import java.util.Map;
 import java.util.Objects;
 
 /** Measures the size of a directory that a running process is changing. */
-public final class DiskUse {
+final class DiskUse {
 
     private DiskUse() {}
 
     /** Returns the megabytes in the files under the given directories. A file with several hard links counts once. */
-    public static double megabytes(Path... directories) throws IOException {
+    static double megabytes(Path... directories) throws IOException {
         Map<Object, Long> sizes = new HashMap<>();
         for (Path directory : directories) {
             Files.walkFileTree(directory, new SimpleFileVisitor<>() {
