@@ -121,6 +121,7 @@
                 <configuration>
                     <excludes>
                         <exclude>**/LraServer.java</exclude>
+                        <exclude>**/Seata*.java</exclude>
                     </excludes>
                 </configuration>
             </plugin>

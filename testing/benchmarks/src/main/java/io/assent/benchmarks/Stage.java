@@ -20,7 +20,7 @@ enum Stage {
     RESHARDING;
 
     /** The stages that measure the project's targets. They run if the command line names no stage. */
-    static final List<Stage> OF_TARGETS = List.of(PEERS, TRANSFERS, OVERLOAD, FAILOVER, STARTUP);
+    static final List<Stage> OF_TARGETS = List.of(TRANSFERS, PEERS, OVERLOAD, FAILOVER, STARTUP);
 
     /** The stages of earlier releases, and what replaces each. */
     private static final Map<String, String> REMOVED = Map.ofEntries(
@@ -84,7 +84,8 @@ enum Stage {
                         "window",
                         "4s");
             // The JIT compilers of two banks and a coordinator compete with the load.
-            case TRANSFERS -> Map.of("nodes", "1", "warm-up", "150s", "ramp", "1s", "window", "6s");
+            case TRANSFERS ->
+                Map.of("nodes", "1", "callers", "1,16,64", "warm-up", "120s", "ramp", "1s", "window", "3s");
             case CLIENTS -> Map.of("nodes", "1", "warm-up", "60s", "ramp", "1s", "window", "6s");
             case CONTENTION -> Map.of("nodes", "1", "jvm", "-XX:TieredStopAtLevel=1", "window", "30s");
             case OVERLOAD -> Map.of("warm-up", "60s", "ramp", "2s", "window", "6s");

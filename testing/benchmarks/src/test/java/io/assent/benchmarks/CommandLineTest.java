@@ -19,8 +19,8 @@ class CommandLineTest {
         CommandLine line = CommandLine.parse();
 
         assertThat(line.stages().keySet())
-                .containsExactly(Stage.PEERS, Stage.TRANSFERS, Stage.OVERLOAD, Stage.FAILOVER, Stage.STARTUP);
-        assertThat(line.common().callers()).containsExactly(1, 16, 64, 256);
+                .containsExactly(Stage.TRANSFERS, Stage.PEERS, Stage.OVERLOAD, Stage.FAILOVER, Stage.STARTUP);
+        assertThat(line.stages().get(Stage.PEERS).callers()).containsExactly(1, 16, 64, 256);
         assertThat(line.common().write()).isNull();
     }
 

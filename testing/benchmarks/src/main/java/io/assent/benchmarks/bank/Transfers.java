@@ -7,11 +7,11 @@ import java.io.IOException;
 import java.net.URI;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ThreadLocalRandom;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * A workload of transfers between random accounts at two banks, in alternating directions.
+ * A workload of transfers between two banks. They alternate in direction and take the accounts in turn, so
+ * concurrent transfers change separate rows.
  *
  * <p>An account is either only debited or only credited. A {@link #JOINT} transfer locks its source before its target,
  * so two opposite transfers between the same accounts would deadlock. Neither database could detect that, and both
@@ -19,9 +19,11 @@ import tools.jackson.databind.json.JsonMapper;
  *
  * @param banks the base URLs of the two banks
  * @param route the path of the transfer endpoint
+ * @param contended whether all transfers debit the same account instead
  * @param failures receives the causes of failed transfers
  */
-public record Transfers(HttpCalls http, List<URI> banks, String route, FailedTransfers failures) implements Workload {
+public record Transfers(HttpCalls http, List<URI> banks, String route, boolean contended, FailedTransfers failures)
+        implements Workload {
 
     /** A benchmark endpoint that updates a local account and calls the other bank, in two local transactions. */
     public static final String PLAIN = "/plain/transfers";
@@ -42,12 +44,13 @@ public record Transfers(HttpCalls http, List<URI> banks, String route, FailedTra
 
     @Override
     public Attempt attempt(long number) {
-        int from = (int) (number % 2);
+        int from = contended ? 0 : (int) (number % 2);
+        int index = (int) ((contended ? number : number / 2) % ACCOUNTS_PER_SIDE);
         Map<String, Object> body = Map.of(
                 "from",
-                account(banks.get(from), 0),
+                account(banks.get(from), contended ? 0 : index),
                 "to",
-                account(banks.get(1 - from), ACCOUNTS_PER_SIDE),
+                account(banks.get(1 - from), ACCOUNTS_PER_SIDE + index),
                 "amount",
                 "0.01");
         try {
@@ -65,14 +68,8 @@ public record Transfers(HttpCalls http, List<URI> banks, String route, FailedTra
         return new Attempt(label, null, 0);
     }
 
-    private Map<String, Object> account(URI bank, int firstAccount) {
+    private Map<String, Object> account(URI bank, int index) {
         char kind = route.equals(PLAIN) ? Banks.NON_ATOMIC : Banks.ATOMIC;
-        return Map.of(
-                "bank",
-                bank,
-                "account",
-                kind
-                        + Integer.toString(
-                                firstAccount + ThreadLocalRandom.current().nextInt(ACCOUNTS_PER_SIDE)));
+        return Map.of("bank", bank, "account", kind + Integer.toString(index));
     }
 }

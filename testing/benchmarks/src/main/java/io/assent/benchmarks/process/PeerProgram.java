@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Builds the command lines of the Narayana programs that Assent is compared with. {@code testing/benchmarks/peers} builds those
+ * Builds the command lines of the programs that Assent is compared with. {@code testing/benchmarks/peers} builds those
  * programs with a separate class path.
  *
  * @param directory the build output directory

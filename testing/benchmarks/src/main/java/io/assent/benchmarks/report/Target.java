@@ -2,7 +2,9 @@ package io.assent.benchmarks.report;
 
 /** The performance targets of the project. Each stage prints its own after its results. */
 public enum Target {
-    TRANSFER_COST("transfers", "CPU time of a PostgreSQL transfer, relative to two local transactions"),
+    SDK_OVERHEAD("transfers", "CPU time of a request outside any transaction, relative to no SDK"),
+    TRANSFER_COST("transfers", "CPU time of a transfer, relative to two local transactions without the SDK"),
+    REST_THROUGHPUT_OF_16("peers", "Plain REST throughput relative to Narayana, 16 callers"),
     LATENCY_OF_1("peers", "Median latency of one caller through the SDK, relative to plain REST"),
     THROUGHPUT_OF_64("peers", "SDK throughput relative to Narayana, 64 callers"),
     THROUGHPUT_OF_256("peers", "SDK throughput relative to Narayana, 256 callers"),
@@ -30,7 +32,9 @@ public enum Target {
 
     Limit limit() {
         return switch (this) {
-            case TRANSFER_COST -> Limit.atMost(2.2, " x");
+            case SDK_OVERHEAD -> Limit.atMost(1.02, " x");
+            case TRANSFER_COST -> Limit.atMost(2.5, " x");
+            case REST_THROUGHPUT_OF_16 -> Limit.atLeast(1, " x");
             case LATENCY_OF_1 -> Limit.atMost(1, " x");
             case THROUGHPUT_OF_64 -> Limit.atLeast(5, " x");
             case THROUGHPUT_OF_256 -> Limit.atLeast(8, " x");

@@ -47,7 +47,7 @@ final class ClientFixture implements AutoCloseable {
     private final List<BankDatabase> databases;
     private final List<Server> resolvers;
     private final Banks banks;
-    private final HttpCalls http = new HttpCalls(2 * TransferFixture.CALLERS);
+    private final HttpCalls http = new HttpCalls(2 * TransferLoad.USUAL.callers());
     private final FailedTransfers failures = new FailedTransfers();
 
     private ClientFixture(
@@ -66,7 +66,7 @@ final class ClientFixture implements AutoCloseable {
     /** Starts two sample banks. */
     static ClientFixture ofSdk(Settings settings, CoordinatorCluster cluster, Pinning pinning, Path directory) {
         List<BankDatabase> databases = startDatabases("spring", pinning, directory);
-        BankProgram program = new BankProgram(settings.bankJar(), null, List.of(), pinning);
+        BankProgram program = BankProgram.sample(settings.bankJar(), null, List.of(), pinning);
         Banks banks = Banks.start(program, databases, cluster.urls(), new Control(), directory);
         return new ClientFixture("Spring", cluster, databases, List.of(), banks);
     }
@@ -102,7 +102,7 @@ final class ClientFixture implements AutoCloseable {
     }
 
     void warmUp(Duration time) {
-        ClosedLoop.warmUp(transfers(), TransferFixture.CALLERS, time);
+        ClosedLoop.warmUp(transfers(), TransferLoad.USUAL.callers(), time);
     }
 
     /** Measures one window after a ramp-up. */
@@ -114,7 +114,7 @@ final class ClientFixture implements AutoCloseable {
     }
 
     private Transfers transfers() {
-        return new Transfers(http, banks.urls(), Transfers.REMOTE, failures);
+        return new Transfers(http, banks.urls(), Transfers.REMOTE, false, failures);
     }
 
     private Map<String, Double> cpu() {

@@ -68,7 +68,7 @@ public final class ClientStage {
         for (int round = 1; round <= settings.rounds(); round++) {
             report.progress("round " + round);
             results.forEach((fixture, rounds) -> {
-                rounds.loaded().add(fixture.measure(TransferFixture.CALLERS, settings.ramp(), settings.window()));
+                rounds.loaded().add(fixture.measure(TransferLoad.USUAL.callers(), settings.ramp(), settings.window()));
                 rounds.alone()
                         .add(fixture.measure(
                                 1, settings.ramp(), settings.window().dividedBy(2)));

@@ -70,7 +70,7 @@ public final class ContentionStage {
         Path data = Files.createDirectories(directory.resolve(STAGE));
         TransferStage.makeTraversable(directory);
         TransferStage.makeTraversable(data);
-        BankProgram program = new BankProgram(
+        BankProgram program = BankProgram.sample(
                 settings.bankJar(),
                 settings.bankLibrary(),
                 Stream.concat(DEFAULTS.stream(), settings.jvm().stream()).toList(),

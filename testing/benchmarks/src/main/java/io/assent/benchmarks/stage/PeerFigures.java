@@ -103,6 +103,8 @@ final class PeerFigures {
                         rounds.over(
                                 of(Approach.REST, 1),
                                 measured -> measured.tally().latency().p50()));
+            } else if (cell.equals(new Cell(Approach.REST, 16))) {
+                report.target(Target.REST_THROUGHPUT_OF_16, overNarayana(Approach.REST, 16));
             } else if (cell.equals(new Cell(Approach.SDK, 64))) {
                 report.target(Target.THROUGHPUT_OF_64, overNarayana(Approach.SDK, 64));
             } else if (cell.equals(new Cell(Approach.SDK, 256))) {

@@ -24,7 +24,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param clients the clients that overload the cluster
  * @param peers the directory in which testing/benchmarks/run builds the other coordinators
  * @param nodes the number of coordinators
- * @param callers the caller counts of the comparisons with Narayana
+ * @param callers the caller counts of the comparisons with Seata and Narayana
  * @param warmUp the duration of the initial unmeasured load
  * @param ramp how long each load runs before its window
  * @param window the duration of each measurement window
@@ -50,7 +50,7 @@ public record Settings(
         @DefaultValue("testing/benchmarks/target/assent-benchmarks-plain-transfers.jar")
         Path bankLibrary,
 
-        @DefaultValue({"h2", "mariadb", "postgres"}) List<Engine> engines,
+        @DefaultValue("postgres") List<Engine> engines,
         @DefaultValue({"rest", "sdk"}) List<OverloadStage.Client> clients,
         @DefaultValue("testing/benchmarks/target/peers") Path peers,
         @DefaultValue("3") int nodes,

@@ -1,21 +1,16 @@
 package io.assent.benchmarks.stage;
 
 import io.assent.benchmarks.bank.BankProgram;
-import io.assent.benchmarks.bank.Banks;
-import io.assent.benchmarks.bank.Databases;
-import io.assent.benchmarks.bank.FailedTransfers;
 import io.assent.benchmarks.bank.JtaTransfers;
+import io.assent.benchmarks.bank.Seata;
 import io.assent.benchmarks.bank.Transfers;
 import io.assent.benchmarks.load.ClosedLoop;
-import io.assent.benchmarks.load.HttpCalls;
-import io.assent.benchmarks.process.Control;
+import io.assent.benchmarks.load.Measured;
 import io.assent.benchmarks.process.CoordinatorCluster;
 import io.assent.benchmarks.process.KernelCounters;
 import io.assent.benchmarks.process.PeerProgram;
 import io.assent.benchmarks.process.Pinning;
-import io.assent.launcher.BankDatabase;
 import io.assent.launcher.Engine;
-import io.assent.launcher.Polling;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,33 +21,29 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Two banks on one database engine, with each transfer method to be compared. */
+/** The processes of each way to make a transfer, on one database engine. */
 final class TransferFixture implements AutoCloseable {
 
-    /** The number of concurrent transfers. */
-    static final int CALLERS = 16;
-
     private static final int WARM_UP_TURNS = 3;
-    private static final Duration COMPLETION_TIMEOUT = Duration.ofSeconds(10);
 
     private final CoordinatorCluster cluster;
-    private final HttpCalls http;
-    private final List<BankDatabase> databases;
-    private final Banks banks;
-    private final FailedTransfers failures = new FailedTransfers();
-    private @Nullable JtaTransfers jta;
+    private final Set<Approach> approaches;
+    private final Map<Approach, BankPair> pairs = new EnumMap<>(Approach.class);
     private final List<String> jtaFailures = new ArrayList<>();
+    private @Nullable Seata seata;
+    private @Nullable JtaTransfers jta;
 
-    /** Other pairs of banks, for the methods that need another build. */
-    private final Map<Approach, TransferFixture> variants = new EnumMap<>(Approach.class);
-
-    /** A transfer method. */
+    /** A way to make a transfer. */
     enum Approach {
         ASSENT("Assent"),
         BASELINE("Assent, baseline build"),
-        PLAIN("Two local transactions"),
+        SEATA_XA("Seata XA"),
+        SEATA_AT("Seata AT"),
+        LOCAL("Two local transactions"),
+        LOCAL_WITH_SDK("Two local transactions, with the SDK"),
         JTA("Narayana JTA in one process");
 
         private final String title;
@@ -63,6 +54,11 @@ final class TransferFixture implements AutoCloseable {
 
         String title() {
             return title;
+        }
+
+        /** Returns whether two services make the transfer atomically. */
+        boolean isCoordinated() {
+            return this == ASSENT || this == BASELINE || this == SEATA_XA || this == SEATA_AT;
         }
     }
 
@@ -79,103 +75,125 @@ final class TransferFixture implements AutoCloseable {
             Pinning pinning,
             Path directory)
             throws IOException {
-        this(engine, cluster, settings, pinning, directory, Approach.ASSENT);
+        this.cluster = cluster;
+        this.approaches = approaches;
+        Path library = settings.bankLibrary();
+        BankProgram plain = BankProgram.withoutSdk(settings.bankJar(), library, directory.resolve("jars"), pinning);
+        Map<Approach, BankProgram> programs = new EnumMap<>(Approach.class);
+        programs.put(Approach.ASSENT, BankProgram.sample(settings.bankJar(), library, List.of(), pinning));
+        programs.put(Approach.LOCAL, plain);
+        if (settings.baseline() != null) {
+            programs.put(Approach.BASELINE, BankProgram.sample(settings.baseline(), library, List.of(), pinning));
+        }
+        if (approaches.contains(Approach.SEATA_XA)) {
+            seata = new Seata(pinning, directory);
+            programs.put(Approach.SEATA_XA, seata.addTo(plain, "XA"));
+            programs.put(Approach.SEATA_AT, seata.addTo(plain, "AT"));
+        }
+        for (Map.Entry<Approach, BankProgram> program : programs.entrySet()) {
+            Path own = directory.resolve(program.getKey().name());
+            pairs.put(program.getKey(), new BankPair(engine, program.getValue(), cluster.urls(), own));
+        }
         if (approaches.contains(Approach.JTA)) {
             jta = JtaTransfers.start(
                     new PeerProgram(settings.peers()),
-                    CALLERS,
-                    databases,
+                    TransferLoad.USUAL.callers(),
+                    pair(Approach.JTA).databases(),
                     pinning,
                     Files.createDirectories(directory.resolve("jta")));
         }
-        if (approaches.contains(Approach.BASELINE)) {
-            Path own = Files.createDirectories(directory.resolve(Approach.BASELINE.name()));
-            TransferStage.makeTraversable(own);
-            variants.put(
-                    Approach.BASELINE, new TransferFixture(engine, cluster, settings, pinning, own, Approach.BASELINE));
-        }
     }
 
-    private TransferFixture(
-            Engine engine,
-            CoordinatorCluster cluster,
-            Settings settings,
-            Pinning pinning,
-            Path directory,
-            Approach variant)
-            throws IOException {
-        this.cluster = cluster;
-        this.http = new HttpCalls(2 * CALLERS);
-        this.databases = Banks.NAMES.stream()
-                .map(name -> Databases.start(engine, name, pinning, directory))
-                .toList();
-        Path bankJar = variant == Approach.BASELINE ? Objects.requireNonNull(settings.baseline()) : settings.bankJar();
-        BankProgram program = new BankProgram(bankJar, settings.bankLibrary(), List.of(), pinning);
-        this.banks = Banks.start(program, databases, cluster.urls(), new Control(), directory);
+    private BankPair pair(Approach approach) {
+        return Objects.requireNonNull(pairs.get(
+                switch (approach) {
+                    case LOCAL_WITH_SDK -> Approach.ASSENT;
+                    case JTA -> Approach.LOCAL;
+                    default -> approach;
+                }));
     }
 
     /**
-     * Warms up each method. Assent gets the most time, because it is slower and has more code to compile. The banks'
-     * methods alternate, so that the JIT compiler has seen both when it optimizes the code that they share.
+     * Warms up each coordinated approach for the given time. The others are faster and have less code to compile. The
+     * approaches alternate, so that the JIT compiler has seen both when it optimizes the code that two of them share.
      */
     void warmUp(Duration time) {
-        Duration tenth = time.dividedBy(10);
         for (int turn = 0; turn < WARM_UP_TURNS; turn++) {
-            warmUp(Transfers.PLAIN, tenth.multipliedBy(2).dividedBy(WARM_UP_TURNS));
-            warmUp(Transfers.JOINT, tenth.multipliedBy(7).dividedBy(WARM_UP_TURNS));
-        }
-        if (jta != null) {
-            jta.run(tenth);
-        }
-        variants.values().forEach(variant -> variant.warmUp(time));
-    }
-
-    private void warmUp(String route, Duration time) {
-        try (ClosedLoop loop = loop(route)) {
-            loop.runFor(time);
-        }
-    }
-
-    private ClosedLoop loop(String route) {
-        return new ClosedLoop(new Transfers(http, banks.urls(), route, failures), CALLERS, ClosedLoop.Observer.NONE);
-    }
-
-    /** Measures one window of a transfer method after a ramp-up. */
-    TransferSlice slice(Approach approach, Duration ramp, Duration window) {
-        TransferFixture variant = variants.get(approach);
-        if (variant != null) {
-            return variant.slice(Approach.ASSENT, ramp, window);
-        }
-        if (approach == Approach.JTA && jta != null) {
-            jta.run(ramp);
-            Map<String, Double> before = cpu(approach);
-            long begin = System.nanoTime();
-            JtaTransfers.RunResult done = jta.run(window);
-            double seconds = (System.nanoTime() - begin) / 1e9;
-            if (done.failed() > 0) {
-                jtaFailures.add(
-                        approach.title() + ": " + done.failed() + " transfers failed with `" + done.failure() + "`.");
+            for (Approach approach : approaches) {
+                int divisor = switch (approach) {
+                    case LOCAL -> 2;
+                    case LOCAL_WITH_SDK -> 4;
+                    case JTA -> 10;
+                    default -> 1;
+                };
+                Duration share = time.dividedBy((long) divisor * WARM_UP_TURNS);
+                slice(approach, TransferLoad.USUAL, share.dividedBy(2), share.dividedBy(2));
             }
-            return TransferSlice.of(done, seconds, before, cpu(approach));
         }
-        try (ClosedLoop loop = loop(approach == Approach.ASSENT ? Transfers.JOINT : Transfers.PLAIN)) {
+    }
+
+    private ClosedLoop start(Approach approach, TransferLoad load) {
+        return pair(approach).start(approach.isCoordinated() ? Transfers.JOINT : Transfers.PLAIN, load);
+    }
+
+    /** Measures one window after a ramp-up. Narayana JTA always runs the usual load. */
+    TransferSlice slice(Approach approach, TransferLoad load, Duration ramp, Duration window) {
+        if (approach == Approach.JTA) {
+            return sliceOfJta(Objects.requireNonNull(jta), ramp, window);
+        }
+        try (ClosedLoop loop = start(approach, load)) {
             loop.runFor(ramp);
             return TransferSlice.of(loop.window(window, beginning -> cpu(approach)));
         }
     }
 
-    /** Returns the CPU microseconds of the processes that the transfer method involves, and the context switches. */
+    private TransferSlice sliceOfJta(JtaTransfers process, Duration ramp, Duration window) {
+        process.run(ramp);
+        Map<String, Double> before = cpu(Approach.JTA);
+        long begin = System.nanoTime();
+        JtaTransfers.RunResult done = process.run(window);
+        double seconds = (System.nanoTime() - begin) / 1e9;
+        if (done.failed() > 0) {
+            jtaFailures.add(
+                    Approach.JTA.title() + ": " + done.failed() + " transfers failed with `" + done.failure() + "`.");
+        }
+        return TransferSlice.of(done, seconds, before, cpu(Approach.JTA));
+    }
+
+    /**
+     * Returns the banks' CPU time for two local transactions with the SDK, relative to that without it. Both loads run
+     * at the same time, because the speed of a machine varies more between two windows than the SDK costs.
+     */
+    double overheadOfSdk(Duration ramp, Duration window) {
+        TransferLoad half = new TransferLoad(TransferLoad.USUAL.callers() / 2, false);
+        try (ClosedLoop with = start(Approach.LOCAL_WITH_SDK, half);
+                ClosedLoop without = start(Approach.LOCAL, half)) {
+            with.runFor(ramp);
+            CompletableFuture<Measured> reference = CompletableFuture.supplyAsync(
+                    () -> without.window(window, beginning -> cpu(Approach.LOCAL)), Thread.ofPlatform()::start);
+            Measured measured = with.window(window, beginning -> cpu(Approach.LOCAL_WITH_SDK));
+            return measured.perTransaction(TransferSlice.SERVICES)
+                    / reference.join().perTransaction(TransferSlice.SERVICES);
+        }
+    }
+
+    /** Returns the CPU microseconds of the processes that the approach involves, and the context switches. */
     private Map<String, Double> cpu(Approach approach) {
-        Duration coordinators = approach == Approach.ASSENT ? cluster.cpu() : Duration.ZERO;
-        Duration services = approach == Approach.JTA && jta != null ? jta.cpu() : banks.cpu();
-        Duration servers = databases.stream().map(Databases::cpu).reduce(Duration.ZERO, Duration::plus);
+        Duration coordinators = switch (approach) {
+            case ASSENT, BASELINE -> cluster.cpu();
+            case SEATA_XA, SEATA_AT -> Objects.requireNonNull(seata).cpu();
+            default -> Duration.ZERO;
+        };
+        Duration services = approach == Approach.JTA
+                ? Objects.requireNonNull(jta).cpu()
+                : pair(approach).cpuOfBanks();
         return Map.of(
                 TransferSlice.COORDINATORS,
                 micros(coordinators),
                 TransferSlice.SERVICES,
                 micros(services),
                 TransferSlice.DATABASES,
-                micros(servers),
+                micros(pair(approach).cpuOfDatabases()),
                 TransferSlice.SWITCHES,
                 KernelCounters.contextSwitches());
     }
@@ -184,34 +202,29 @@ final class TransferFixture implements AutoCloseable {
         return time.toNanos() / 1e3;
     }
 
-    /** Returns the number of pairs of banks whose total balance has changed, once all transfers have completed. */
+    /** Returns the number of pairs of banks whose total balance has changed. */
     long countWrongTotals() {
-        return (Polling.within(COMPLETION_TIMEOUT, banks::isTotalUnchanged) ? 0 : 1)
-                + variants.values().stream()
-                        .mapToLong(TransferFixture::countWrongTotals)
-                        .sum();
+        return pairs.values().stream().filter(pair -> !pair.isTotalUnchanged()).count();
     }
 
-    /** Returns one sentence for each kind of failed transfer, including those of the variants. */
+    /** Returns one sentence for each kind of failed transfer. */
     List<String> describeFailures() {
-        List<String> sentences = new ArrayList<>(failures.describe());
-        sentences.addAll(jtaFailures);
-        variants.forEach((approach, variant) ->
-                variant.describeFailures().forEach(sentence -> sentences.add(approach.title() + ": " + sentence)));
+        List<String> sentences = new ArrayList<>(jtaFailures);
+        pairs.forEach((approach, pair) ->
+                pair.describeFailures().forEach(sentence -> sentences.add(approach.title() + ": " + sentence)));
         return sentences;
     }
 
-    /** Stops all processes. The databases stop last, because the others depend on them. */
     @Override
     public void close() throws IOException {
-        for (TransferFixture variant : variants.values()) {
-            variant.close();
-        }
         if (jta != null) {
             jta.close();
         }
-        banks.close();
-        databases.forEach(BankDatabase::close);
-        http.close();
+        for (BankPair pair : pairs.values()) {
+            pair.close();
+        }
+        if (seata != null) {
+            seata.close();
+        }
     }
 }

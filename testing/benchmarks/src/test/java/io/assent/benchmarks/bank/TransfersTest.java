@@ -18,6 +18,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -26,13 +28,13 @@ class TransfersTest {
 
     private final FailedTransfers failures = new FailedTransfers();
 
-    private void transfer(int count, HttpHandler handler) throws IOException {
+    private void transfer(int count, boolean contended, HttpHandler handler) throws IOException {
         HttpServer bank = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         bank.createContext("/", handler);
         bank.start();
         URI url = URI.create("http://127.0.0.1:" + bank.getAddress().getPort());
         try (HttpCalls http = new HttpCalls(1)) {
-            Transfers transfers = new Transfers(http, List.of(url, url), Transfers.JOINT, failures);
+            Transfers transfers = new Transfers(http, List.of(url, url), Transfers.JOINT, contended, failures);
             for (int i = 0; i < count; i++) {
                 transfers.attempt(i);
             }
@@ -41,12 +43,14 @@ class TransfersTest {
         }
     }
 
-    @Test
-    void noAccountIsBothDebitedAndCreditedSoTransfersCannotDeadlock() throws IOException {
+    @ParameterizedTest
+    @CsvSource({"false, 50, 50", "true, 1, 100"})
+    void noAccountIsBothDebitedAndCreditedSoTransfersCannotDeadlock(boolean contended, int sources, int targets)
+            throws IOException {
         Set<String> debited = ConcurrentHashMap.newKeySet();
         Set<String> credited = ConcurrentHashMap.newKeySet();
 
-        transfer(100, exchange -> {
+        transfer(100, contended, exchange -> {
             JsonNode body =
                     JsonMapper.shared().readTree(exchange.getRequestBody().readAllBytes());
             debited.add(body.at("/from/account").asString());
@@ -55,14 +59,15 @@ class TransfersTest {
             exchange.close();
         });
 
-        assertThat(debited).hasSizeGreaterThan(10).doesNotContainAnyElementsOf(credited);
+        assertThat(debited).hasSize(sources).doesNotContainAnyElementsOf(credited);
+        assertThat(credited).hasSize(targets);
         assertThat(failures.describe()).isEmpty();
     }
 
     @Test
     void failedTransfersAreReportedWithTheirFirstCauseAndMarkTheLogsToBeKept() throws IOException {
         AtomicInteger requests = new AtomicInteger();
-        transfer(2, exchange -> {
+        transfer(2, false, exchange -> {
             byte[] body = ("cause " + requests.incrementAndGet()).getBytes(StandardCharsets.UTF_8);
             exchange.sendResponseHeaders(500, body.length);
             exchange.getResponseBody().write(body);

@@ -1,0 +1,73 @@
+package io.assent.benchmarks.stage;
+
+import io.assent.benchmarks.bank.BankProgram;
+import io.assent.benchmarks.bank.Banks;
+import io.assent.benchmarks.bank.Databases;
+import io.assent.benchmarks.bank.FailedTransfers;
+import io.assent.benchmarks.bank.Transfers;
+import io.assent.benchmarks.load.ClosedLoop;
+import io.assent.benchmarks.load.HttpCalls;
+import io.assent.benchmarks.process.Control;
+import io.assent.launcher.BankDatabase;
+import io.assent.launcher.Engine;
+import io.assent.launcher.Polling;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+
+/** Two banks that run the same program, each with a database of its own. */
+final class BankPair implements AutoCloseable {
+
+    private static final Duration COMPLETION_TIMEOUT = Duration.ofSeconds(10);
+
+    private final HttpCalls http = new HttpCalls(Settings.MAX_CALLERS);
+    private final FailedTransfers failures = new FailedTransfers();
+    private final List<BankDatabase> databases;
+    private final Banks banks;
+
+    /** Starts the databases and the banks, with their data and logs in a new directory. */
+    BankPair(Engine engine, BankProgram program, List<URI> coordinators, Path directory) throws IOException {
+        TransferStage.makeTraversable(Files.createDirectory(directory));
+        databases = Banks.NAMES.stream()
+                .map(name -> Databases.start(engine, name, program.pinning(), directory))
+                .toList();
+        banks = Banks.start(program, databases, coordinators, new Control(), directory);
+    }
+
+    /** Starts callers that send transfers to the route. */
+    ClosedLoop start(String route, TransferLoad load) {
+        Transfers transfers = new Transfers(http, banks.urls(), route, load.contended(), failures);
+        return new ClosedLoop(transfers, load.callers(), ClosedLoop.Observer.NONE);
+    }
+
+    List<BankDatabase> databases() {
+        return databases;
+    }
+
+    Duration cpuOfBanks() {
+        return banks.cpu();
+    }
+
+    Duration cpuOfDatabases() {
+        return databases.stream().map(Databases::cpu).reduce(Duration.ZERO, Duration::plus);
+    }
+
+    /** Returns whether the total balance is unchanged, once all transfers have completed. */
+    boolean isTotalUnchanged() {
+        return Polling.within(COMPLETION_TIMEOUT, banks::isTotalUnchanged);
+    }
+
+    List<String> describeFailures() {
+        return failures.describe();
+    }
+
+    @Override
+    public void close() throws IOException {
+        banks.close();
+        databases.forEach(BankDatabase::close);
+        http.close();
+    }
+}
