@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
 /** The processes of each way to make a transfer, on one database engine. */
 final class TransferFixture implements AutoCloseable {
 
-    private static final int WARM_UP_TURNS = 3;
+    /** The callers in each turn of the warm-up. The second turn fills the pools, and the third sends no batches. */
+    private static final List<Integer> WARM_UP_CALLERS = List.of(16, 64, 4, 16);
 
     private final CoordinatorCluster cluster;
     private final Set<Approach> approaches;
@@ -118,7 +119,7 @@ final class TransferFixture implements AutoCloseable {
      * approaches alternate, so that the JIT compiler has seen both when it optimizes the code that two of them share.
      */
     void warmUp(Duration time) {
-        for (int turn = 0; turn < WARM_UP_TURNS; turn++) {
+        for (int callers : WARM_UP_CALLERS) {
             for (Approach approach : approaches) {
                 int divisor = switch (approach) {
                     case LOCAL -> 2;
@@ -126,8 +127,8 @@ final class TransferFixture implements AutoCloseable {
                     case JTA -> 10;
                     default -> 1;
                 };
-                Duration share = time.dividedBy((long) divisor * WARM_UP_TURNS);
-                slice(approach, TransferLoad.USUAL, share.dividedBy(2), share.dividedBy(2));
+                Duration share = time.dividedBy((long) divisor * WARM_UP_CALLERS.size());
+                slice(approach, new TransferLoad(callers, false), share.dividedBy(2), share.dividedBy(2));
             }
         }
     }

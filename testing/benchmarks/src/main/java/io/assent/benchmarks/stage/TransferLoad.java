@@ -7,7 +7,7 @@ package io.assent.benchmarks.stage;
  */
 record TransferLoad(int callers, boolean contended) {
 
-    /** The load of the warm-up and of the comparison of costs. */
+    /** The load of the comparison of costs. */
     static final TransferLoad USUAL = new TransferLoad(16, false);
 
     String title() {
