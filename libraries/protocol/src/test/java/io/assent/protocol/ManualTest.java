@@ -66,12 +66,12 @@ class ManualTest {
     }
 
     @Test
-    void everyLogMessageQuotedInTheRunbookExistsInTheCode() throws IOException {
-        String code = Stream.concat(
-                        Sources.of("coordinator", "src/main").stream(),
-                        Sources.of("participant-sdk", "src/main").stream())
-                .map(source -> CONTINUED.matcher(source).replaceAll(""))
-                .collect(Collectors.joining());
+    void everyLogMessageQuotedInTheReferenceExistsInTheCode() throws IOException {
+        List<String> sources = new ArrayList<>();
+        for (String module : List.of("coordinator", "participant-sdk", "resolver")) {
+            sources.addAll(Sources.of(module, "src/main"));
+        }
+        String code = CONTINUED.matcher(String.join("", sources)).replaceAll("");
         List<String> quotes = quotedLines();
         assertThat(quotes).hasSizeGreaterThan(20);
         assertThat(quotes.stream()
@@ -92,12 +92,12 @@ class ManualTest {
                 .allSatisfy(name -> assertThat(classes).contains(name.group(1)));
     }
 
-    /** Returns the code spans in the first column of the runbook's "Log message" tables. */
+    /** Returns the code spans in the first column of the reference's "Log message" tables. */
     private static List<String> quotedLines() throws IOException {
         List<String> quotes = new ArrayList<>();
         boolean quoting = false;
-        for (String line : Files.readAllLines(Repository.path("docs/operating/runbook.md"))) {
-            quoting = line.startsWith("| Log message") || quoting && line.startsWith("|");
+        for (String line : Files.readAllLines(Repository.path("docs/reference/log-messages.md"))) {
+            quoting = line.startsWith("| Log message") || (quoting && line.startsWith("|"));
             if (quoting) {
                 QUOTE.matcher(line.split("\\|", -1)[1]).results().forEach(match -> quotes.add(match.group(1)));
             }
