@@ -1,19 +1,24 @@
-# Run "mvn package" first.
+# Builds an image from the sources. It needs no JDK or Maven on the host.
 # The coordinator:  docker build -t assent-coordinator .
 # The sample bank:  docker build -t assent-bank --build-arg JAR=sample-bank/target/assent-bank.jar .
 # The resolver:     docker build -t assent-resolver --build-arg JAR=resolver/target/assent-resolver.jar .
-FROM eclipse-temurin:25-jre AS layers
-ARG JAR=coordinator/target/assent-coordinator.jar
-COPY ${JAR} /assent.jar
-RUN java -Djarmode=tools -jar /assent.jar extract --layers --destination /layers
 
-FROM eclipse-temurin:25-jre
+# The wrapper would download this version of Maven.
+FROM maven:3.9.11-eclipse-temurin-25-noble AS build
+WORKDIR /src
+COPY . .
+# This step builds every jar and precedes the argument, so that the three images share it.
+RUN mvn -B -ntp -pl coordinator,cli,resolver,sample-bank -am -Dmaven.test.skip -Dmaven.source.skip package
+ARG JAR=coordinator/target/assent-coordinator.jar
+RUN java -Djarmode=tools -jar "$JAR" extract --layers --application-filename assent.jar --destination /layers
+
+FROM eclipse-temurin:25.0.4.1_1-jre-noble
 # The user is numeric, so that Kubernetes can verify that it is not root.
-RUN install -d -o 10001 -g 10001 /data
+RUN mkdir /data && chown 10001:10001 /data
 # The layers that change least often come first.
-COPY --from=layers /layers/dependencies/ /assent/
-COPY --from=layers /layers/snapshot-dependencies/ /assent/
-COPY --from=layers /layers/application/ /assent/
+COPY --from=build /layers/dependencies/ /assent/
+COPY --from=build /layers/snapshot-dependencies/ /assent/
+COPY --from=build /layers/application/ /assent/
 COPY deploy/jvm.options /assent/options
 # A training run creates an ahead-of-time class cache, which halves the startup time. Only the coordinator has
 # a training run and gets a cache.
@@ -23,8 +28,9 @@ RUN if java @/assent/options -XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCachi
     then echo -XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching -XX:AOTCache=/assent/assent.aot >> /assent/options; \
     else rm -f /assent/assent.aot*; fi; rm -rf /tmp/*
 # The command-line tool.
-COPY cli/assent cli/target/assent.jar /opt/assent-cli/
-RUN chmod -R a+rx /opt/assent-cli && ln -s /opt/assent-cli/assent /usr/local/bin/assent
+COPY --from=build /src/cli/assent /src/cli/target/assent.jar /opt/assent-cli/
+# Copied files keep their permissions from the clone, which may exclude other users.
+RUN chmod a+r /assent/options && chmod -R a+rx /opt/assent-cli && ln -s /opt/assent-cli/assent /usr/local/bin/assent
 USER 10001:10001
 WORKDIR /data
 VOLUME /data

@@ -1,7 +1,7 @@
 # Three coordinators and two sample banks, configured like "./demo --database postgres+mariadb".
-# Run "mvn package" first, and then "docker-compose up".
-# "docker-compose --profile monitoring up" adds Prometheus (127.0.0.1:9090) and Grafana (127.0.0.1:3000).
-# "docker-compose --profile resolver up" adds a database (127.0.0.1:5433) and its resolver for a service of your own.
+# "docker compose up" builds the images and starts them. After a change to the sources, add --build.
+# "docker compose --profile monitoring up" adds Prometheus (127.0.0.1:9090) and Grafana (127.0.0.1:3000).
+# "docker compose --profile resolver up" adds a database (127.0.0.1:5433) and its resolver for a service of your own.
 # Each coordinator's volume holds its log, its store and its acceptor records. Delete all three volumes or none.
 # The default secrets are for evaluation only. To override them, set ASSENT_SECRET (at least 32 characters) and BANK_PASSWORD.
 
@@ -21,16 +21,17 @@ x-readiness: &readiness
   timeout: 5s
   retries: 24
 
+# The services that are built have no "image", because Compose would first try to pull that name from a registry.
 x-coordinator: &coordinator
-  image: eclipse-temurin:25-jre
-  working_dir: /data
+  build: .
+  # The files in a volume of release 0.0.4 or earlier belong to root. Elsewhere, keep the image's own user.
+  user: root
   restart: on-failure
   stop_grace_period: 40s
   healthcheck: *readiness
 
 x-bank: &bank
-  image: eclipse-temurin:25-jre
-  working_dir: /data
+  build: {context: ., args: {JAR: sample-bank/target/assent-bank.jar}}
   restart: on-failure
   stop_grace_period: 40s
   healthcheck: *readiness
@@ -53,7 +54,6 @@ x-nodes: &nodes
   ASSENT_LRA_URL:
   ASSENT_LRA_ALLOWED_URLS:
   ASSENT_LRA_ANONYMOUS:
-  SERVER_ADDRESS: 0.0.0.0
 
 x-participant: &participant
   ASSENT_SECURITY_SECRET: ${ASSENT_SECRET:-only-for-trying-things-out-0123456789}
@@ -61,29 +61,28 @@ x-participant: &participant
   ASSENT_COORDINATORS: http://coordinator-1:8080,http://coordinator-2:8080,http://coordinator-3:8080
   ASSENT_PROPAGATION_HOSTS: bank-a,bank-b
   BANK_TRANSFER_ALLOWED_HOSTS: bank-a,bank-b
-  SERVER_ADDRESS: 0.0.0.0
 
 services:
   coordinator-1:
     <<: *coordinator
-    command: ["java", "-Dsun.misc.unsafe.memory.access=allow", "-jar", "/assent-coordinator.jar", "--server.port=8080", "--assent.node.id=n1", "--assent.node.data-dir=/data"]
+    command: ["--server.port=8080", "--assent.node.id=n1", "--assent.node.data-dir=/data"]
     environment: *nodes
     ports: ["127.0.0.1:8081:8080"]
-    volumes: ["./coordinator/target/assent-coordinator.jar:/assent-coordinator.jar:ro", "n1:/data"]
+    volumes: ["n1:/data"]
 
   coordinator-2:
     <<: *coordinator
-    command: ["java", "-Dsun.misc.unsafe.memory.access=allow", "-jar", "/assent-coordinator.jar", "--server.port=8080", "--assent.node.id=n2", "--assent.node.data-dir=/data"]
+    command: ["--server.port=8080", "--assent.node.id=n2", "--assent.node.data-dir=/data"]
     environment: *nodes
     ports: ["127.0.0.1:8082:8080"]
-    volumes: ["./coordinator/target/assent-coordinator.jar:/assent-coordinator.jar:ro", "n2:/data"]
+    volumes: ["n2:/data"]
 
   coordinator-3:
     <<: *coordinator
-    command: ["java", "-Dsun.misc.unsafe.memory.access=allow", "-jar", "/assent-coordinator.jar", "--server.port=8080", "--assent.node.id=n3", "--assent.node.data-dir=/data"]
+    command: ["--server.port=8080", "--assent.node.id=n3", "--assent.node.data-dir=/data"]
     environment: *nodes
     ports: ["127.0.0.1:8083:8080"]
-    volumes: ["./coordinator/target/assent-coordinator.jar:/assent-coordinator.jar:ro", "n3:/data"]
+    volumes: ["n3:/data"]
 
   database-a: &postgres
     image: postgres:17
@@ -104,6 +103,13 @@ services:
 
   database-b:
     image: mariadb:11.4
+    # Deadlock detection needs the privilege PROCESS. The entrypoint runs the script when it creates the database.
+    command:
+      - sh
+      - -c
+      - >-
+        echo "GRANT PROCESS ON *.* TO 'bank'@'%';" > /docker-entrypoint-initdb.d/process.sql &&
+        exec docker-entrypoint.sh mariadbd
     restart: on-failure
     environment:
       MARIADB_DATABASE: bank
@@ -118,10 +124,9 @@ services:
 
   bank-a:
     <<: *bank
-    command: ["java", "-jar", "/assent-bank.jar", "--server.port=8080", "--spring.profiles.active=postgres", "--spring.datasource.url=jdbc:postgresql://database-a:5432/bank", "--spring.datasource.username=bank", "--assent.participant.id=bank-a", "--assent.participant.url=http://bank-a:8080", "--bank.transfer.prepare-early=true", "--assent.participant.peers=true"]
+    command: ["--server.port=8080", "--spring.profiles.active=postgres", "--spring.datasource.url=jdbc:postgresql://database-a:5432/bank", "--spring.datasource.username=bank", "--assent.participant.id=bank-a", "--assent.participant.url=http://bank-a:8080", "--bank.transfer.prepare-early=true", "--assent.participant.peers=true"]
     environment: *participant
     ports: ["127.0.0.1:8091:8080"]
-    volumes: ["./sample-bank/target/assent-bank.jar:/assent-bank.jar:ro"]
     depends_on:
       coordinator-1: {condition: service_started}
       coordinator-2: {condition: service_started}
@@ -130,10 +135,9 @@ services:
 
   bank-b:
     <<: *bank
-    command: ["java", "-jar", "/assent-bank.jar", "--server.port=8080", "--spring.profiles.active=mariadb", "--spring.datasource.url=jdbc:mariadb://database-b:3306/bank", "--spring.datasource.username=bank", "--assent.participant.id=bank-b", "--assent.participant.url=http://bank-b:8080", "--bank.transfer.prepare-early=false", "--assent.participant.peers=true"]
+    command: ["--server.port=8080", "--spring.profiles.active=mariadb", "--spring.datasource.url=jdbc:mariadb://database-b:3306/bank", "--spring.datasource.username=bank", "--assent.participant.id=bank-b", "--assent.participant.url=http://bank-b:8080", "--bank.transfer.prepare-early=false", "--assent.participant.peers=true"]
     environment: *participant
     ports: ["127.0.0.1:8092:8080"]
-    volumes: ["./sample-bank/target/assent-bank.jar:/assent-bank.jar:ro"]
     depends_on:
       coordinator-1: {condition: service_started}
       coordinator-2: {condition: service_started}
@@ -149,14 +153,14 @@ services:
   wallet-resolver:
     <<: *bank
     profiles: ["resolver"]
-    command: ["java", "-jar", "/assent-resolver.jar", "--server.port=8080", "--spring.datasource.url=jdbc:postgresql://wallet-database:5432/bank", "--spring.datasource.username=bank", "--assent.participant.id=wallet", "--assent.participant.url=http://wallet-resolver:8080"]
+    build: {context: ., args: {JAR: resolver/target/assent-resolver.jar}}
+    command: ["--server.port=8080", "--spring.datasource.url=jdbc:postgresql://wallet-database:5432/bank", "--spring.datasource.username=bank", "--assent.participant.id=wallet", "--assent.participant.url=http://wallet-resolver:8080"]
     environment: *participant
-    volumes: ["./resolver/target/assent-resolver.jar:/assent-resolver.jar:ro"]
     depends_on:
       wallet-database: {condition: service_healthy}
 
   prometheus:
-    image: prom/prometheus:v3.5.0
+    image: prom/prometheus:v3.13.4
     profiles: ["monitoring"]
     # Prometheus cannot read the secret from an environment variable, so it is written to a file.
     entrypoint: ["/bin/sh", "-c", "printf %s \"$$SECRET\" > /prometheus/secret && exec prometheus --config.file=/etc/prometheus/prometheus.yaml --storage.tsdb.path=/prometheus"]

@@ -33,24 +33,69 @@ import tools.jackson.databind.json.JsonMapper;
 class ComposeFileTest {
 
     private static final Path FILE = Repository.path("docker-compose.yml");
+    private static final String DEFAULT_JAR = "coordinator/target/assent-coordinator.jar";
 
     @ParameterizedTest
     @CsvSource(
             delimiter = '|',
             value = {
-                "/assent-coordinator.jar|3|--server.port= --assent.node.id= --assent.node.data-dir=",
-                "/assent-bank.jar|2|--server.port= --assent.participant.id= --bank.transfer.prepare-early="
-                        + " --assent.participant.peers= --spring.profiles.active= --spring.datasource.url="
+                "coordinator/target/assent-coordinator.jar|3|--server.port= --assent.node.id= --assent.node.data-dir=",
+                "sample-bank/target/assent-bank.jar|2|--server.port= --assent.participant.id="
+                        + " --bank.transfer.prepare-early= --assent.participant.peers= --spring.profiles.active="
+                        + " --spring.datasource.url=",
+                "resolver/target/assent-resolver.jar|1|--server.port= --assent.participant.id= --spring.datasource.url="
             })
     void startsTheSameServersWithTheSameOptionsAsTheDemo(String jar, int count, String options) throws IOException {
-        List<String> commands = Files.readAllLines(FILE).stream()
-                .filter(line -> line.contains("command:") && line.contains('"' + jar + '"'))
+        List<String> commands = builtServices().stream()
+                .filter(service ->
+                        service.at("/build/args/JAR").asString(DEFAULT_JAR).equals(jar))
+                .map(service -> service.path("command").toString())
                 .toList();
 
         assertThat(commands)
                 .hasSize(count)
                 .doesNotHaveDuplicates()
                 .allSatisfy(command -> assertThat(command).contains(options.split(" ")));
+    }
+
+    @Test
+    void builtServicesPassOnlyOptionsToTheEntrypointAndPullNoImage() throws IOException {
+        assertThat(Repository.path("Dockerfile")).content().contains("ARG JAR=" + DEFAULT_JAR);
+        assertThat(builtServices()).isNotEmpty().allSatisfy(service -> {
+            assertThat(service.propertyNames()).doesNotContain("image", "entrypoint");
+            assertThat(service.path("command").valueStream().map(JsonNode::asString))
+                    .allMatch(word -> word.startsWith("--"));
+        });
+    }
+
+    /** Docker would create a missing source as an empty directory that belongs to root. */
+    @Test
+    void mountsOnlyFilesThatAFreshCloneHas() throws IOException {
+        List<Path> sources = compose()
+                .path("services")
+                .valueStream()
+                .flatMap(service -> service.path("volumes").valueStream())
+                .map(JsonNode::asString)
+                .filter(volume -> volume.startsWith("."))
+                .map(volume -> Path.of(volume.substring(0, volume.indexOf(':'))).normalize())
+                .toList();
+
+        assertThat(sources).isNotEmpty().allSatisfy(source -> {
+            assertThat(source).startsWithRaw(Path.of("deploy"));
+            assertThat(Repository.ROOT.resolve(source)).exists();
+        });
+    }
+
+    @Test
+    void mariaDbLetsTheBankReadLockWaits() throws IOException {
+        JsonNode database = compose().at("/services/database-b");
+        String user = database.at("/environment/MARIADB_USER").asString();
+
+        assertThat(database.path("command").toString())
+                .containsSubsequence(
+                        "GRANT PROCESS ON *.* TO '" + user + "'@'%'",
+                        "/docker-entrypoint-initdb.d/",
+                        "exec docker-entrypoint.sh mariadbd");
     }
 
     /**
@@ -65,7 +110,7 @@ class ComposeFileTest {
 
     @Test
     void coordinatorsMayCallTheResolverAndShareItsSecret() throws IOException {
-        JsonNode compose = JsonMapper.shared().valueToTree(new Yaml().load(Files.readString(FILE)));
+        JsonNode compose = compose();
         JsonNode resolver = compose.at("/services/wallet-resolver");
         JsonNode coordinator = compose.at("/services/coordinator-1/environment");
 
@@ -124,6 +169,19 @@ class ComposeFileTest {
         }
     }
 
+    private static JsonNode compose() throws IOException {
+        return JsonMapper.shared().valueToTree(new Yaml().load(Files.readString(FILE)));
+    }
+
+    /** Returns the services that run an image from the {@code Dockerfile}. */
+    private static List<JsonNode> builtServices() throws IOException {
+        return compose()
+                .path("services")
+                .valueStream()
+                .filter(service -> service.has("build"))
+                .toList();
+    }
+
     /** Retries a check that timed out, as Docker does. Such a check prints nothing. */
     private static Command.Result runUntilItPrintsAResult(Command check) {
         return Polling.untilPresent(
@@ -134,10 +192,7 @@ class ComposeFileTest {
 
     /** Returns the health check of the Java services for another port, with nothing but bash on its PATH. */
     private static Command healthCheck(int port, Path bin) throws IOException {
-        JsonNode compose = JsonMapper.shared().valueToTree(new Yaml().load(Files.readString(FILE)));
-        List<JsonNode> checks = compose.path("services")
-                .valueStream()
-                .filter(service -> service.path("image").asString().startsWith("eclipse-temurin"))
+        List<JsonNode> checks = builtServices().stream()
                 .map(service -> service.at("/healthcheck/test"))
                 .toList();
         assertThat(checks).hasSize(6).containsOnly(checks.getFirst());
