@@ -1,116 +1,181 @@
-# One OpenAPI Operation Object per route. ApiDescription adds what it can derive from the code: path parameters, the
-# request body, the response if none is listed here, the enum values of parameters, and the error responses.
+# One OpenAPI Operation Object per route, in the order of docs/reference/rest-operations.md. The summary is the heading
+# on that page. x-problems gives the causes of the problem types that are specific to the operation.
+#
+# ApiDescription adds what it can derive from the code: path parameters, the request body, the response if none is
+# listed here, the enum values of parameters, and the error responses.
 
 POST /v1/transactions:
   operationId: beginTransaction
   tags: [transactions]
   summary: Begin a transaction
   description: >-
-    Returns 201 with the new transaction. If the Idempotency-Key was used before, returns 200 with the existing
-    transaction.
+    The body, each of its fields and the header are optional. With an `Idempotency-Key`, the coordinator persists the
+    transaction before it responds, so the transaction can survive a failover.
   parameters:
     - name: Idempotency-Key
       in: header
       description: 1 to 128 visible ASCII characters. A retry with the same key returns the same transaction.
   responses:
     "201":
-      description: The new transaction
+      description: The transaction has begun.
       content: {application/json: {schema: {$ref: "#/components/schemas/TransactionView"}}}
     "200":
-      description: The existing transaction for this Idempotency-Key
+      description: The key was used before. The body is the transaction that it began.
       content: {application/json: {schema: {$ref: "#/components/schemas/TransactionView"}}}
+  x-problems:
+    invalid-request: A value exceeds its limit, the protocol is unknown, or the key is not visible ASCII.
+    expired: The key began a transaction that was undecided in the backup from which the cluster was restored.
+    idempotency-conflict: The key was used before with a different body.
+    overloaded: >-
+      Too many transactions are open, too many requests are waiting, or the coordinator is short of heap or disk space.
+      The `detail` names the resource that is short.
+    no-quorum: No leader is available.
+    not-ready: >-
+      The key's slot is moving to another group. For `PAXOS_COMMIT`: not every replica has been reached once.
 
 POST /v1/transactions/{id}/branches:
   operationId: enlistBranch
   tags: [transactions]
   summary: Enlist a branch
   description: >-
-    Returns 201 with the new branch, 200 if the branch is already enlisted with the same values, or 409 if the
-    transaction is no longer active.
+    Registers a branch before the commit request. The coordinator also accepts a branch that only the commit request
+    lists, but a called service must enlist to protect itself against lost response headers. The branch's `vote` cannot
+    be `NO`: abort the transaction instead.
   responses:
     "201":
-      description: The new branch
+      description: The branch is enlisted.
       content: {application/json: {schema: {$ref: "#/components/schemas/BranchView"}}}
     "200":
-      description: The branch was already enlisted
+      description: The same branch was already enlisted.
       content: {application/json: {schema: {$ref: "#/components/schemas/BranchView"}}}
+  x-problems:
+    invalid-request: A field is missing or invalid, or an endpoint is not a URL.
+    endpoint-not-allowed: >-
+      The scheme, user info, fragment or host of the endpoint or the fallback endpoint is not allowed.
+    not-found: The ID was never issued.
+    not-active: Commit or abort has already been requested.
+    branch-conflict: The participant is already enlisted with a different endpoint or token.
+    unsupported-protocol: The participant does not support the transaction's protocol. The transaction stays `ACTIVE`.
+    expired: The transaction is no longer retained.
+    too-large: The transaction already has the maximum number of branches.
+    overloaded: A queue is full.
+    no-quorum: No leader is available.
 
 POST /v1/transactions/{id}/commit:
   operationId: commitTransaction
   tags: [transactions]
   summary: Commit a transaction
   description: >-
-    Returns 200 if the transaction committed, or 409 transaction-aborted if it aborted. Returns 202 if the outcome is
-    not known yet, in which case the client retries the request.
+    Unless the request omits `branches`, it must list every branch, including the enlisted ones. An initiator takes
+    their values from the `Assent-Branch` headers of the responses to its business calls.
   responses:
     "200":
-      description: The transaction committed. Its state shows whether every branch has acknowledged.
+      description: >-
+        The transaction committed. Acknowledgements can be outstanding if `await` is `DECISION` or `wait` has elapsed.
+        `state` is `COMMITTED` only if none is.
       content: {application/json: {schema: {$ref: "#/components/schemas/TransactionView"}}}
     "202":
-      description: The outcome is not known yet
+      description: The outcome is still unknown after `wait`. Retry the request.
       content: {application/json: {schema: {$ref: "#/components/schemas/TransactionView"}}}
+  x-problems:
+    invalid-request: A field is invalid, or `wait` exceeds its limit.
+    endpoint-not-allowed: The scheme, user info, fragment or host of an endpoint is not allowed.
+    not-found: The ID was never issued.
+    transaction-aborted: The transaction aborted. `reason` gives the cause.
+    no-branches: The request omits `branches`, and no branch is enlisted.
+    branch-mismatch: >-
+      The request was retried after the decision with a different set of branches. `current` is the decided transaction.
+    expired: The transaction is no longer retained.
+    too-large: The request lists too many branches.
+    overloaded: A queue is full.
+    no-quorum: No leader is available.
+    not-ready: A new leader is adopting the transaction.
 
 POST /v1/transactions/{id}/abort:
   operationId: abortTransaction
   tags: [transactions]
   summary: Abort a transaction
   description: >-
-    Returns 200 if the transaction aborted, or 409 already-committed if it committed. Returns 202 if the outcome is not
-    known yet, in which case the client retries the request. List the branches from the Assent-Branch response headers
-    in "branches", so that participants that are not enlisted are also notified immediately and release their locks.
-    Invalid entries are skipped.
+    The body is optional. List the branches from the `Assent-Branch` response headers in `branches`. The coordinator
+    sends ABORT to each immediately, even if it is not enlisted, so that it releases its locks. Invalid entries are
+    skipped.
   responses:
     "200":
-      description: The transaction aborted
+      description: The transaction aborted, now or earlier.
       content: {application/json: {schema: {$ref: "#/components/schemas/TransactionView"}}}
     "202":
-      description: The outcome is not known yet
+      description: >-
+        The outcome is unknown, because a decision is being persisted or a one-phase commit is in progress. The
+        transaction may still commit. Retry the request.
       content: {application/json: {schema: {$ref: "#/components/schemas/TransactionView"}}}
+  x-problems:
+    invalid-request: The message exceeds its limit.
+    not-found: The ID was never issued.
+    already-committed: The transaction committed.
+    expired: The transaction is no longer retained.
+    overloaded: A queue is full.
+    no-quorum: No leader is available.
 
 POST /v1/leases:
   operationId: leaseTransactions
   tags: [transactions]
-  summary: Begin several transactions ahead of time
+  summary: Lease transactions
   description: >-
-    Begins up to 256 TWO_PHASE or THREE_PHASE transactions with the same settings. Each may be put to use within 500 ms
-    of the request, and its timeout is longer by that time. Release those that remain unused.
+    Begins up to 256 `TWO_PHASE` or `THREE_PHASE` transactions before they are needed, so that a busy initiator does not
+    send a begin request for each. Each ID belongs to an ordinary active transaction, whose timeout is 500 ms longer
+    than requested. Put an ID to use within 500 ms of sending the request, and release it otherwise.
   responses:
     "201":
-      description: The IDs of the transactions, which may be fewer than requested
+      description: The body lists at least one transaction. It has fewer than `count` if the leader reached a limit.
       content: {application/json: {schema: {$ref: "#/components/schemas/LeasedIds"}}}
+  x-problems:
+    invalid-request: A field is invalid, or the protocol is `PAXOS_COMMIT`.
+    overloaded: The coordinator accepts no new transactions at the moment.
 
 POST /v1/leases/release:
   operationId: releaseTransactions
   tags: [transactions]
-  summary: Release unused transactions of a lease
+  summary: Release transactions
   description: >-
-    Aborts the transactions without counting them as aborts or recording them in the history.
+    Aborts unused transactions of one lease. They are not counted as aborts, and do not appear in the history.
   responses:
     "202":
-      description: The IDs of the transactions whose abort has been requested
+      description: >-
+        The abort has been requested. If the leader changes at that moment, the transactions abort at their deadline.
       content: {application/json: {schema: {$ref: "#/components/schemas/LeasedIds"}}}
+  x-problems:
+    invalid-request: The list is empty, has more than 256 IDs, or has IDs of several groups.
+    malformed-id: An ID is malformed, or was not issued by this cluster.
 
 POST /v1/batch:
   operationId: sendBatch
   tags: [transactions]
-  summary: Begin, commit and abort several transactions
+  summary: Send a batch
   description: >-
-    Submits up to 256 independent requests. Each produces the same result as the individual request, streamed as one
-    line of JSON as soon as it is ready. The "request" field is the zero-based index in the batch. A rejected or failed
-    request does not affect the others. If the response ends without a line for a request, retry that request as you
-    would an individual one.
+    Combines up to 256 begin, commit and abort requests. Each item has exactly one of `begin`, `commit` and `abort`, and
+    needs the role `INITIATOR`.
+
+
+    The response has one line of JSON for each item, which is a `BatchAnswer` with the status that the request would
+    have received alone. The coordinator writes each line as soon as it is ready, so lines can arrive in any order. If
+    the response ends without a line for an item, retry that item.
   responses:
     "200":
-      description: "Newline-delimited JSON with one BatchAnswer per request, in any order"
+      description: The body has one line for each item. A failed item does not affect the others.
       content: {application/x-ndjson: {schema: {type: string, format: binary}}}
+  x-problems:
+    invalid-request: The batch is malformed. No item was processed.
+    too-large: The batch has more than 256 items.
 
 GET /v1/transactions/{id}:
   operationId: getTransaction
   tags: [transactions]
-  summary: Read a transaction
+  summary: Get a transaction
   description: >-
-    Returns 200 with the transaction, 202 with state PENDING while this node cannot determine the state, 404 if the
-    transaction never began, or 410 if it is older than the retention period.
+    Any replica returns a known outcome. A transaction that is absent from the log is reported as aborted only if the
+    node can prove it. A follower that lacks the abort reason queries the leader, except at the level `local`. If an
+    earlier leader left a `PAXOS_COMMIT` transaction undecided, a linearizable read triggers its recovery and waits for
+    the result.
   parameters:
     - {name: consistency, in: query, description: "The consistency level: linearizable (default), bounded or local"}
     - name: minIndex
@@ -119,32 +184,42 @@ GET /v1/transactions/{id}:
       schema: {type: integer, format: int64}
   responses:
     "200":
-      description: The transaction
+      description: The transaction.
       content: {application/json: {schema: {$ref: "#/components/schemas/TransactionView"}}}
     "202":
-      description: This node cannot determine the state yet and reports PENDING
+      description: This node cannot determine the state. `state` is `PENDING`.
       content: {application/json: {schema: {$ref: "#/components/schemas/TransactionView"}}}
+  x-problems:
+    invalid-request: A parameter is invalid.
+    not-found: The ID was never issued.
+    expired: The transaction is no longer retained.
+    overloaded: Too many reads are waiting.
+    no-quorum: No majority is available. A read with `consistency=local` still succeeds.
+    not-ready: This node has not yet applied `minIndex`.
 
 GET /v1/transactions/{id}/events:
   operationId: getEvents
   tags: [transactions]
-  summary: Get the timeline of a transaction
+  summary: Get a transaction's events
   description: >-
     Returns the events that the leaders recorded, in order, such as the begin, votes, decision, acknowledgements and
-    failed deliveries. "complete" is false if events may be missing.
+    failed deliveries. Events from before a restart come from the history.
   responses:
     "200":
-      description: The known events, which may be none
+      description: The known events. `complete` is `false` if some may be missing, or if none is known.
       content: {application/json: {schema: {$ref: "#/components/schemas/EventsView"}}}
+  x-problems:
+    not-found: The ID was never issued.
+    expired: The transaction is no longer retained.
 
 GET /v1/transactions:
   operationId: findTransactions
   tags: [transactions]
-  summary: Find transactions
+  summary: Search transactions
   description: >-
-    Searches the whole cluster for open and recently finished transactions, newest first. "attention" explains why a
-    transaction needs an operator and what to do. Nodes that did not respond are listed in "missing". Send Accept:
-    text/csv to receive CSV.
+    Searches the open and finished transactions of the whole cluster, including the history, newest first. A transaction
+    must match every filter. `missing` lists nodes that did not respond and groups without a leader. Unless it is empty,
+    the result may be incomplete. With `Accept: text/csv`, the response is a CSV table.
   parameters:
     - name: state
       in: query
@@ -166,68 +241,94 @@ GET /v1/transactions:
       in: query
       description: "The maximum number of results, from 1 to 500. Defaults to 50."
       schema: {type: integer, format: int32}
-    - {name: cursor, in: query, description: The value of "next" in the previous response}
+    - {name: cursor, in: query, description: The value of `next` in the previous response}
   responses:
     "200":
-      description: The matching transactions and the cursor for the next page
+      description: The matching transactions and the cursor for the next page.
       content: {application/json: {schema: {$ref: "#/components/schemas/TransactionsView"}}}
+  x-problems:
+    invalid-request: A filter is unknown or has an invalid value.
+    overloaded: Too many searches are running.
 
 GET /v1/events:
   operationId: watchEvents
   tags: [transactions]
-  summary: Stream transaction events
+  summary: Stream events
   description: >-
-    Streams the events of the whole cluster as Server-Sent Events, each a LiveEventView in JSON. Supports the search
-    filters state, outcome, protocol, participant, name, initiator and label. A client that reads too slowly receives a
-    final event of type "end".
+    Streams the events of the whole cluster as Server-Sent Events, until the client disconnects. The request accepts the
+    search filters `state`, `outcome`, `protocol`, `participant`, `name`, `initiator` and `label`. A client that reads
+    too slowly receives a final event of type `end`.
   responses:
     "200":
-      description: The events that occur after the request
+      description: The events that occur after the request.
       content: {text/event-stream: {schema: {$ref: "#/components/schemas/LiveEventView"}}}
+  x-problems:
+    invalid-request: The request has a filter that only a search supports.
+    overloaded: Too many streams are open.
 
 POST /v1/transactions/{id}/resolution:
   operationId: resolveBranch
   tags: [transactions]
-  summary: Resolve a branch manually
+  summary: Resolve a branch
   description: >-
-    Resolves a heuristic outcome, or stops waiting for a participant that will never acknowledge a commit. Set "outcome"
-    to the actual state of the branch's data. The outcome of the transaction does not change. Returns 409
-    nothing-to-resolve if the branch needs no resolution or the transaction is undecided.
+    Records how a stuck branch ended: one with a heuristic outcome, or one whose participant will never acknowledge the
+    commit. The outcome of the transaction does not change. Resolving a branch whose participant can return is unsafe.
   responses:
     "200":
-      description: The branch was resolved by this or an earlier request
+      description: The branch is resolved, now or earlier.
       content: {application/json: {schema: {$ref: "#/components/schemas/TransactionView"}}}
     "202":
-      description: A second operator must submit the same resolution (assent.security.two-person)
+      description: >-
+        With `assent.security.two-person`, a second operator must submit the same branch and outcome before
+        `confirmBefore`.
       content: {application/json: {schema: {$ref: "#/components/schemas/ConfirmationView"}}}
+  x-problems:
+    invalid-request: A field is missing or invalid.
+    not-found: The ID was never issued.
+    nothing-to-resolve: >-
+      The branch is unknown or needs no resolution, or the transaction is undecided. `current` is the transaction.
+    expired: The transaction is no longer retained.
+    overloaded: A queue is full.
 
 GET /v1/sagas:
   operationId: findSagas
   tags: [sagas]
-  summary: Find sagas
+  summary: Search sagas
   description: >-
-    Searches every group for top-level sagas, by the time at which they entered their phase, newest first. A page can be
-    short or empty although "next" is set. Groups whose leader did not respond are listed in "missingGroups".
+    Returns the top-level sagas of every group by the time at which they entered their phase, newest first. A request
+    examines a limited number of sagas, so a page can be short or empty although `next` is set.
   parameters:
-    - {name: phase, in: query, description: The phase, schema: {type: string, enum: [ACTIVE, ENDING, FAILED, FINISHED]}}
+    - name: phase
+      in: query
+      description: ACTIVE, ENDING (a callback is due), FAILED (a step has failed permanently) or FINISHED
+      schema: {type: string, enum: [ACTIVE, ENDING, FAILED, FINISHED]}
     - name: attention
       in: query
-      description: The reason why a saga needs an operator
+      description: >-
+        The reason why a saga needs an operator: FAILED, STUCK (in the phase ENDING for longer than
+        `assent.lra.stuck-after`), HELD (after a restore) or ANY
       schema: {type: string, enum: [ANY, FAILED, HELD, STUCK]}
     - {name: name, in: query, description: The exact name of the saga}
-    - {name: key, in: query, description: The exact business key of the saga}
+    - name: key
+      in: query
+      description: The exact business key. A request reads at most 10,000 sagas of each phase and group that match `name`.
     - {name: olderThan, in: query, description: "The minimum time in the current phase, such as 30s or PT30S"}
     - name: limit
       in: query
       description: "The maximum number of results, from 1 to 500. Defaults to 50."
       schema: {type: integer, format: int32}
-    - {name: cursor, in: query, description: The value of "next" in the previous response}
+    - {name: cursor, in: query, description: The value of `next` in the previous response}
+  x-problems:
+    invalid-request: A parameter is unknown or invalid.
 
 GET /v1/sagas/{id}:
   operationId: getSaga
   tags: [sagas]
-  summary: Read a saga
-  description: Returns the saga with its nested sagas, and each step with its attempts and last error.
+  summary: Get a saga
+  description: >-
+    Returns the saga with its nested sagas, and each step with its attempts and last error. The response omits the
+    queries of links and the participants' data. Unsuccessful attempts are logged only with the participant's next
+    conclusive response, so a change of leader can lower `attempts`.
   parameters:
     - name: id
       in: path
@@ -236,14 +337,17 @@ GET /v1/sagas/{id}:
       example: 0000fd27801b4dbe217f01a2bf0a535a330e397d9b24
   responses:
     "200":
-      description: The saga
+      description: The saga.
       content: {application/json: {schema: {$ref: "#/components/schemas/SagaView"}}}
+  x-problems:
+    invalid-request: The ID is malformed.
+    saga-not-found: The cluster does not have the saga.
 
 POST /v1/sagas/{id}/cancel:
   operationId: cancelSaga
   tags: [sagas]
-  summary: Cancel an active saga
-  description: Compensates its steps. Returns 409 saga-conflict if the saga has been closed.
+  summary: Cancel a saga
+  description: Cancels an active or held saga, and compensates its steps.
   parameters:
     - name: id
       in: path
@@ -252,14 +356,20 @@ POST /v1/sagas/{id}/cancel:
       example: 0000fd27801b4dbe217f01a2bf0a535a330e397d9b24
   responses:
     "200":
-      description: The saga after this or an earlier request
+      description: The saga is cancelled, now or earlier.
       content: {application/json: {schema: {$ref: "#/components/schemas/SagaView"}}}
+  x-problems:
+    invalid-request: The ID is malformed, or a field is missing or invalid.
+    saga-not-found: The cluster does not have the saga.
+    saga-conflict: The saga has been closed.
 
 POST /v1/sagas/{id}/close:
   operationId: closeSaga
   tags: [sagas]
-  summary: Close a saga that is held after a restore
-  description: Completes the steps that the backup contains. Only its application can close any other saga.
+  summary: Close a held saga
+  description: >-
+    Closes a saga that is held after a restore, and completes the steps that the backup contains. Only its application
+    can close any other saga.
   parameters:
     - name: id
       in: path
@@ -268,14 +378,20 @@ POST /v1/sagas/{id}/close:
       example: 0000fd27801b4dbe217f01a2bf0a535a330e397d9b24
   responses:
     "200":
-      description: The saga after this or an earlier request
+      description: The saga is closed, now or earlier.
       content: {application/json: {schema: {$ref: "#/components/schemas/SagaView"}}}
+  x-problems:
+    invalid-request: The ID is malformed, or a field is missing or invalid.
+    saga-not-found: The cluster does not have the saga.
+    saga-conflict: The saga has been cancelled, or is active and not held.
 
 POST /v1/sagas/{id}/release:
   operationId: releaseSaga
   tags: [sagas]
-  summary: Release a saga that is held after a restore
-  description: Lets its application continue, and resumes its time limit.
+  summary: Release a held saga
+  description: >-
+    Lets the application continue a saga that is held after a restore. If its deadline has passed, the saga is
+    cancelled.
   parameters:
     - name: id
       in: path
@@ -284,14 +400,24 @@ POST /v1/sagas/{id}/release:
       example: 0000fd27801b4dbe217f01a2bf0a535a330e397d9b24
   responses:
     "200":
-      description: The saga after this or an earlier request
+      description: The saga is released, now or earlier.
       content: {application/json: {schema: {$ref: "#/components/schemas/SagaView"}}}
+  x-problems:
+    invalid-request: The ID is malformed, or a field is missing or invalid.
+    saga-not-found: The cluster does not have the saga.
+    saga-conflict: The saga is not held.
 
 POST /v1/sagas/{id}/retry:
   operationId: retrySaga
   tags: [sagas]
-  summary: Retry a saga's callbacks now
-  description: Sends the callbacks that are due without their delay, and calls failed steps again where that is safe.
+  summary: Retry a saga
+  description: >-
+    Sends the callbacks that are due without their delay, and calls failed steps again. Without `step`, it retries every
+    step whose `actions` include `RETRY`.
+
+
+    A failed participant with a `forget` link cannot be retried, unless it uses Assent's SDK. It receives a request to
+    forget the saga, and would then report success.
   parameters:
     - name: id
       in: path
@@ -300,14 +426,21 @@ POST /v1/sagas/{id}/retry:
       example: 0000fd27801b4dbe217f01a2bf0a535a330e397d9b24
   responses:
     "200":
-      description: The saga after this or an earlier request
+      description: The callbacks have been started.
       content: {application/json: {schema: {$ref: "#/components/schemas/SagaView"}}}
+  x-problems:
+    invalid-request: The ID is malformed, or a field is missing or invalid.
+    saga-not-found: The cluster does not have the saga.
+    saga-conflict: No step can be retried.
 
 POST /v1/sagas/{id}/settle:
   operationId: settleSaga
   tags: [sagas]
-  summary: Settle a step manually
-  description: States that the data of a failed or unresponsive step reflects the saga's outcome, which does not change.
+  summary: Settle a step
+  description: >-
+    Records that you have made the data of a failed or unresponsive step match the saga's outcome. The saga continues as
+    if the step had succeeded. An unresponsive participant receives no further callbacks for that outcome, except that a
+    step of the SDK is asked to delete its row.
   parameters:
     - name: id
       in: path
@@ -316,165 +449,270 @@ POST /v1/sagas/{id}/settle:
       example: 0000fd27801b4dbe217f01a2bf0a535a330e397d9b24
   responses:
     "200":
-      description: The saga after this or an earlier request
+      description: The step is settled, now or earlier.
       content: {application/json: {schema: {$ref: "#/components/schemas/SagaView"}}}
     "202":
-      description: A second operator must settle the same step (assent.security.two-person)
+      description: >-
+        With `assent.security.two-person`, a second operator must settle the same step before `confirmBefore`.
       content: {application/json: {schema: {$ref: "#/components/schemas/ConfirmationView"}}}
+  x-problems:
+    invalid-request: The ID is malformed, or a field is missing or invalid.
+    saga-not-found: The cluster does not have the saga.
+    saga-conflict: >-
+      The step does not exist, has neither failed nor a callback that is due, or needs the opposite `result`.
 
 POST /v1/outcomes/lookup:
   operationId: lookUpOutcomes
   tags: [outcomes]
-  summary: Look up the outcomes of branches
-  description: "Returns one outcome per branch, in request order: COMMITTED, ABORTED, PENDING or EXPIRED."
+  summary: Look up outcomes
+  description: >-
+    Returns the outcomes of up to 1,000 branches, in request order. A participant must use this operation instead of
+    reading the transaction, because a branch that is not a member rolls back even if the transaction commits. A node
+    without a leader still returns the outcomes that it can prove.
+
+
+    `COMMITTED` means that the transaction committed, and that this branch is a member that voted YES.
+
+
+    `ABORTED` means that the transaction is decided, and that this branch must roll back. An ID of the current
+    incarnation with a wrong authentication code is also `ABORTED`.
+
+
+    `PENDING` means that the transaction is undecided, that this node cannot prove the outcome, or that the ID is
+    malformed or was never issued.
+
+
+    `EXPIRED` means that the transaction is no longer retained, or belongs to an unknown group or another incarnation.
+  x-problems:
+    invalid-request: A field is missing.
+    too-large: The request lists too many branches.
 
 POST /v1/waits:
   operationId: reportWaits
   tags: [participants]
-  summary: Report the branches that wait for locks or connections
+  summary: Report waits
   description: >-
-    Replaces the previous report of the same instance. The response names the instance's branches that must roll back
-    to end a deadlock. The coordinator aborts nothing itself.
+    Reports the branches of one participant instance that wait or block others, and returns those that must roll back to
+    end a deadlock. The leader of group 0 combines the reports of all instances in memory. A report replaces the
+    instance's previous one and expires after 3 seconds. Repeat it about every 150 ms while there are such branches, and
+    send one without branches afterwards. An absent list is empty.
+
+
+    A cycle counts as a deadlock once each of its waits has been reported again, and its youngest waiting branch is the
+    victim. The coordinator aborts nothing. If the victim still waits, its participant cancels the wait and rolls the
+    unprepared branch back. A caller with the `INITIATOR` role then aborts the transaction with `"deadlock": true`.
   responses:
     "200":
-      description: The victims that wait at the reporting instance
+      description: >-
+        The victims that wait at this instance. A victim is listed for as long as its wait is reported unchanged.
       content: {application/json: {schema: {$ref: "#/components/schemas/VictimsView"}}}
+  x-problems:
+    invalid-request: A field is missing or invalid.
+    too-large: The report lists more than 5,000 branches and blockers, counted together.
+    overloaded: >-
+      All reports together would exceed 50,000 branches and blockers. The instance's previous report is dropped too.
+    no-quorum: Group 0 has no leader. Send a new report instead of retrying this one.
 
 POST /v1/actions:
   operationId: reportActions
   tags: [participants]
-  summary: Report the actions that a participant has been unable to confirm or cancel
-  description: Replaces the previous report of the same participant. A report affects no transaction.
+  summary: Report troubled actions
+  description: >-
+    Reports the actions that a participant has been unable to confirm or cancel. A report affects no transaction. It
+    replaces the participant's previous one, and the leader of group 0 keeps it in memory for 10 minutes. Repeat it
+    about every 10 seconds while there are such actions, and send one with only `participant` afterwards.
   responses:
     "200":
-      description: The report was accepted
+      description: The report was accepted, and expires after `retentionMillis`.
       content: {application/json: {schema: {$ref: "#/components/schemas/ActionReceiptView"}}}
+  x-problems:
+    invalid-request: A field is missing or invalid.
+    too-large: The report lists more than 100 actions.
+    overloaded: The leader already has the reports of 100 other participants.
+    no-quorum: Group 0 has no leader. Send a new report instead of retrying this one.
 
 POST /v1/acceptor/votes:
   operationId: bringVotes
   tags: [acceptors]
-  summary: Submit votes to a Paxos Commit acceptor
+  summary: Send votes to an acceptor
   description: >-
-    Each vote is a YES from a durably prepared branch. Returns one result per vote, in request order. The acceptor
-    persists a vote before it reports it as accepted. If the request addresses a different acceptor, no vote is
-    accepted.
+    Delivers YES votes of durably prepared branches to the acceptor on this node, for `PAXOS_COMMIT`. Take `acceptor`,
+    `incarnation` and `participants` from the PREPARE message. The response has one reply for each vote, in request
+    order.
+
+
+    `accepted` is `true` when the vote is on the acceptor's disk. It is `false` if the request is addressed to a
+    different acceptor, if this node does not host the group, if the acceptor has promised a higher ballot, or if it has
+    accepted a different list of participants.
+  x-problems:
+    invalid-request: >-
+      A field is missing or invalid, the branch is not in `participants`, or the transaction does not use
+      `PAXOS_COMMIT`.
+    malformed-id: A transaction ID is malformed or has a wrong authentication code.
+    too-large: The request exceeds 256 votes or 512 KiB.
+    not-ready: The acceptor's storage is not open yet.
 
 GET /v1/participants:
   operationId: getParticipants
   tags: [participants]
-  summary: List participant endpoints
+  summary: List participants
   description: >-
     Returns the state of each endpoint, its number of pending messages, and the oldest transaction that is awaiting its
     response. Unhealthy endpoints come first. If the nodes disagree, the worst state is reported.
+  x-problems:
+    overloaded: Too many searches are running.
 
 GET /v1/waits:
   operationId: getWaits
   tags: [participants]
-  summary: List the current waits and the latest deadlocks
-  description: The leader of group 0 keeps both in memory, and lists only the deadlocks that it has detected itself.
+  summary: List waits and deadlocks
+  description: >-
+    The leader of group 0 keeps the reported waits and the deadlocks in memory. It lists only the deadlocks that it has
+    detected itself since it started. A holder that is not a distributed transaction is neither listed nor counted as a
+    blocker.
   responses:
     "200":
-      description: The waits and deadlocks
+      description: The waits and deadlocks.
       content: {application/json: {schema: {$ref: "#/components/schemas/WaitsView"}}}
+  x-problems:
+    no-quorum: Group 0 has no leader.
 
 GET /v1/actions:
   operationId: getActions
   tags: [participants]
-  summary: List the actions that participants have been unable to confirm or cancel
-  description: The leader of group 0 keeps the latest report of each participant in memory for 10 minutes.
+  summary: List troubled actions
+  description: >-
+    Returns the latest report of each participant. A new leader of group 0 lacks a report until the participant repeats
+    it. The response lists at most 1,000 actions, and each report has an equal share of that limit.
   responses:
     "200":
-      description: The reports
+      description: The reports.
       content: {application/json: {schema: {$ref: "#/components/schemas/ActionsView"}}}
+  x-problems:
+    no-quorum: Group 0 has no leader.
 
 GET /v1/activity:
   operationId: getActivity
   tags: [cluster]
-  summary: Get the throughput, latency and abort reasons of the last 15 minutes
+  summary: Get recent activity
   description: >-
-    Adds up the samples of all nodes. Each node keeps its samples in memory, so the data of a node that is down or has
-    restarted is missing.
+    Returns the cluster's commits, aborts and phase latencies for the last 15 minutes, in 180 intervals. Each node keeps
+    its samples in memory, so the data of a node that is down or has restarted is missing. An interval is partial if its
+    `nodes` is lower than that of the cluster.
 
 GET /v1/cluster:
   operationId: getCluster
   tags: [cluster]
-  summary: Get the cluster status
+  summary: Get the cluster
   description: >-
-    Returns the nodes, groups, leaders, terms, replication lag and cluster version as seen by this node. A node that
-    does not respond is reported as DOWN.
+    Returns the nodes, groups, leaders, terms, replication lag and cluster version as this node sees them. A node that
+    does not respond is `DOWN`.
 
 PATCH /v1/cluster:
   operationId: changeCluster
   tags: [cluster]
-  summary: Change the cluster version, or the number of groups and replicas
+  summary: Change the cluster
   description: >-
-    Set either "version", or one or both of "groups" (1 to 1,024, never fewer than now) and "replicas" (1 to 9). Raising
-    the version enables the formats of a newer release, and earlier releases then reject the nodes' data. Returns 409
-    with the obstacle if the change is not possible, for example because a node does not respond.
+    Set either `version`, or one or both of `groups` and `replicas`.
+
+
+    `version` raises the cluster version, which completes an upgrade. Afterwards, earlier releases cannot open the
+    nodes' data. `groups` is the number of groups, from the current number to 1,024. `replicas` is the number of
+    replicas of each group, from 1 to 9.
   responses:
     "202":
-      description: The change has started, or was requested before. The response to a version has no body.
+      description: >-
+        The change has started, or was requested before. For `version`, the response has no body, and `GET /v1/cluster`
+        shows the result.
       content: {application/json: {schema: {$ref: "#/components/schemas/LayoutView"}}}
+  x-problems:
+    invalid-request: No field is set, a value is out of range, or `version` is combined with another field.
+    cluster-conflict: >-
+      A node does not respond or does not support the version, the version or the number of groups would decrease, or
+      there are too few nodes for the replicas. `groups` and `replicas` also require cluster version 2. `detail` names
+      the obstacle.
+    no-quorum: >-
+      For `groups` and `replicas`: group 0 has no leader.
+    not-ready: This node could not persist the version.
 
 GET /v1/cluster/layout:
   operationId: getLayout
   tags: [cluster]
-  summary: Get the placement of replicas and the progress of a change
+  summary: Get the layout
   description: >-
-    Every requested change is complete when "settled" is true. If group 0 has no leader, returns this node's copy of the
-    layout, which is never reported as settled.
+    Returns the placement of the replicas and slots, and the progress of a change. Every requested change is complete
+    when `settled` is `true`. If the leader of group 0 does not confirm the layout, the body is this node's copy, and
+    `settled` is `false`.
   responses:
     "200":
-      description: The layout
+      description: The layout.
       content: {application/json: {schema: {$ref: "#/components/schemas/LayoutView"}}}
 
 GET /v1/cluster/measurements:
   operationId: getMeasurements
   tags: [cluster]
-  summary: Get the clock and the disk usage of each node
+  summary: Get the measurements
   description: >-
-    Needs no leader. The size of a new replica approaches that of its leader while the group is copied.
+    Returns the clock and the disk usage of each node, and needs no leader. The size of a new replica approaches that of
+    its leader while the group is copied.
   responses:
     "200":
-      description: The measurements of the nodes that responded
+      description: The measurements of the nodes that responded within 2 seconds.
       content: {application/json: {schema: {$ref: "#/components/schemas/MeasurementsView"}}}
 
 POST /v1/cluster/plan:
   operationId: planChange
   tags: [cluster]
-  summary: Plan a change without making it
+  summary: Plan a change
   description: >-
-    The body names exactly one change. Returns 409 if the cluster would reject that change.
+    Returns the steps that the cluster would take after a request, and changes nothing. The body names exactly one
+    change.
   responses:
     "200":
-      description: The steps that the cluster would take
+      description: The steps that the cluster would take.
       content: {application/json: {schema: {$ref: "#/components/schemas/PlanView"}}}
+  x-problems:
+    invalid-request: The body names no change or several, or a value is invalid.
+    cluster-conflict: The cluster would reject the change. `detail` names the obstacle.
+    no-quorum: >-
+      Except for `version`: group 0 has no leader.
 
 POST /v1/cluster/nodes:
   operationId: registerNode
   tags: [cluster]
   summary: Register a node
   description: >-
-    A node that starts with assent.cluster.join sends this request itself, as does a node whose URL or zone has changed.
-    Both "id" and "url" are required. The cluster reads the other details from the node at that URL.
+    A node sends this request itself when it starts with `assent.cluster.join`, and when its URL or zone has changed.
+    Both `id` and `url` are required, and the cluster reads the other details from that URL. Operators cannot send the
+    request, because the nodes present their credential to the URL.
   responses:
     "202":
-      description: The cluster lists the node, and moves its share of the replicas to it
+      description: The cluster lists the node, and moves its share of the replicas to it.
       content: {application/json: {schema: {$ref: "#/components/schemas/LayoutView"}}}
+  x-problems:
+    invalid-request: >-
+      `id` or `url` is missing or invalid.
+    cluster-conflict: >-
+      The node does not respond at the URL, has another cluster's data, uses another node's address, has changed its
+      Raft address, or is being removed. Or the cluster is full, is below version 2, or has a node without addresses.
+    no-quorum: Group 0 has no leader.
 
 POST /v1/cluster/nodes/{id}/drain:
   operationId: drainNode
   tags: [cluster]
   summary: Drain a node
-  description: >-
-    Moves all replicas to other nodes. The node keeps forwarding requests. Returns 409 if too few nodes would remain, or
-    if a node does not respond.
+  description: Moves the node's replicas to other nodes. The node keeps forwarding requests.
   parameters:
     - {name: id, in: path, required: true, description: The ID of the node, example: n3}
   responses:
     "202":
-      description: The node is draining or drained
+      description: The node is draining or drained.
       content: {application/json: {schema: {$ref: "#/components/schemas/LayoutView"}}}
+  x-problems:
+    invalid-request: The ID is not a valid node ID.
+    cluster-conflict: >-
+      The node is unknown, too few nodes would remain, a node does not respond, or the cluster is below version 2.
+    no-quorum: Group 0 has no leader.
 
 DELETE /v1/cluster/nodes/{id}/drain:
   operationId: cancelDrain
@@ -486,16 +724,18 @@ DELETE /v1/cluster/nodes/{id}/drain:
     - {name: id, in: path, required: true, description: The ID of the node, example: n3}
   responses:
     "202":
-      description: The node is active
+      description: The node is active, and receives its share of the replicas.
       content: {application/json: {schema: {$ref: "#/components/schemas/LayoutView"}}}
+  x-problems:
+    invalid-request: The ID is not a valid node ID.
+    cluster-conflict: The node is unknown or is being removed, or the cluster is below version 2.
+    no-quorum: Group 0 has no leader.
 
 DELETE /v1/cluster/nodes/{id}:
   operationId: removeNode
   tags: [cluster]
   summary: Remove a node
-  description: >-
-    Removes a drained node, whose process then exits. Returns 409 if the node has not been drained, unless it does not
-    respond and "force" is true.
+  description: Removes a drained node, whose process then exits.
   parameters:
     - {name: id, in: path, required: true, description: The ID of the node, example: n3}
     - name: force
@@ -504,39 +744,65 @@ DELETE /v1/cluster/nodes/{id}:
       schema: {type: boolean, default: false}
   responses:
     "202":
-      description: The node is being removed, or is not listed
+      description: The node is being removed, or the cluster does not list it.
       content: {application/json: {schema: {$ref: "#/components/schemas/LayoutView"}}}
+  x-problems:
+    invalid-request: The ID is not a valid node ID, or `force` is not a boolean.
+    cluster-conflict: >-
+      The node has not been drained, is unknown to a cluster that has never been changed, or the cluster is below
+      version 2. With `force`: the node responds, is the last active node, or hosts a group that has no leader.
+    no-quorum: Group 0 has no leader.
 
 GET /v1/cluster/slots:
   operationId: getSlots
   tags: [cluster]
-  summary: Get the assignment of hash slots to groups
+  summary: Get the slot table
+  description: >-
+    An idempotency key hashes to a slot, and the group that owns the slot begins the transaction. Slots that are moving
+    are listed for their source. `version` increases with each step of a cluster change.
 
 GET /v1/keys:
   operationId: getKeys
   tags: [cluster]
-  summary: Get the public keys of the coordinators
-  description: Each coordinator signs its requests to participants and generates a new key at every start.
+  summary: Get the signing keys
+  description: >-
+    Returns the public keys with which participants verify a coordinator's signature. A coordinator generates a new key
+    each time it starts.
 
 POST /v1/cluster/groups/{group}/snapshot:
   operationId: backUpGroup
   tags: [cluster]
   summary: Back up a group
   description: >-
-    Returns a file that contains every outcome reported before this request. The group remains available during the
-    backup. Restoring a cluster that has lost its data requires one backup of each group.
+    Returns a backup of this node's replica while the group keeps running. The backup contains every outcome that was
+    reported before the request. Restoring a cluster that has lost its data requires one backup of each group.
+
+
+    With `consistency=local`, no leader is required, and the backup contains every entry that this node knows to be
+    committed. The header `Assent-Backup-Warning` then gives the last index and the number of later entries that the
+    node has but cannot prove.
   parameters:
+    - {name: group, in: path, required: true, description: The number of the group}
     - {name: consistency, in: query, description: "linearizable (default), or local to back up this node's replica even if there is no leader"}
   responses:
     "200":
-      description: The backup
+      description: The backup.
       content: {application/octet-stream: {schema: {type: string, format: binary}}}
+  x-problems:
+    invalid-request: >-
+      The group does not exist or has no replica on this node, or `consistency` is neither `linearizable` nor `local`.
+    no-quorum: No leader is available.
+    not-ready: This node is behind the leader or cannot write the snapshot.
 
 POST /v1/cluster/groups/{group}/leader:
   operationId: chooseLeader
   tags: [cluster]
-  summary: Transfer the leadership of a group
-  description: Returns once the transfer has started. GET /v1/cluster shows the current leader.
+  summary: Transfer leadership
+  description: Starts to transfer the leadership of the group to `node`. `GET /v1/cluster` shows the result.
+  parameters:
+    - {name: group, in: path, required: true, description: The number of the group}
   responses:
     "202":
       description: The transfer has started. It succeeds only if the leader can reach the target node.
+  x-problems:
+    invalid-request: The group does not exist, or the node has no replica of it.

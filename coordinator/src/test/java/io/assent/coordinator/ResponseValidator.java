@@ -59,7 +59,7 @@ final class ResponseValidator {
     private static final String DOCUMENT_ID = "urn:assent:openapi";
     private static final JsonMapper JSON = JsonMapper.builder().build();
     private static final AntPathMatcher PATHS = new AntPathMatcher();
-    private static final JsonNode DOCUMENT = read();
+    private static final JsonNode DOCUMENT = read(FILE);
     private static final SchemaRegistry REGISTRY = SchemaRegistry.withDialect(
             Dialects.getOpenApi31(), builder -> builder.schemas(Map.of(DOCUMENT_ID, DOCUMENT.toString())));
 
@@ -134,9 +134,9 @@ final class ResponseValidator {
     }
 
     /** Uses Swagger's YAML parser, because that of Jackson 3 would give the server under test a YAML converter. */
-    private static JsonNode read() {
+    static JsonNode read(Path file) {
         try {
-            return JSON.readTree(Yaml31.mapper().readTree(FILE.toFile()).toString());
+            return JSON.readTree(Yaml31.mapper().readTree(file.toFile()).toString());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -8,39 +8,26 @@ import java.util.regex.Pattern;
 /**
  * A status, header, abort reason or reply that the reference documents.
  *
- * @param request a method and path, or the heading of a status table that is not specific to one route; empty if the
- *     response is not a status
  * @param response a status with an optional problem type, such as {@code 409 not-active}, or a kind and a name, such as
  *     {@code header Location}
  */
-public record DocumentedResponse(String request, String response) {
+public record DocumentedResponse(String response) {
 
     private static final Pattern STATUS = Pattern.compile("^\\d{3}");
 
-    /** Returns the HTTP status, or empty if this is a header, abort reason or reply. */
-    public Optional<String> status() {
-        return STATUS.matcher(response).results().map(MatchResult::group).findFirst();
-    }
-
     /** Returns the problem type that follows the status, if there is one. */
     public Optional<ProblemType> problem() {
-        return status().flatMap(this::nameOf)
+        return STATUS.matcher(response)
+                .results()
+                .map(MatchResult::group)
+                .findFirst()
+                .flatMap(this::nameOf)
                 .map(name -> ProblemType.ofUrn("urn:assent:problem:" + name)
                         .orElseThrow(() -> new AssertionError("Unknown problem type: " + name)));
-    }
-
-    /** Returns whether this is a status of one route. */
-    public boolean isOfRoute() {
-        return request.contains(" /");
     }
 
     /** Returns the rest of the response if it starts with the given kind, such as {@code header}. */
     Optional<String> nameOf(String kind) {
         return response.startsWith(kind + " ") ? Optional.of(response.substring(kind.length() + 1)) : Optional.empty();
-    }
-
-    @Override
-    public String toString() {
-        return request.isEmpty() ? response : request + " -> " + response;
     }
 }

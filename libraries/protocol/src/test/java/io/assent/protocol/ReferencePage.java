@@ -8,37 +8,24 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.regex.Pattern;
 
-/**
- * Reads the response tables of a page in {@code docs/reference}.
- *
- * <p>The title of a table's first column determines what the table lists. A {@code Status} table belongs to the route
- * that is on a line of its own in the same section, or to the section's heading if there is no such line.
- */
+/** Reads the tables of a page in {@code docs/reference}. The title of a table's first column says what it lists. */
 public final class ReferencePage {
-
-    private static final Pattern HEADING = Pattern.compile("#+ .+");
-    private static final Pattern ROUTE = Pattern.compile("`(GET|POST|PATCH|DELETE) /\\S+`");
 
     private final List<Row> rows = new ArrayList<>();
 
     /** A table row without its code formatting. {@code table} is the title of the first column. */
-    private record Row(String table, String section, List<String> cells) {}
+    private record Row(String table, List<String> cells) {}
 
     private ReferencePage(List<String> lines) {
-        String section = "";
         String table = "";
         for (String line : lines) {
             if (!line.startsWith("|")) {
                 table = "";
-                if (HEADING.matcher(line).matches() || ROUTE.matcher(line).matches()) {
-                    section = line.replaceAll("^#+ |`", "");
-                }
             } else if (table.isEmpty()) {
                 table = cells(line).getFirst();
             } else if (!line.startsWith("| ---")) {
-                rows.add(new Row(table, section, cells(line)));
+                rows.add(new Row(table, cells(line)));
             }
         }
     }
@@ -67,13 +54,11 @@ public final class ReferencePage {
     private static Optional<DocumentedResponse> responseOf(Row row) {
         String first = row.cells().getFirst();
         return switch (row.table()) {
-            case "Status" -> Optional.of(new DocumentedResponse(row.section(), first));
-            case "Route" ->
-                Optional.of(new DocumentedResponse(first, row.cells().get(1)));
+            case "Status" -> Optional.of(new DocumentedResponse(first));
             case "Header", "Reason", "Reply" -> {
                 String named =
                         first.equals("No reply") ? "no reply" : row.table().toLowerCase(Locale.ROOT) + " " + first;
-                yield Optional.of(new DocumentedResponse("", named));
+                yield Optional.of(new DocumentedResponse(named));
             }
             default -> Optional.empty();
         };

@@ -8,8 +8,10 @@ import org.jspecify.annotations.Nullable;
  * troubled if its confirm or cancel step has failed at least once, or if it has no handler.
  *
  * @param participant required; the participant id
- * @param total the number of troubled actions, including those that are not listed
- * @param failed the number of troubled actions that have failed permanently
+ * @param total the number of troubled actions, including those that are not listed; the default and minimum is the
+ *     number listed, and 0 clears the previous report
+ * @param failed the number of troubled actions that have failed permanently; the default and minimum is the number
+ *     listed as failed
  * @param actions the oldest troubled actions, at most 100
  */
 public record ActionReport(
@@ -33,13 +35,13 @@ public record ActionReport(
      * One troubled action.
      *
      * @param transaction required; the transaction id
-     * @param id required; the action id
-     * @param handler required; the name of the handler
+     * @param id required; the action id, at most 64 characters
+     * @param handler required; the name of the handler, at most 200 characters
      * @param step required; {@code CONFIRM} if the work around the action has committed, otherwise {@code CANCEL}
-     * @param attempts the number of times that the step has been started
-     * @param failed whether the action has failed permanently
-     * @param ageMillis the age of the action at the time of the report
-     * @param lastError the reason why the action has not completed
+     * @param attempts the number of times that the step has been started; defaults to 0
+     * @param failed whether the action has failed permanently; defaults to false
+     * @param ageMillis the age of the action at the time of the report; defaults to 0
+     * @param lastError the reason why the action has not completed, at most 500 characters
      */
     public record Entry(
             @Nullable String transaction,

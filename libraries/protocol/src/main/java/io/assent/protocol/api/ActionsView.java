@@ -14,7 +14,8 @@ public record ActionsView(List<Report> reports) {
      * The troubled actions of one participant.
      *
      * @param participant the participant id
-     * @param ageMillis the time since the coordinator received the report
+     * @param ageMillis the time since the coordinator received the report; add it to an action's age to get the current
+     *     age
      * @param total the number of troubled actions, including those that are not listed
      * @param failed the number of troubled actions that have failed permanently
      * @param actions the oldest troubled actions, oldest first

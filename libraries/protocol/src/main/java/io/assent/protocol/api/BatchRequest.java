@@ -16,6 +16,9 @@ public record BatchRequest(@Nullable List<@Nullable Item> requests) {
      *
      * @param transaction the id of the transaction to commit or abort
      * @param key the optional idempotency key of a begin request
+     * @param begin the body of a begin request
+     * @param commit the body of a commit request
+     * @param abort the body of an abort request
      */
     public record Item(
             @Nullable String transaction,

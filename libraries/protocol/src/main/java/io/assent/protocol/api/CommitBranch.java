@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  *     false
  * @param token the token that identifies the live branch that did the work (rule L8)
  * @param calls the number of business calls for which the initiator received a response (rule L8), 0 or more
- * @param vote YES, READ_ONLY or NO if the branch has already reported its vote; YES and READ_ONLY are used only by
- *     TWO_PHASE
+ * @param vote YES, READ_ONLY or NO if the branch has already reported its vote; NO aborts the transaction; with
+ *     TWO_PHASE, the others replace PREPARE unless assent.votes.handed-over is ignore
  */
 public record CommitBranch(
         @Nullable String participant,

@@ -22,7 +22,8 @@ public final class CommitRequest {
      * @param branches all branches known to the initiator; null commits the enlisted branches, and an empty list states
      *     that the transaction has no branches
      * @param await when to respond: COMPLETION (the default) after every branch has acknowledged, or DECISION as soon
-     *     as the outcome is decided
+     *     as the outcome is decided; with THREE_PHASE, DECISION responds when all branches have pre-committed, or after
+     *     5 s
      * @param wait the maximum time to wait before responding, as a duration such as 5s or PT5S, at most 60 s;
      *     defaults to 10 s
      */

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param transaction the id of the affected transaction; absent if there is none
  * @param reason the abort reason; present only if the transaction aborted
  * @param errors the invalid request fields; absent if there are none
- * @param current the decided transaction; present only for branch-mismatch
+ * @param current the transaction; present only for branch-mismatch and nothing-to-resolve
  * @param instanceUrl the base URL at which to send the call again; only in the response of a participant
  */
 public record ProblemView(

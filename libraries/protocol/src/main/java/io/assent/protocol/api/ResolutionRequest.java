@@ -9,9 +9,9 @@ import org.jspecify.annotations.Nullable;
  * @param branch the participant id of the branch
  * @param outcome {@code COMMITTED} or {@code ABORTED}: the actual state of the branch's data, as verified or
  *     established by the operator
- * @param by the operator's name; for callers who authenticate with their own secret, the name associated with that
- *     secret
- * @param reason the operator's explanation
+ * @param by the operator's name, at most 64 characters; required unless the caller has its own credential, in which
+ *     case it must be omitted or equal the caller's name
+ * @param reason the operator's explanation for the audit log, at most 1,024 characters
  */
 public record ResolutionRequest(
         @Nullable String branch,
