@@ -23,10 +23,21 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** Implements {@code assent backup create}. */
-@Command(name = "create", description = "Back up every group into a new directory, and verify the files.")
+@Command(name = "create", description = "Back up every group into a new directory, and verify the files.", footer = """
+
+            The command downloads each group from a node that hosts it. If a node fails or sends a damaged \
+            file, it tries the next replica.
+
+            The directory appears only when it is complete and synced, and only its owner can read it. It \
+            contains group-0.backup, group-1.backup and so on, and backup.json with their checksums and \
+            warnings. After kill -9 or a power failure, delete the directory beside it whose name starts \
+            with .assent-partial-.
+
+            If the command uses a local or earlier state, or a node sends Assent-Backup-Warning, the backup \
+            is restorable but may lack outcomes. The command then prints the warnings and exits with 3.""")
 public final class CreateCommand implements Callable<Integer> {
 
-    @Parameters(paramLabel = "DIRECTORY", description = "The directory to create.")
+    @Parameters(paramLabel = "DIRECTORY", description = "The directory to create. It must not exist.")
     Path directory = Path.of("");
 
     @Option(names = "--allow-local", description = "For a group without a quorum, take the newest surviving replica.")
@@ -35,7 +46,8 @@ public final class CreateCommand implements Callable<Integer> {
     @Option(
             names = "--fill-from",
             paramLabel = "DIRECTORY",
-            description = "With --allow-local, take a group without survivors from this earlier backup.")
+            description = "With --allow-local, take a group without survivors from this earlier backup of the"
+                    + " same groups.")
     @Nullable
     Path fillFrom;
 
@@ -45,7 +57,8 @@ public final class CreateCommand implements Callable<Integer> {
     @Option(
             names = "--stall-timeout",
             paramLabel = "DURATION",
-            description = "How long a node may send nothing before the next is tried. Default: 2m.")
+            description = "How long a node may take to write its snapshot, or to send the next 64 KiB, before"
+                    + " the next node is tried. Default: 2m.")
     Duration stallTimeout = Duration.ofMinutes(2);
 
     private final GlobalOptions options;

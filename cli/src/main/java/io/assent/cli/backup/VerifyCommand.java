@@ -7,7 +7,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
 /** Implements {@code assent backup verify}. */
-@Command(name = "verify", description = "Check that a backup is intact and complete. Needs no cluster.")
+@Command(name = "verify", description = "Check that a backup is intact and complete. Needs no cluster.", footer = """
+
+            The command checks every checksum, decodes each group's state, and checks that every hash slot \
+            belongs to exactly one group. It does not open the store of outcomes. Without backup.json, it \
+            cannot detect that intact files come from different backups. It exits with 3 if the backup has \
+            warnings.""")
 public final class VerifyCommand implements Callable<Integer> {
 
     @Parameters(paramLabel = "DIRECTORY", description = "The directory of the backup.")

@@ -19,7 +19,10 @@ import picocli.CommandLine.Parameters;
 @Command(name = "remove", description = "Remove a drained or dead node.")
 public final class RemoveCommand extends ChangeCommand {
 
-    @Parameters(paramLabel = "NODE", converter = NodeIdConverter.class, description = "The ID of the node.")
+    @Parameters(
+            paramLabel = "NODE",
+            converter = NodeIdConverter.class,
+            description = "The ID of a node that the cluster lists.")
     String node = "";
 
     @Option(names = "--force", description = "Remove a node that will never return. This cannot be undone.")

@@ -37,13 +37,15 @@ public final class DevCommand implements Callable<Integer> {
     @Option(
             names = "--data",
             paramLabel = "DIRECTORY",
-            description = "The directory for the coordinator's data and the logs. Default: .assent-dev.")
+            description = "The directory for the coordinator's data and the logs. Git ignores a directory that"
+                    + " the command creates. Each start replaces the logs. Default: .assent-dev.")
     Path directory = Path.of(".assent-dev");
 
     @Parameters(
             paramLabel = "[ID=]URL",
             description = "A service's database, such as postgres://user:password@127.0.0.1/wallet."
-                    + " The participant ID defaults to the name of the database.")
+                    + " The participant ID defaults to the name of the database."
+                    + " A database keeps the ID of its first start.")
     List<String> arguments = new ArrayList<>();
 
     @Mixin

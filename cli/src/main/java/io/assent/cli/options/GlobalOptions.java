@@ -27,7 +27,8 @@ public final class GlobalOptions implements AutoCloseable {
             paramLabel = "FILE",
             scope = ScopeType.INHERIT,
             defaultValue = "${env:ASSENT_SECRET_FILE}",
-            description = "A file with the secret or token. Default: ASSENT_SECRET_FILE.")
+            description = "A file with the shared secret, a client's secret or a JSON Web Token. Of two"
+                    + " secrets, the first is sent. /dev/stdin reads a pipe. Default: ASSENT_SECRET_FILE.")
     @Nullable
     Path secretFile;
 
@@ -45,7 +46,7 @@ public final class GlobalOptions implements AutoCloseable {
             paramLabel = "FILE",
             scope = ScopeType.INHERIT,
             defaultValue = "${env:ASSENT_CERT_FILE}",
-            description = "A client certificate in PEM. Default: ASSENT_CERT_FILE.")
+            description = "A client certificate and its chain in PEM. Default: ASSENT_CERT_FILE.")
     @Nullable
     Path certFile;
 
@@ -54,7 +55,8 @@ public final class GlobalOptions implements AutoCloseable {
             paramLabel = "FILE",
             scope = ScopeType.INHERIT,
             defaultValue = "${env:ASSENT_KEY_FILE}",
-            description = "The client's PKCS #8 key in PEM. Default: ASSENT_KEY_FILE, or the certificate's file.")
+            description = "The client's unencrypted PKCS #8 key in PEM. openssl pkey converts other keys."
+                    + " Default: ASSENT_KEY_FILE, or the certificate's file.")
     @Nullable
     Path keyFile;
 

@@ -7,14 +7,29 @@ import java.util.stream.Stream;
 /** The exit codes of the tool. Scripts depend on their numbers. */
 public enum ExitCode {
     OK(0, "The command succeeded."),
-    FAILED(1, "A local file could not be written, dev could not run its servers, or an unexpected error occurred."),
+    FAILED(
+            1,
+            "A local file could not be written, a response was unusable, dev could not run its servers, or an"
+                    + " unexpected error occurred."),
     USAGE(2, "An argument or a credential file is invalid."),
-    DEGRADED(3, "The cluster is unhealthy, a saga has a failed step, or the result may be incomplete."),
-    UNAVAILABLE(4, "No coordinator or no leader could serve the request."),
+    DEGRADED(
+            3,
+            "The result is printed, but the cluster is unhealthy, a plan has an obstacle, a changed saga has a"
+                    + " failed step, or a list, transaction or backup may be incomplete."),
+    UNAVAILABLE(
+            4,
+            "No node or no leader served the request, or TLS failed. A change may still have taken effect, and"
+                    + " is safe to repeat."),
     DENIED(5, "The credentials are missing or wrong, or lack the role."),
-    REJECTED(6, "The cluster rejects the request, or its release does not support it."),
-    PENDING(7, "The operation is not complete yet."),
-    INVALID_BACKUP(8, "The backup is damaged or incomplete.");
+    REJECTED(
+            6,
+            "The change is unsafe or was overridden, the node, transaction or saga is unknown or expired, or"
+                    + " the release lacks the route."),
+    PENDING(
+            7,
+            "The change was not complete at the timeout, a saga has unfinished callbacks, or a resolution or"
+                    + " settlement awaits a second operator."),
+    INVALID_BACKUP(8, "A file is damaged or missing, or the groups do not fit together.");
 
     private final int code;
     private final String meaning;

@@ -16,7 +16,11 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /** Implements {@code assent sagas list}. The coordinator validates the values of the filters. */
-@Command(name = "list", description = "Search the sagas of the whole cluster, latest change of phase first.")
+@Command(
+        name = "list",
+        description = "Search the sagas of the whole cluster, latest change of phase first.",
+        footer = "\nOne request examines a limited number of sagas, so the command skips up to 100 empty pages."
+                + " It exits with 3 if it has then found nothing and more pages remain.")
 public final class ListSagasCommand implements Callable<Integer> {
 
     /** One request examines a limited number of sagas, so a page can be empty although older sagas match. */

@@ -13,7 +13,35 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /** Implements {@code assent status}. */
-@Command(name = "status", description = "Show the nodes and groups, with dead nodes, lag and clock skew.")
+@Command(name = "status", description = "Show the nodes and groups, with dead nodes, lag and clock skew.", footer = """
+
+            The command needs only one running node, and no quorum. It shows the cluster as that node sees \
+            it, so query another endpoint if you suspect a partition. It also compares the cluster \
+            identities of all endpoints that respond within the request timeout.
+
+            The tables have these columns, and show a dash for an unknown or absent value:
+
+            - STATE is DOWN if the node did not respond to the endpoint within a second, or DENIED if it \
+            rejects the credentials.
+            - READY shows whether the node has joined and has caught up since its start, as its readiness \
+            probe requires.
+            - MEMBERSHIP is the node's state in the layout, whether or not it is running.
+            - REPLICAS and LEADS count the groups that the node hosts and leads.
+            - LAG is the most log entries by which one of its replicas trails the leader.
+            - SKEW is how far its clock is ahead of the median of all clocks. A slow response distorts the \
+            figure by up to half of the round trip. With two nodes, either clock may be the wrong one.
+            - ROOM is the free disk space above the reserve.
+            - UP counts a group's responding replicas, and all its replicas.
+            - SIZE is the latest snapshot and the log files after it, at the group's largest replica.
+
+            The exit code is 3 in these cases, but not merely because a change is running:
+
+            - The endpoints belong to different clusters, or some of them reject the credentials.
+            - A node is down, is not ready, rejects the credentials, does not serve one of its replicas, or \
+            has no room.
+            - A group has no leader or no quorum.
+            - A lag exceeds --max-lag, or a skew exceeds --max-skew by more than the error of the \
+            measurement.""")
 public final class StatusCommand implements Callable<Integer> {
 
     @Option(names = "--max-lag", paramLabel = "ENTRIES", description = "The largest healthy lag. Default: 1000.")
