@@ -45,7 +45,8 @@ final class ClockSkew implements DisposableBean {
         this.client = client;
         this.clock = clock;
         Gauge.builder("assent.clock.skew", () -> skewMillis / 1000.0)
-                .description("How far this node's clock is ahead of the median of the hosts' system clocks")
+                .description("How far this node's clock is ahead of the median of the hosts' system clocks. It is"
+                        + " measured every 30 seconds, and is accurate to a few seconds")
                 .baseUnit("seconds")
                 .register(meters);
     }

@@ -35,7 +35,8 @@ final class HorizonMetrics {
 
     private void register(Log log) {
         Gauge.builder("assent.horizon.lag", () -> lagMillis(log.state(), limits, clock.millis()) / 1000.0)
-                .description("Time since the oldest retained outcomes should have been discarded")
+                .description("Time since the oldest retained outcomes should have been discarded. It grows while"
+                        + " an unfinished transaction holds back the horizon")
                 .baseUnit("seconds")
                 .tag("group", Integer.toString(log.state().group()))
                 .register(meters);

@@ -40,7 +40,8 @@ final class Shortages implements Capacity {
 
     private static void publish(MeterRegistry meters, String resource, BooleanSupplier isShort) {
         Gauge.builder("assent.shortage", () -> isShort.getAsBoolean() ? 1 : 0)
-                .description("1 while this node, as a leader, rejects new transactions for lack of the resource")
+                .description("1 while this node lacks the resource, or leads a group in which no majority has the"
+                        + " disk space, otherwise 0")
                 .tag(RESOURCE, resource)
                 .register(meters);
     }

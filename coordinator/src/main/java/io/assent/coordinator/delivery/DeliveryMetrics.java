@@ -57,7 +57,7 @@ final class DeliveryMetrics {
                 .computeIfAbsent(
                         result,
                         key -> Timer.builder(REQUESTS)
-                                .description("Requests to participants, by participant and result")
+                                .description("Requests to participants, recorded once for each participant in them")
                                 .tag("participant", name)
                                 .tag("result", key.name().toLowerCase(Locale.ROOT))
                                 .register(registry));

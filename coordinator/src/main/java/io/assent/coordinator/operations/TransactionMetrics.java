@@ -44,7 +44,8 @@ public final class TransactionMetrics implements Observer {
     TransactionMetrics(MeterRegistry meters) {
         this.meters = meters;
         this.commitLatency = withHistogram(Timer.builder(COMMIT_LATENCY)
-                .description("Time from a commit request until every participant has acknowledged the commit"));
+                .description("Time from a commit request until every participant has acknowledged the commit."
+                        + " After a failover, it starts when the new leader adopts the transaction"));
         this.adopted = Counter.builder("assent.adopted")
                 .description("Transactions that this node adopted from a previous leader")
                 .register(meters);

@@ -113,7 +113,7 @@ public final class Admission implements WebServerFactoryCustomizer<ConfigurableT
         this.permitWait = permitWait;
         this.nanos = nanos;
         rejections = Counter.builder("assent.admission.refused")
-                .description("Begin requests rejected because this node was overloaded")
+                .description("Begin requests rejected because this node was short of processor time or heap")
                 .register(meters);
         Gauge.builder("assent.admission.requests", inProgress, AtomicInteger::get)
                 .description("HTTP requests in progress or waiting for a thread")

@@ -59,7 +59,9 @@ final class BatchController {
                 .collect(Collectors.toUnmodifiableMap(
                         status -> status,
                         status -> Counter.builder("assent.batch.rejections")
-                                .description("Requests in a batch that were rejected with status 429 or 503")
+                                .description(
+                                        "Requests in a batch that were rejected with status 429 or 503. http.server.requests"
+                                                + " records only the batch, with status 200")
                                 .tag("status", status.toString())
                                 .register(meters)));
     }

@@ -44,7 +44,7 @@ final class DeadlockDetector {
     DeadlockDetector(SteadyClock clock, MeterRegistry meters) {
         this.clock = clock;
         deadlocks = Counter.builder("assent.deadlocks")
-                .description("Deadlocks for which this node selected a victim")
+                .description("Deadlocks for which this node selected a victim while it led group 0")
                 .register(meters);
     }
 

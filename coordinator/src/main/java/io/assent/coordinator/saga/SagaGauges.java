@@ -34,16 +34,21 @@ final class SagaGauges {
     }
 
     private void register(Group group) {
-        register(group, "assent.sagas.open", "Top-level sagas that have not finished", SagaGauges::countOpen);
+        register(
+                group,
+                "assent.sagas.open",
+                "Top-level sagas that have not finished, including failed ones",
+                SagaGauges::countOpen);
         register(
                 group,
                 "assent.sagas.failed",
-                "Sagas with a step that has failed permanently",
+                "Sagas with a step that has failed permanently, until an operator retries or settles it",
                 leader -> leader.rows().count(SagaPhase.FAILED));
         register(
                 group,
                 "assent.sagas.stuck",
-                "Sagas whose callbacks have been due for longer than assent.lra.stuck-after",
+                "Sagas without a failed step whose callbacks have been due for longer than"
+                        + " assent.lra.stuck-after. The count stops at 10,000",
                 SagaGauges::countStuck);
         register(
                 group,

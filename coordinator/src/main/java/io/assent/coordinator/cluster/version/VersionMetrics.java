@@ -19,7 +19,8 @@ final class VersionMetrics {
         this.meters = meters;
         logs.hosted().forEach(this::register);
         Gauge.builder("assent.cluster.version.supported", () -> ClusterVersion.LATEST)
-                .description("The highest cluster version that this node supports")
+                .description("The highest cluster version that this node supports. It exceeds"
+                        + " assent.cluster.version until an upgrade is completed")
                 .register(meters);
     }
 

@@ -34,7 +34,8 @@ final class AcceptorMetrics {
     /** Registers the gauge for the number of transactions that an acceptor holds. */
     void registerGauge(int group, AcceptorStore store) {
         Gauge.builder("assent.acceptor.transactions", store, AcceptorStore::transactions)
-                .description("Transactions for which this node's acceptor holds votes or promises")
+                .description("Transactions for which this node's acceptor holds votes or promises and has not"
+                        + " learned the outcome")
                 .tag("group", Integer.toString(group))
                 .strongReference(true)
                 .register(meters);
@@ -53,8 +54,8 @@ final class AcceptorMetrics {
         floorLags.put(group, new FloorLag(floor, since, now));
         if (before == null) {
             TimeGauge.builder("assent.acceptor.floor.lag", () -> floorLagNanos(group), TimeUnit.NANOSECONDS)
-                    .description(
-                            "Time for which the floor has not advanced although this node's acceptor has records above it")
+                    .description("Time for which the floor has not advanced although this node's acceptor has records"
+                            + " above it. It is 0 in an idle group and at cluster version 0")
                     .tag("group", Integer.toString(group))
                     .strongReference(true)
                     .register(meters);

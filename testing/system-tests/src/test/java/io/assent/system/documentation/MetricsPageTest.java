@@ -1,80 +1,94 @@
 package io.assent.system.documentation;
 
+import static io.assent.protocol.GeneratedPage.code;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.assent.protocol.GeneratedPage;
+import io.assent.protocol.ReferencePage;
 import io.assent.protocol.Repository;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Tests that the metrics reference lists every metric in the main sources and every released tag. */
+/**
+ * Tests that the metrics reference matches the meters in the main sources, and lists every released name and tag. A
+ * meter without a description fails the test. {@code -Dassent.docs=write} regenerates the page.
+ */
 class MetricsPageTest {
 
-    private static final Path PAGE = Repository.path("docs/reference/metrics.md");
-    private static final Path RELEASES = Path.of("src", "test", "resources", "released");
-    private static final List<String> MODULES = List.of("coordinator", "participant-sdk", "libraries/transport");
+    private static final String PAGE = "metrics.md";
+    private static final String COORDINATOR = "coordinator/src/main/java";
+    private static final String SDK = "participant-sdk/src/main/java";
+    private static final String RELEASES = "testing/system-tests/src/test/resources/released";
 
-    /** A table row. The groups are the metric's name and its tags. */
-    private static final Pattern ROW = Pattern.compile("(?m)^\\| `(assent\\.[a-z.]+)` \\|[^|]+\\|([^|]+)\\|");
-
-    private static final Pattern TAG = Pattern.compile("`([a-z]+)`");
-    private static final Pattern CREATES_METERS =
-            Pattern.compile("(Counter|Gauge|Timer|Summary)\\.builder\\(|Observation\\.(create|start)");
-    private static final Pattern NAME_LITERAL = Pattern.compile("\"(assent(?:\\.[a-z]+)+)\"");
-
-    /** The SDK concatenates these names, so they do not occur as literals. */
-    private static final Set<String> CONCATENATED = Set.of("assent.commit", "assent.abort");
-
-    private static final String SPAN_ATTRIBUTE = "assent.transaction.id";
+    /** Observations have no descriptions, so their table is written by hand. */
+    private static final Pattern OBSERVATION = Pattern.compile("Observation\\.\\w+\\(\\s*\"([a-z.]+)\",");
 
     @Test
-    void listsExactlyTheMetricsInTheSources() throws IOException {
-        Set<String> names = new TreeSet<>(CONCATENATED);
-        for (String module : MODULES) {
-            for (Path file : files(Repository.path(module, "src/main/java"), ".java")) {
-                String source = Files.readString(file);
-                if (CREATES_METERS.matcher(source).find()) {
-                    NAME_LITERAL.matcher(source).results().forEach(name -> names.add(name.group(1)));
-                }
+    void pageListsEveryMeterAndEveryReleasedTag() throws IOException {
+        GeneratedPage.verifyParts(PAGE, Map.of("coordinator", table(COORDINATOR), "sdk", table(SDK)));
+
+        Set<String> documented = new TreeSet<>();
+        for (List<String> row : ReferencePage.read(PAGE).table("Metric")) {
+            String meter = "meter " + row.getFirst();
+            documented.add(meter);
+            Stream.of(row.get(2).split(", ", -1)).forEach(tag -> documented.add(meter + " " + tag));
+        }
+        assertThat(read(RELEASES, ".txt").flatMap(String::lines).filter(line -> line.startsWith("meter ")))
+                .isNotEmpty()
+                .isSubsetOf(documented);
+    }
+
+    @Test
+    void pageListsEveryObservation() throws IOException {
+        List<String> documented = ReferencePage.read(PAGE).table("Metric").stream()
+                .map(List::getFirst)
+                .toList();
+
+        assertThat(read(SDK, ".java")
+                        .flatMap(source -> OBSERVATION.matcher(source).results().map(name -> name.group(1))))
+                .isNotEmpty()
+                .isSubsetOf(documented);
+    }
+
+    private static String table(String sources) throws IOException {
+        List<DeclaredMeter> meters = read(sources, ".java")
+                .flatMap(DeclaredMeter::in)
+                .filter(meter -> meter.name().startsWith("assent."))
+                .distinct()
+                .sorted(Comparator.comparing(DeclaredMeter::name))
+                .toList();
+        assertThat(meters).filteredOn(meter -> meter.description().isBlank()).isEmpty();
+        assertThat(meters).map(DeclaredMeter::name).doesNotHaveDuplicates();
+        return GeneratedPage.table(meters.stream().map(MetricsPageTest::row), "Metric", "Type", "Tags", "Meaning");
+    }
+
+    private static List<String> row(DeclaredMeter meter) {
+        return List.of(
+                code(meter.name()),
+                meter.unit().isEmpty() ? meter.type() : meter.type() + ", in " + meter.unit(),
+                meter.tags().stream().map(GeneratedPage::code).collect(Collectors.joining(", ")),
+                meter.description() + ".");
+    }
+
+    private static Stream<String> read(String directory, String extension) throws IOException {
+        List<String> contents = new ArrayList<>();
+        try (Stream<Path> files = Files.walk(Repository.path(directory))) {
+            for (Path file :
+                    files.filter(each -> each.toString().endsWith(extension)).toList()) {
+                contents.add(Files.readString(file));
             }
         }
-        names.remove(SPAN_ATTRIBUTE);
-
-        assertThat(rows()).extracting(row -> row.group(1)).hasSameElementsAs(names);
-    }
-
-    @Test
-    void listsEveryReleasedTag() throws IOException {
-        Set<String> documented = new TreeSet<>();
-        for (MatchResult row : rows()) {
-            String meter = "meter " + row.group(1);
-            documented.add(meter);
-            TAG.matcher(row.group(2)).results().forEach(tag -> documented.add(meter + " " + tag.group(1)));
-        }
-        Set<String> released = new TreeSet<>();
-        for (Path release : files(RELEASES, ".txt")) {
-            Files.readAllLines(release).stream()
-                    .filter(line -> line.startsWith("meter "))
-                    .forEach(released::add);
-        }
-
-        assertThat(released).isNotEmpty().isSubsetOf(documented);
-    }
-
-    private static List<MatchResult> rows() throws IOException {
-        return ROW.matcher(Files.readString(PAGE)).results().toList();
-    }
-
-    private static List<Path> files(Path directory, String extension) throws IOException {
-        try (Stream<Path> files = Files.walk(directory)) {
-            return files.filter(file -> file.toString().endsWith(extension)).toList();
-        }
+        return contents.stream();
     }
 }
