@@ -97,9 +97,8 @@
         <!-- Tools of the build. Error Prone stays at the last line that a compiler on 17 can still load. -->
         <error-prone.version>2.42.0</error-prone.version>
         <nullaway.version>0.14.3</nullaway.version>
-        <!-- Off: InvalidParam (guesses typing errors in Javadoc from similar words, mostly wrongly), OperatorPrecedence
-             (asks for parentheses that every reader of && and || does without). -->
-        <error-prone.checks>-XepExcludedPaths:.*/target/generated-.* -Xep:InvalidParam:OFF -Xep:OperatorPrecedence:OFF</error-prone.checks>
+        <!-- Off: InvalidParam (guesses typing errors in Javadoc from similar words, mostly wrongly). -->
+        <error-prone.checks>-XepExcludedPaths:.*/target/generated-.* -Xep:InvalidParam:OFF</error-prone.checks>
         <checkstyle.version>12.3.1</checkstyle.version>
         <palantir-java-format.version>2.103.0</palantir-java-format.version>
         <exec-maven-plugin.version>3.6.3</exec-maven-plugin.version>

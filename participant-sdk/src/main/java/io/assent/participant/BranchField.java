@@ -121,7 +121,7 @@ public final class BranchField {
         parameters.put("reason", explanation);
         parameters.put(
                 "deadlock",
-                explanation != null && reason != null && reason.code() == AbortReason.Code.DEADLOCK ? true : null);
+                (explanation != null && reason != null && reason.code() == AbortReason.Code.DEADLOCK) ? true : null);
         return itemOf(member.participant(), parameters);
     }
 

@@ -22,7 +22,7 @@ record BackupVerifier(Path directory) {
     BackupManifest verify() {
         long count = countFiles();
         BackupManifest recorded = readManifest();
-        if (count == 0 || recorded != null && count > recorded.groups().size()) {
+        if (count == 0 || (recorded != null && count > recorded.groups().size())) {
             throw invalid(directory, count == 0 ? "it has no file group-0.backup" : "it has files of another backup");
         }
         List<BackupManifest.Entry> found = new ArrayList<>();

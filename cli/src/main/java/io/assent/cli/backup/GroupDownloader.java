@@ -126,7 +126,7 @@ final class GroupDownloader {
             warnings = client.download(url, request, limits, out).allValues(WARNING_HEADER);
         } catch (CommandException e) {
             if (e.exitCode() == ExitCode.FAILED
-                    || e.exitCode() == ExitCode.DENIED && client.urls().contains(url)) {
+                    || (e.exitCode() == ExitCode.DENIED && client.urls().contains(url))) {
                 throw e;
             }
             failures.put(url, e.getMessage() + (e instanceof IncompleteResponseException ? DAMAGE_HINT : ""));

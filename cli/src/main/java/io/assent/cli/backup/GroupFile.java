@@ -28,6 +28,6 @@ record GroupFile(
 
     /** Compares log positions as a Raft election does. */
     boolean isNewerThan(GroupFile other) {
-        return term > other.term || term == other.term && index > other.index;
+        return term > other.term || (term == other.term && index > other.index);
     }
 }

@@ -143,8 +143,8 @@ final class EndpointQueue {
     synchronized boolean closeIfUnused(boolean capacityNeeded) {
         boolean unused = backlog.isEmpty() && exchanges.isEmpty() && capacityListeners.isEmpty();
         boolean idleExpired = now() - idleSince >= context.settings().laneIdle().toMillis();
-        boolean closable = unused && (capacityNeeded || idleExpired)
-                || capacityNeeded && capacityListeners.isEmpty() && backlog.hasOnlyAborts();
+        boolean closable = (unused && (capacityNeeded || idleExpired))
+                || (capacityNeeded && capacityListeners.isEmpty() && backlog.hasOnlyAborts());
         if (closable && !draining && exchanges.isEmpty()) {
             close();
         }

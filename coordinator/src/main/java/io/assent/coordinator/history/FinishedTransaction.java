@@ -32,7 +32,7 @@ record FinishedTransaction(Transaction transaction, Timeline timeline) {
             return transaction.deadline() != 0 && transaction.completedAt() > transaction.deadline();
         }
         return transaction.completedAt() - transaction.decidedAt() >= Situation.SLOW_MILLIS
-                || transaction.deadline() != 0 && transaction.decidedAt() > transaction.deadline();
+                || (transaction.deadline() != 0 && transaction.decidedAt() > transaction.deadline());
     }
 
     /**

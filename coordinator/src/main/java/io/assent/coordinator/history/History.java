@@ -101,7 +101,7 @@ public final class History implements Archive, DisposableBean {
     @Override
     public void add(Transaction transaction, Supplier<Timeline> timeline) {
         boolean notable = FinishedTransaction.isNotable(transaction);
-        if (properties.record() == Selection.NONE || properties.record() == Selection.NOTABLE && !notable) {
+        if (properties.record() == Selection.NONE || (properties.record() == Selection.NOTABLE && !notable)) {
             return;
         }
         int remaining = queue.remainingCapacity();

@@ -121,9 +121,9 @@ final class HistoryStore implements AutoCloseable {
             return true;
         }
         boolean environmental = root instanceof Error
-                || root instanceof IOException && !(root instanceof EOFException)
-                || e.getCause() instanceof SQLException cause
-                        && cause.getErrorCode() == ErrorCode.DATABASE_ALREADY_OPEN_1;
+                || (root instanceof IOException && !(root instanceof EOFException))
+                || (e.getCause() instanceof SQLException cause
+                        && cause.getErrorCode() == ErrorCode.DATABASE_ALREADY_OPEN_1);
         return Files.exists(fileOnDisk()) && !environmental;
     }
 

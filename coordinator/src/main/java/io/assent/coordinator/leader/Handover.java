@@ -132,7 +132,7 @@ final class Handover {
 
     private void start(Predicate<String> replicas, String reason) {
         eligible = replicas;
-        if (stage == Stage.SERVING || stage == Stage.POSTPONED && stopping) {
+        if (stage == Stage.SERVING || (stage == Stage.POSTPONED && stopping)) {
             startedAt = context.now();
             slow.clear();
             LOG.info(
@@ -244,7 +244,7 @@ final class Handover {
         long grace = stopping ? SHUTDOWN_GRACE_MILLIS : TRANSFER_GRACE_MILLIS;
         if (elapsed >= timeout
                 || awaited(now).findAny().isEmpty()
-                || elapsed >= grace && unfinished(now).findAny().isEmpty()) {
+                || (elapsed >= grace && unfinished(now).findAny().isEmpty())) {
             persistOpenTransactions();
         } else if (!stopping && elapsed >= ATTEMPT_MILLIS && stageSince - startedAt < timeout) {
             unfinished(now).toList().forEach(id -> slow.putIfAbsent(id, stageSince + timeout));

@@ -33,7 +33,7 @@ final class Mailbox {
     /** Queues a request, or completes it with {@code OVERLOADED} if there is no capacity. */
     void offer(Request request) {
         boolean finishesTransaction = request instanceof Request.OfTransaction && !(request instanceof Request.Enlist);
-        if (requests.offer(request) || finishesTransaction && reservedRequests.offer(request)) {
+        if (requests.offer(request) || (finishesTransaction && reservedRequests.offer(request))) {
             wake();
         } else {
             request.response().complete(LeaderAnswer.Plain.OVERLOADED);

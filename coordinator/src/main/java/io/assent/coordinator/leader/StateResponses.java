@@ -95,6 +95,6 @@ final class StateResponses {
                 .anyMatch(h -> h.resolved() && h.participant().equals(resolution.participant()));
         boolean isMember = transaction.outcome() == Outcome.ABORTED // An abort retains no member list.
                 || known.members().stream().anyMatch(m -> m.participant().equals(resolution.participant()));
-        return alreadyResolved || isMember && resolution.outcome() == transaction.outcome();
+        return alreadyResolved || (isMember && resolution.outcome() == transaction.outcome());
     }
 }

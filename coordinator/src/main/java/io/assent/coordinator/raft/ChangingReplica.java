@@ -76,7 +76,7 @@ final class ChangingReplica {
     private static void discardIfOnlyVoter(GroupFiles files, String replica) throws IOException {
         Path flag = files.directory().resolve(DISCARDING);
         Path current = files.membership().directory();
-        if (!Files.isDirectory(current) || !Files.exists(flag) && !isOnlyVoter(files.membership(), replica)) {
+        if (!Files.isDirectory(current) || (!Files.exists(flag) && !isOnlyVoter(files.membership(), replica))) {
             return;
         }
         LOG.info(
@@ -120,7 +120,7 @@ final class ChangingReplica {
     synchronized void check(RaftServer.Division division, GroupPlacement.@Nullable Change change, GroupState state)
             throws IOException {
         LogRecord.Placed placed = state.cluster().placed();
-        if (copying && (change == null || placed != null && placed.epoch() >= change.epoch())) {
+        if (copying && (change == null || (placed != null && placed.epoch() >= change.epoch()))) {
             Files.deleteIfExists(copyingFlag);
             DurableFiles.forceDirectory(copyingFlag.resolveSibling("."));
             copying = false;
@@ -128,7 +128,7 @@ final class ChangingReplica {
         if (change != null) {
             activateIfAbandoned(division);
         }
-        boolean pause = copying || change != null && !isVoter(division);
+        boolean pause = copying || (change != null && !isVoter(division));
         if (paused != pause && division.getInfo().getLifeCycleState().isRunning()) {
             setPaused(division, pause);
         }

@@ -100,7 +100,7 @@ final class SearchController {
                     .filter(found -> !led.contains(found.group()))
                     .toList();
             copied.forEach(found -> newest.offer(Position.of(found), () -> found));
-            more |= result.found().more() || result.copied().more() && !copied.isEmpty();
+            more |= result.found().more() || (result.copied().more() && !copied.isEmpty());
         }
         // Prefer a leader's view over the history: it is more recent, and the two may have different begin times.
         Set<String> known =

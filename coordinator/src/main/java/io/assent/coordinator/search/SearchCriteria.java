@@ -67,7 +67,7 @@ record SearchCriteria(
     }
 
     boolean match(@Nullable Attention found) {
-        return attention == null || found != null && attention.contains(found.code());
+        return attention == null || (found != null && attention.contains(found.code()));
     }
 
     /** Returns whether a finished transaction can match. */

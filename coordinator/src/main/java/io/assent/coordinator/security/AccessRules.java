@@ -124,7 +124,9 @@ public final class AccessRules {
             @Nullable Set<Role> roles) {
 
         boolean matchesMethod(String requestMethod) {
-            return method == null || method.equals(requestMethod) || method.equals(GET) && requestMethod.equals("HEAD");
+            return method == null
+                    || method.equals(requestMethod)
+                    || (method.equals(GET) && requestMethod.equals("HEAD"));
         }
     }
 

@@ -84,7 +84,7 @@ public final class CallerAuthenticator {
             }
         }
         SecurityProperties.Jwt jwt = properties.jwt();
-        if (properties.twoPerson() && (shared != null || clients.isEmpty() && jwt == null)) {
+        if (properties.twoPerson() && (shared != null || (clients.isEmpty() && jwt == null))) {
             throw new StartupRefusedException(
                     "assent.security.two-person is true, but callers are not identified individually, so one person"
                             + " could use two names.",
@@ -171,7 +171,7 @@ public final class CallerAuthenticator {
 
     /** Returns whether the token is the shared secret or a client's secret. */
     boolean accepts(BearerToken token) {
-        return shared != null && shared.accepts(token)
+        return (shared != null && shared.accepts(token))
                 || clients.stream()
                         .flatMap(client -> client.bearerTokens().stream())
                         .anyMatch(token::matches);

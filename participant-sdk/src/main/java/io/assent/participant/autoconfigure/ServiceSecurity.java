@@ -54,7 +54,7 @@ record ServiceSecurity(
      * shared secret, so it then no longer identifies a coordinator.
      */
     EndpointAccess endpointAccess(CoordinatorKeys keys, boolean peers) {
-        boolean signatureRequired = requireSignature || secret != null && clientSecret != null;
+        boolean signatureRequired = requireSignature || (secret != null && clientSecret != null);
         return new EndpointAccess(secret, keys, signatureRequired, forPeers(), peers);
     }
 

@@ -156,7 +156,7 @@ public final class CatalogBootstrap {
     private Optional<Catalog> newer(Responses responses) {
         Catalog own = layout.catalog();
         return responses.catalogs().stream()
-                .filter(other -> !own.isStored() || other.cluster() == own.cluster() && other.epoch() >= own.epoch())
+                .filter(other -> !own.isStored() || (other.cluster() == own.cluster() && other.epoch() >= own.epoch()))
                 .max(Comparator.comparingLong(Catalog::epoch));
     }
 

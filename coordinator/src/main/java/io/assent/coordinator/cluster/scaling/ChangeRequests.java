@@ -94,7 +94,7 @@ public final class ChangeRequests {
                     .orElseThrow(() -> new UnsafeRequestException("Node " + id + " does not respond at " + url
                             + ". Check its assent.node.url, and that all nodes have the same credentials."));
             boolean foreign = report.cluster() != 0 && report.cluster() != catalog.cluster();
-            if (foreign || catalog.node(id).isEmpty() && !report.hosted().isEmpty()) {
+            if (foreign || (catalog.node(id).isEmpty() && !report.hosted().isEmpty())) {
                 throw new UnsafeRequestException(
                         "Node " + id + " has data that does not belong to this cluster. Start it"
                                 + " with an empty data directory and assent.cluster.join.");

@@ -116,8 +116,8 @@ final class AcceptorMaintenance {
 
     private static boolean isTerminal(TransactionStatus status) {
         return status instanceof TransactionStatus.Finished
-                || status instanceof TransactionStatus.Open open
-                        && open.transaction().isTerminal();
+                || (status instanceof TransactionStatus.Open open
+                        && open.transaction().isTerminal());
     }
 
     /**

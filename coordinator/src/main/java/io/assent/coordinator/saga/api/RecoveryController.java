@@ -93,7 +93,7 @@ final class RecoveryController {
                 .toList();
         return saga.scopes().stream()
                 .filter(scope -> calling.contains(scope.number())
-                        || !scope.isActive() && !saga.status(scope.number()).isFinal())
+                        || (!scope.isActive() && !saga.status(scope.number()).isFinal()))
                 .map(scope -> new Unfinished(
                         SagaUrls.of(saga, scope.number()),
                         scope.name(),

@@ -131,8 +131,8 @@ record SagaSearch(
         for (SagaPhase phase : phases) {
             long latest = olderThan.isZero() ? Long.MAX_VALUE : leader.now() - olderThan.toMillis();
             if (attention.isEmpty()
-                    || findsHeld && phase != SagaPhase.FINISHED
-                    || phase == SagaPhase.FAILED && attention.contains(SagaAttention.FAILED)) {
+                    || (findsHeld && phase != SagaPhase.FINISHED)
+                    || (phase == SagaPhase.FAILED && attention.contains(SagaAttention.FAILED))) {
                 pages.add(scan(leader, rows, phase, latest));
             } else if (phase == SagaPhase.ENDING && attention.contains(SagaAttention.STUCK)) {
                 pages.add(scan(leader, rows, phase, Math.min(latest, leader.stuckSince())));

@@ -70,7 +70,7 @@ public final class Planner {
             GroupPlacement group = groups.get(number);
             GroupReport report = survey.group(number).filter(GroupReport::ready).orElse(null);
             Change change = group.change();
-            if (report == null || change != null && report.changed() != change.epoch()) {
+            if (report == null || (change != null && report.changed() != change.epoch())) {
                 continue;
             }
             if (change != null || group.founding()) {

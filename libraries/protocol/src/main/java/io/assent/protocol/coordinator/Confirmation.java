@@ -38,7 +38,7 @@ public record Confirmation(
         Acknowledgements progress = role.progress();
         String participant = reply.branch();
         boolean aborting = role.phase() == Phase.ABORTING && sent instanceof Message.Abort;
-        boolean expected = aborting || role.phase() == Phase.COMMITTING && sent instanceof Message.Commit;
+        boolean expected = aborting || (role.phase() == Phase.COMMITTING && sent instanceof Message.Commit);
         if (!expected || progress.acknowledged().contains(participant)) {
             return new Confirmation(progress, List.of(), null);
         }
@@ -50,7 +50,7 @@ public record Confirmation(
                     : new Confirmation(reported, List.of(), null);
         }
         // A participant that has forgotten an aborted transaction has nothing left to roll back.
-        boolean confirmed = reply instanceof Reply.Acknowledged || aborting && reply instanceof Reply.Expired;
+        boolean confirmed = reply instanceof Reply.Acknowledged || (aborting && reply instanceof Reply.Expired);
         return new Confirmation(confirmed ? updated : progress, List.of(), null);
     }
 
@@ -66,7 +66,7 @@ public record Confirmation(
         if (reported != null && reported.resolved()) {
             return new Confirmation(progress, List.of(), null);
         }
-        if (reported != null && !progress.isLogged() || role.outcome() == Outcome.COMMITTED && !inLog) {
+        if ((reported != null && !progress.isLogged()) || (role.outcome() == Outcome.COMMITTED && !inLog)) {
             return new Confirmation(progress, List.of(), RequestRefusal.ADOPTING);
         }
         if (reported != null) {

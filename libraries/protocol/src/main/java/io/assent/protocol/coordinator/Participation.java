@@ -71,8 +71,8 @@ public record Participation(
     public static Participation ofRetry(CoordinatorRole role, @Nullable List<CommitMember> branches) {
         List<Member> members = role.members();
         boolean same = branches == null
-                || CommitMember.haveSameParticipants(branches, members)
-                        && CommitMember.merge(branches, members, role.id().protocol()) != null;
+                || (CommitMember.haveSameParticipants(branches, members)
+                        && CommitMember.merge(branches, members, role.id().protocol()) != null);
         if (!same) {
             return new Participation(members, null, AbortReason.of(AbortReason.Code.BRANCH_MISMATCH));
         }

@@ -50,7 +50,7 @@ final class MessageTable {
             return branch.emitNotice(Notice.STALE_TERM);
         }
         PendingOperation pending = branch.operation();
-        if (pending != null && !pending.awaitsUnit() || isInvalid(message)) {
+        if ((pending != null && !pending.awaitsUnit()) || isInvalid(message)) {
             return branch.emitNotice(Notice.UNANSWERED);
         }
         boolean fromPeer = message instanceof Message.Inquire inquiry && inquiry.from() != null;

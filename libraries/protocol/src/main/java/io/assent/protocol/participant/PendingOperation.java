@@ -90,7 +90,7 @@ public record PendingOperation(Stage stage, Cause cause, int attempts, int empty
      * regardless of which instance prepared it.
      */
     boolean executesAbortDecision() {
-        return cause instanceof IncomingMessage incoming && incoming.message() instanceof Message.Abort
-                || cause instanceof Learned learned && !learned.committed();
+        return (cause instanceof IncomingMessage incoming && incoming.message() instanceof Message.Abort)
+                || (cause instanceof Learned learned && !learned.committed());
     }
 }

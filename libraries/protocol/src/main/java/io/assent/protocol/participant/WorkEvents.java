@@ -127,7 +127,7 @@ final class WorkEvents {
 
     BranchStep onWorkAbandoned(BranchEvent.AbandonReason reason) {
         PendingOperation pending = branch.operation();
-        if (!(branch.condition() instanceof Working) || pending != null && pending.stage() != Stage.AWAITING_WORK) {
+        if (!(branch.condition() instanceof Working) || (pending != null && pending.stage() != Stage.AWAITING_WORK)) {
             return branch.emit();
         }
         String text = switch (reason) {

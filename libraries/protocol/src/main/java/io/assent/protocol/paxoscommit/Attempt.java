@@ -51,7 +51,7 @@ sealed interface Attempt {
             case ReservingRound a -> false;
             case Promising a ->
                 promised.isAbove(a.ballot())
-                        || promised.equals(a.ballot()) && !a.promises().containsKey(from);
+                        || (promised.equals(a.ballot()) && !a.promises().containsKey(from));
             case Accepting a -> promised.isAbove(a.ballot());
         };
         return blocked ? new ReservingRound(promised.roundAbove(acceptors)) : this;

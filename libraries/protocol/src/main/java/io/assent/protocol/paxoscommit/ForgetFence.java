@@ -162,7 +162,7 @@ public final class ForgetFence {
     private boolean seal(Horizon target, long now) {
         LogRecord.Founded founded = state.get().founded();
         SealAttempt running = currentAttempt;
-        if (founded == null || running != null && !outbid && now - running.startedAt() < sealTimeoutMillis) {
+        if (founded == null || (running != null && !outbid && now - running.startedAt() < sealTimeoutMillis)) {
             return false;
         }
         outbid = false;

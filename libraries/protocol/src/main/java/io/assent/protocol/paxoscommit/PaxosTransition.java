@@ -343,7 +343,7 @@ final class PaxosTransition {
     private void endWhenAllAcknowledged() {
         boolean all = members.stream()
                 .allMatch(m -> progress.acknowledged().contains(m.participant())
-                        || phase == Phase.ABORTING && m.vote() == Vote.NO);
+                        || (phase == Phase.ABORTING && m.vote() == Vote.NO));
         if (all && phase == Phase.COMMITTING && learned && progress.isLogged()) {
             phase = Phase.COMMITTED;
             if (members.isEmpty()) {

@@ -25,11 +25,11 @@ public enum CallbackResult {
 
     /** Interprets the response to a callback. {@code body} has neither surrounding white space nor quotes. */
     public static CallbackResult ofResponse(Relation relation, int status, String body) {
-        boolean finished = (status == 200 || status == 201) && !isWebPage(body) || status == 204 || status == 410;
+        boolean finished = ((status == 200 || status == 201) && !isWebPage(body)) || status == 204 || status == 410;
         if (relation == Relation.FORGET || relation == Relation.AFTER) {
             return finished ? FINISHED : UNKNOWN;
         }
-        if (status == 409 || (status == 200 || status == 201 || status == 500) && reportsFailure(relation, body)) {
+        if (status == 409 || ((status == 200 || status == 201 || status == 500) && reportsFailure(relation, body))) {
             return FAILED;
         }
         if (status == 200 || status == 201) {
@@ -63,7 +63,7 @@ public enum CallbackResult {
     public static CallbackResult ofStatus(Relation awaited, boolean nested, int status, String body) {
         boolean stillClosed =
                 nested && awaited == Relation.COMPENSATE && (body.equals("Completed") || body.equals("Completing"));
-        if (status == 412 || status == 200 && (body.equals("Active") || stillClosed)) {
+        if (status == 412 || (status == 200 && (body.equals("Active") || stillClosed))) {
             return NOT_RECEIVED;
         }
         CallbackResult result = ofResponse(awaited, status, body);

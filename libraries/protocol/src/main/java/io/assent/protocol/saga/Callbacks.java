@@ -50,7 +50,7 @@ public final class Callbacks {
     private static Optional<Callback> notice(Saga saga, Participant participant, SagaStatus status) {
         Progress progress = participant.progress();
         Progress.Settlement settlement = progress.settlement();
-        if (!status.isFinal() || settlement != null && settlement.abandoned()) {
+        if (!status.isFinal() || (settlement != null && settlement.abandoned())) {
             return Optional.empty();
         }
         if (isForgetDue(saga, participant)) {
@@ -74,6 +74,6 @@ public final class Callbacks {
             return !progress.result().isFailure() && (owed || participant.scope() != Scope.ROOT);
         }
         Scope.End end = saga.scope(participant.scope()).end();
-        return owed || end != null && end.provisional();
+        return owed || (end != null && end.provisional());
     }
 }

@@ -31,7 +31,7 @@ public record KnownReceipts(String initiator, Set<String> receipts) {
         return saga.participants().stream()
                 .filter(step -> saga.isWithin(step.scope(), scope)
                         && !saga.scope(step.scope()).isCancelled())
-                .filter(step -> lacks(parse(step.data())) || strict && !coversAllJoins(step))
+                .filter(step -> lacks(parse(step.data())) || (strict && !coversAllJoins(step)))
                 .findFirst();
     }
 

@@ -152,7 +152,7 @@ public record Saga(
         Scope scope = scope(participant.scope());
         Progress.Result result = participant.progress().result();
         Relation goal = scope.isCancelled() ? Relation.COMPENSATE : Relation.COMPLETE;
-        boolean open = result == Progress.Result.NONE || scope.isCancelled() && result == Progress.Result.COMPLETED;
+        boolean open = result == Progress.Result.NONE || (scope.isCancelled() && result == Progress.Result.COMPLETED);
         return !scope.isActive() && open && participant.links().has(goal) ? goal : null;
     }
 

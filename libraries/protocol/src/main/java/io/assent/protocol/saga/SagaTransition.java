@@ -183,7 +183,7 @@ public final class SagaTransition {
     private void decide(int target, boolean cancel, Scope.Cause cause) {
         boolean provisional = !cancel && target != Scope.ROOT;
         for (Scope scope : saga.scopes()) {
-            if (saga.isWithin(scope.number(), target) && (scope.isActive() || cancel && !scope.isCancelled())) {
+            if (saga.isWithin(scope.number(), target) && (scope.isActive() || (cancel && !scope.isCancelled()))) {
                 Scope.Cause own = scope.number() == target ? cause : Scope.Cause.PARENT;
                 saga = saga.with(scope.withEnd(new Scope.End(cancel, own, now, provisional)));
                 discardSettlements(scope.number());
@@ -210,7 +210,7 @@ public final class SagaTransition {
                         participant.links().has(relation) != relink.links().has(relation));
         // Without its link, a participant would count as finished. With a new one, a final state would be revoked.
         if (saga.phase() == SagaPhase.FINISHED
-                || dropsLink && !saga.scope(participant.scope()).isActive()) {
+                || (dropsLink && !saga.scope(participant.scope()).isActive())) {
             return SagaRejection.WRONG_STATE;
         }
         Participant other = find(participant.scope(), relink.links().identity());

@@ -42,7 +42,7 @@ public record ClusterState(
 
     /** Returns whether a page has taken effect. */
     public boolean hasImported(LogRecord.Imported page) {
-        return hasAcquired(page.part()) || !page.last() && cursorAfter(page).equals(cursor);
+        return hasAcquired(page.part()) || (!page.last() && cursorAfter(page).equals(cursor));
     }
 
     /**
@@ -87,7 +87,7 @@ public record ClusterState(
 
     private ClusterState importPage(LogRecord.Imported page, int group, List<SlotRange> owned, RetainedFacts facts) {
         String after = page.after();
-        if (hasAcquired(page.part()) || after != null && !new Cursor(page.part(), after).equals(cursor)) {
+        if (hasAcquired(page.part()) || (after != null && !new Cursor(page.part(), after).equals(cursor))) {
             return this;
         }
         // A group keeps the keys of its own transactions until they expire, wherever their slots are.

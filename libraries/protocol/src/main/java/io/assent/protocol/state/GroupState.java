@@ -263,7 +263,7 @@ public class GroupState {
         VarHandle.acquireFence();
         return horizon.covers(id)
                 ? new TransactionStatus.Expired()
-                : new TransactionStatus.Absent(term, belowFloor || !mayHaveBegun && term > id.birthTerm());
+                : new TransactionStatus.Absent(term, belowFloor || (!mayHaveBegun && term > id.birthTerm()));
     }
 
     /** Advances the last applied term. Call it directly for an entry that contains no records. */
@@ -382,7 +382,7 @@ public class GroupState {
 
     private ApplyResult applyToTransaction(LogRecord.OfTransaction record, long entryTerm) {
         TransactionId id = record.transaction();
-        boolean known = isOfThisIncarnation(id) || mayBeFromBackup(id) && transactions.contains(id);
+        boolean known = isOfThisIncarnation(id) || (mayBeFromBackup(id) && transactions.contains(id));
         if (!known || horizon.covers(id)) {
             return Known.EXPIRED;
         }

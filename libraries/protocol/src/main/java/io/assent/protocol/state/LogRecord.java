@@ -37,7 +37,7 @@ public sealed interface LogRecord {
          */
         default boolean mayWait() {
             return this instanceof Acknowledged
-                    || this instanceof Enrolled enrolled && (enrolled.members() != null || enrolled.key() == null);
+                    || (this instanceof Enrolled enrolled && (enrolled.members() != null || enrolled.key() == null));
         }
 
         /**

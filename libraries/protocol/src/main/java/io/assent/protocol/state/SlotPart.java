@@ -11,6 +11,6 @@ public record SlotPart(long epoch, SlotRange slots) {
 
     /** Returns whether this part comes after another one, or the other one is null. */
     public boolean isAfter(@Nullable SlotPart other) {
-        return other == null || epoch > other.epoch || epoch == other.epoch && slots.from() > other.slots.to();
+        return other == null || epoch > other.epoch || (epoch == other.epoch && slots.from() > other.slots.to());
     }
 }

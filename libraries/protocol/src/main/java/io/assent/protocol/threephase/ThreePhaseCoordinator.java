@@ -121,7 +121,7 @@ public record ThreePhaseCoordinator(TwoPhaseCoordinator decision, List<String> p
         List<Message> pendingMessages = new ArrayList<>();
         for (Message commit : decision.pendingMessages()) {
             boolean memberPreCommitted = hasPreCommitted(commit.branch());
-            if (all || preCommitTimedOut && memberPreCommitted) {
+            if (all || (preCommitTimedOut && memberPreCommitted)) {
                 pendingMessages.add(commit);
             } else if (!memberPreCommitted) {
                 pendingMessages.add(preCommit(commit.branch()));

@@ -130,7 +130,7 @@ final class AcceptorProcess {
         }
         acceptor = new Acceptor(id, TestIds.GROUP);
         disk.forEach(batch -> AcceptorRecordCodec.decode(batch).forEach(acceptor::apply));
-        boolean deleted = acceptor.state(T).learned() || acceptor.isForgotten(T) && acceptor.kept(T) == null;
+        boolean deleted = acceptor.state(T).learned() || (acceptor.isForgotten(T) && acceptor.kept(T) == null);
         if (!deleted && highestPromiseSent.isAbove(acceptor.state(T).promised())) {
             throw new InvariantChecker.Violation(
                     "I17",

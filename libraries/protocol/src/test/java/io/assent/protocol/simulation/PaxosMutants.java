@@ -173,7 +173,7 @@ final class PaxosMutants {
     static final class LeavesBeforeItIsLearned extends Hooks {
         @Override
         boolean leaves(CoordinatorRole role) {
-            return super.leaves(role) || isPaxosCommit(role.id()) && role.phase() == Phase.COMMITTING;
+            return super.leaves(role) || (isPaxosCommit(role.id()) && role.phase() == Phase.COMMITTING);
         }
     }
 

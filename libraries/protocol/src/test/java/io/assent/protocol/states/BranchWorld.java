@@ -53,11 +53,11 @@ record BranchWorld(
 
     /** Returns whether a commit decision is possible, which requires that the branch has prepared. */
     boolean mayCommit() {
-        return verdict == Verdict.COMMIT || verdict == Verdict.OPEN && (resource.prepared() || resource.row());
+        return verdict == Verdict.COMMIT || (verdict == Verdict.OPEN && (resource.prepared() || resource.row()));
     }
 
     boolean mayAbort() {
-        return verdict == Verdict.ABORT || verdict == Verdict.OPEN && !resource.row();
+        return verdict == Verdict.ABORT || (verdict == Verdict.OPEN && !resource.row());
     }
 
     /** Returns the decisions that are possible now. */

@@ -319,7 +319,7 @@ final class CoordinatorExploration extends Exploration<CoordinatorWorld> {
     private boolean initiatorKnowsId(CoordinatorWorld world) {
         String key = world.role().origin().key();
         GroupState.KeyedBegin holder = key == null ? null : world.state().findByKey(key);
-        return key == null || holder != null && holder.transaction().equals(id);
+        return key == null || (holder != null && holder.transaction().equals(id));
     }
 
     private Protocol otherProtocol() {

@@ -117,7 +117,7 @@ record CoordinatorWorld(
             case PREPARING -> acceptors.frozen(next.members());
             case DECIDING -> next.pendingRequests().isEmpty() ? AcceptorGroup.NOT_ASKED : acceptors;
             default ->
-                role.phase() == Phase.ACTIVE || acceptors.acceptors().isEmpty() && !acceptors.forgotten()
+                role.phase() == Phase.ACTIVE || (acceptors.acceptors().isEmpty() && !acceptors.forgotten())
                         ? AcceptorGroup.NOT_ASKED
                         : AcceptorGroup.DONE;
         };

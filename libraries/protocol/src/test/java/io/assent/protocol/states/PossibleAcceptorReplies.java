@@ -71,7 +71,7 @@ final class PossibleAcceptorReplies {
         if (group.equals(AcceptorGroup.DONE)) {
             return anything();
         }
-        if (phase != Phase.PREPARING && phase != Phase.DECIDING
+        if ((phase != Phase.PREPARING && phase != Phase.DECIDING)
                 || group.acceptors().isEmpty()) {
             return Stream.of();
         }
@@ -209,7 +209,7 @@ final class PossibleAcceptorReplies {
     private Stream<PossibleReply> lateRejections() {
         boolean takesRound = asked.stream().anyMatch(call -> call.request() instanceof AcceptorRequest.TakeRounds);
         Registered j = group.registered();
-        if (!takesRound || isFirstRound() && (!wasRelayed() || j == null)) {
+        if (!takesRound || (isFirstRound() && (!wasRelayed() || j == null))) {
             return Stream.of();
         }
         AcceptorRequest before = isFirstRound()

@@ -59,7 +59,8 @@ public final class IdempotencyKeyExpression {
     private void requireParameter(String name) {
         @Nullable String[] names = PARAMETER_NAMES.getParameterNames(method);
         boolean known = IntStream.range(0, method.getParameterCount())
-                .anyMatch(i -> name.equals("p" + i) || name.equals("a" + i) || names != null && name.equals(names[i]));
+                .anyMatch(
+                        i -> name.equals("p" + i) || name.equals("a" + i) || (names != null && name.equals(names[i])));
         if (!known) {
             throw invalid("refers to the unknown parameter #" + name
                     + ". Correct the name, compile with -parameters, or use #p0");

@@ -140,7 +140,7 @@ public final class CacheChecks implements SmartInitializingSingleton {
     private static boolean isUnlimited(Cache cache) {
         return cache instanceof ConcurrentMapCache
                 || CacheProvider.of(cache).isUnlimited()
-                || CAFFEINE && Caffeine.isUnlimited(cache);
+                || (CAFFEINE && Caffeine.isUnlimited(cache));
     }
 
     /** A separate class, which is loaded only if the library is present. */

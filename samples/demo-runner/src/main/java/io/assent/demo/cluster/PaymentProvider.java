@@ -62,7 +62,7 @@ public final class PaymentProvider implements AutoCloseable {
         }
 
         synchronized void end(State target) {
-            if (state == State.HELD || state == target || state == State.UNKNOWN && target == State.VOIDED) {
+            if (state == State.HELD || state == target || (state == State.UNKNOWN && target == State.VOIDED)) {
                 state = target;
             } else {
                 violations.add(card + " was " + state + " and should become " + target);

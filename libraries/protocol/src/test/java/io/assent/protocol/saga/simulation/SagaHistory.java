@@ -78,7 +78,7 @@ final class SagaHistory {
         SagaEvent event = write.event();
         held &= !(event instanceof SagaEvent.OperatorEnd || event instanceof SagaEvent.Release);
         check(
-                !held || saga.scopes().equals(last.scopes()) && !(event instanceof SagaEvent.OfClient),
+                !held || (saga.scopes().equals(last.scopes()) && !(event instanceof SagaEvent.OfClient)),
                 "I35",
                 () -> event + " changed a held saga");
         if (!held && event != null) {
@@ -222,7 +222,7 @@ final class SagaHistory {
                 || status == SagaStatus.CANCELLED
                 || status == SagaStatus.FAILED_TO_CANCEL;
         onOutcome(scope, cancelled);
-        if (rolledBack || status != SagaStatus.CLOSED && status != SagaStatus.CANCELLED) {
+        if (rolledBack || (status != SagaStatus.CLOSED && status != SagaStatus.CANCELLED)) {
             return;
         }
         for (Step step : steps) {
@@ -230,7 +230,7 @@ final class SagaHistory {
                 // A closed saga can contain cancelled ones, and a nested one may have been cancelled since the report.
                 boolean compensated = isCancelled(step.scope) && step.reflects(Relation.COMPENSATE);
                 check(
-                        compensated || !cancelled && step.reflects(Relation.COMPLETE),
+                        compensated || (!cancelled && step.reflects(Relation.COMPLETE)),
                         "I31",
                         () -> "scope " + scope + " was reported as " + status + " despite " + step);
             }
@@ -304,7 +304,7 @@ final class SagaHistory {
         boolean logged = result.isFailure()
                 ? !step.links.isOfSdk()
                 : result == (cancelled ? Progress.Result.COMPENSATED : Progress.Result.COMPLETED)
-                        || !cancelled && !step.links.has(Relation.COMPLETE);
+                        || (!cancelled && !step.links.has(Relation.COMPLETE));
         check(logged, "I33", () -> step + " must forget a saga in which its result is " + result);
         simulation.reach(result.isFailure() ? "a failed step forgot its saga" : "a finished step forgot its saga");
     }
@@ -344,7 +344,7 @@ final class SagaHistory {
         boolean notified = step.notified.contains(cancelled ? SagaStatus.CANCELLED : SagaStatus.CLOSED);
         check(notified || step.reflects(Relation.AFTER), "I30", () -> step + " was told only " + step.notified);
         boolean remembers = step.mustForget
-                || step.links.isOfSdk() && step.scope != Scope.ROOT
+                || (step.links.isOfSdk() && step.scope != Scope.ROOT)
                 || last.participant(step.number)
                         .filter(participant -> participant.progress().forget() == Progress.Forget.OWED)
                         .isPresent();
@@ -361,9 +361,9 @@ final class SagaHistory {
 
     private boolean isWithin(int scope, int ancestor) {
         return scope == ancestor
-                || scope > ancestor
+                || (scope > ancestor
                         && scope < last.scopes().size()
-                        && isWithin(last.scope(scope).parent(), ancestor);
+                        && isWithin(last.scope(scope).parent(), ancestor));
     }
 
     private Facts facts(int scope) {

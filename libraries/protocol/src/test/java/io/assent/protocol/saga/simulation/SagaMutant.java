@@ -209,7 +209,7 @@ enum SagaMutant {
             return switch (this) {
                 case LENIENT_STRICT_CLOSE -> true;
                 case ANY_TOKEN -> !participant.data().isEmpty() && joinedOnce;
-                case NESTED_WITHOUT_TOKEN -> own && joinedOnce || participant.scope() != close.scope();
+                case NESTED_WITHOUT_TOKEN -> (own && joinedOnce) || participant.scope() != close.scope();
                 case LAST_JOIN_ONLY -> own;
                 default -> false;
             };
@@ -221,8 +221,8 @@ enum SagaMutant {
     private SagaEvent response(Saga saga, SagaEvent.Responded responded) {
         Callback callback = responded.callback();
         CallbackResult result = responded.result();
-        if (this == FAILURE_AS_SUCCESS && result == CallbackResult.FAILED
-                || this == ACCEPTED_AS_SUCCESS && result == CallbackResult.IN_PROGRESS) {
+        if ((this == FAILURE_AS_SUCCESS && result == CallbackResult.FAILED)
+                || (this == ACCEPTED_AS_SUCCESS && result == CallbackResult.IN_PROGRESS)) {
             result = CallbackResult.FINISHED;
         }
         if (this == OUTDATED_RESPONSE && callback.relation() == Relation.COMPLETE) {

@@ -111,10 +111,10 @@ final class Step {
         for (Relation relation : Relation.values()) {
             boolean present = switch (relation) {
                 case COMPENSATE -> !listener;
-                case COMPLETE -> sdk || !listener && random.chance(0.8);
+                case COMPLETE -> sdk || (!listener && random.chance(0.8));
                 case STATUS -> !sdk && !listener && random.chance(0.5);
-                case FORGET -> sdk || !listener && random.chance(0.6);
-                case AFTER -> listener || !sdk && random.chance(0.3);
+                case FORGET -> sdk || (!listener && random.chance(0.6));
+                case AFTER -> listener || (!sdk && random.chance(0.3));
             };
             if (present) {
                 urls.put(relation, base + relation.wireName());
@@ -173,7 +173,7 @@ final class Step {
         Reply reply = switch (link) {
             case COMPLETE, COMPENSATE -> forgotten ? new Reply(410, "") : end(link);
             case STATUS ->
-                forgotten || state == State.ACTIVE && statusNeedsCallback
+                forgotten || (state == State.ACTIVE && statusNeedsCallback)
                         ? new Reply(410, "")
                         : new Reply(200, state.body);
             case FORGET -> {

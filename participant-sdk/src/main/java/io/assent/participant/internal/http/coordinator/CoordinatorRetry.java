@@ -150,6 +150,6 @@ final class CoordinatorRetry<T> {
     }
 
     private boolean isExhausted() {
-        return limits.until().isOver() || unreachableDeadline != null && unreachableDeadline.isOver();
+        return limits.until().isOver() || (unreachableDeadline != null && unreachableDeadline.isOver());
     }
 }

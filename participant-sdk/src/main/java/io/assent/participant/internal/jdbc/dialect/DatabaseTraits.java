@@ -58,7 +58,7 @@ public record DatabaseTraits(
     /** Returns whether the database would commit a branch if it executed this text. */
     public boolean commits(SqlText sql) {
         List<List<String>> statements = sql.statements();
-        return !statements.isEmpty() && statements.getFirst().getFirst().equals("END")
+        return (!statements.isEmpty() && statements.getFirst().getFirst().equals("END"))
                 || statements.stream()
                         .anyMatch(statement ->
                                 statement.getFirst().equals("COMMIT") || commitsImplicitly.test(statement));

@@ -30,8 +30,8 @@ public final class DataSourceChain {
         for (int depth = 0; depth < MAX_DEPTH; depth++) {
             // The target of a scoped proxy changes, so the proxy counts as the end of the chain.
             if (!(next instanceof DelegatingDataSource delegating)
-                    || next instanceof Advised advised
-                            && !advised.getTargetSource().isStatic()
+                    || (next instanceof Advised advised
+                            && !advised.getTargetSource().isStatic())
                     || delegating.getTargetDataSource() == null) {
                 break;
             }

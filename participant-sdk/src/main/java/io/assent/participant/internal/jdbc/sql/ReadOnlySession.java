@@ -59,7 +59,7 @@ public final class ReadOnlySession {
 
     /** Switches the session to read-only or read-write. Has no effect inside a transaction. */
     public void set(boolean wanted) throws SQLException {
-        if (readOnly == wanted || !connection.getAutoCommit() || wanted && connection.isReadOnly()) {
+        if (readOnly == wanted || !connection.getAutoCommit() || (wanted && connection.isReadOnly())) {
             return;
         }
         String command = ENGINES.get(connection.getMetaData().getDatabaseProductName());

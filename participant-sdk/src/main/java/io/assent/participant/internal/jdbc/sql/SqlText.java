@@ -129,7 +129,7 @@ public record SqlText(String text, SqlEffect effect, List<List<String>> statemen
             while ((effect != CHANGES || multipleStatements || statement.isEmpty() || keepsOptions())
                     && tokens.find()) {
                 String text = tokens.group();
-                if (text.startsWith("--") || text.startsWith("/*") && text.length() > 1) {
+                if (text.startsWith("--") || (text.startsWith("/*") && text.length() > 1)) {
                     continue;
                 }
                 if (last.equals(START) && sql.startsWith("//", tokens.start())) {
@@ -182,13 +182,13 @@ public record SqlText(String text, SqlEffect effect, List<List<String>> statemen
             boolean named = Character.isLetter(token.charAt(0)) || "'".equals(token) || "_".equals(token);
             boolean begins = explained || "(".equals(beforeLast) || ")".equals(beforeLast);
             boolean changes = CHANGING.contains(last) && begins && named;
-            boolean locks = "FOR".equals(last) && !"VALUE".equals(beforeLast) && LOCKING.contains(token)
-                    || "LOCK".equals(last) && "IN".equals(token)
+            boolean locks = ("FOR".equals(last) && !"VALUE".equals(beforeLast) && LOCKING.contains(token))
+                    || ("LOCK".equals(last) && "IN".equals(token))
                     || (token.startsWith("PG_") && token.contains("ADVISORY_XACT_LOCK"));
             if (changes || locks || "INTO".equals(token)) {
                 return CHANGES;
             }
-            boolean advancesSequence = "NEXTVAL".equals(token) || "NEXT".equals(last) && "VALUE".equals(token);
+            boolean advancesSequence = "NEXTVAL".equals(token) || ("NEXT".equals(last) && "VALUE".equals(token));
             return advancesSequence ? TOUCHES_NO_ROW : READS;
         }
     }

@@ -225,7 +225,7 @@ public final class LiveBranch {
         try {
             while (!dropped && isRunning()) {
                 long left = until.left().toNanos();
-                if (left <= 0 || changed.awaitNanos(left) <= 0 && isRunning()) {
+                if (left <= 0 || (changed.awaitNanos(left) <= 0 && isRunning())) {
                     throw new BranchRefusedException(
                             ProblemType.TRANSACTION_OVER,
                             transaction,
@@ -243,7 +243,7 @@ public final class LiveBranch {
     }
 
     private boolean isRunning() {
-        return work().map(Work::running).orElse(false) || reader != null && reader != Thread.currentThread();
+        return work().map(Work::running).orElse(false) || (reader != null && reader != Thread.currentThread());
     }
 
     /**

@@ -78,7 +78,7 @@ public final class BranchEndpoint extends HttpServlet {
             return;
         }
         boolean movesHorizons = batch.horizons() != null && !batch.horizons().isEmpty();
-        if (movesHorizons && !coordinator
+        if ((movesHorizons && !coordinator)
                 || !batch.messages().stream()
                         .allMatch(form -> form.from() == null ? coordinator : isAllowedInquiry(form))) {
             reject(
