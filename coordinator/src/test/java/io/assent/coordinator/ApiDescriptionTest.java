@@ -2,7 +2,7 @@ package io.assent.coordinator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.assent.coordinator.leader.LeaderAnswer;
+import io.assent.coordinator.leader.LeaderResponse;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.Vote;
@@ -189,7 +189,7 @@ class ApiDescriptionTest {
     @Test
     void everyExampleRequestBodyPassesValidation() {
         // Without a response from the leader, each valid request would wait until it times out.
-        group.respondWith(LeaderAnswer.Plain.LEADER_CHANGED);
+        group.respondWith(LeaderResponse.Plain.LEADER_CHANGED);
         document.path("paths").forEachEntry((path, methods) -> {
             JsonNode body = methods.path("post").path("requestBody");
             if (!body.isMissingNode()) {

@@ -3,7 +3,7 @@ package io.assent.coordinator;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.coordinator.leader.Group;
-import io.assent.coordinator.leader.LeaderAnswer;
+import io.assent.coordinator.leader.LeaderResponse;
 import io.assent.coordinator.leader.Transaction;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.RequestRefusal;
@@ -49,7 +49,7 @@ class BatchTest {
     @Test
     void eachItemGetsTheSameResponseAsASingleRequest() {
         TransactionId id = group.issue();
-        group.respondWith(new LeaderAnswer.Shown(
+        group.respondWith(new LeaderResponse.Shown(
                 FakeGroup.transaction(id, Transaction.State.COMMITTED, Outcome.COMMITTED), true));
 
         Api.Reply reply = api.post(
@@ -91,7 +91,7 @@ class BatchTest {
 
     @Test
     void retriesAnItemAfterALeaderChange() {
-        group.respondWith(LeaderAnswer.Plain.LEADER_CHANGED);
+        group.respondWith(LeaderResponse.Plain.LEADER_CHANGED);
 
         JsonNode line = lines(api.post(PATH, begins(1))).get(0);
 
@@ -101,7 +101,7 @@ class BatchTest {
 
     @Test
     void itemRejectedForOverloadHasARetryAfterValue() {
-        group.respondWith(LeaderAnswer.Plain.OVERLOADED);
+        group.respondWith(LeaderResponse.Plain.OVERLOADED);
 
         JsonNode line =
                 lines(api.post(PATH, "{'requests':[{'begin':{}}]}").expect(200)).get(0);
@@ -113,7 +113,7 @@ class BatchTest {
     @Test
     void eachRejectedItemGetsItsOwnProblemDetail() {
         TransactionId id = group.issue();
-        group.respondWith(new LeaderAnswer.Refused(
+        group.respondWith(new LeaderResponse.Rejected(
                 RequestRefusal.NO_BRANCHES, FakeGroup.transaction(id, Transaction.State.ACTIVE, null)));
 
         Map<Integer, JsonNode> lines = lines(
@@ -147,7 +147,7 @@ class BatchTest {
 
     @Test
     void acceptsAtMost256Items() {
-        group.respondWith(LeaderAnswer.Plain.OVERLOADED);
+        group.respondWith(LeaderResponse.Plain.OVERLOADED);
 
         assertThat(lines(api.post(PATH, begins(256)).expect(200))).hasSize(256);
         assertThat(api.post(PATH, begins(257)).expect(ProblemType.TOO_LARGE).text("/detail"))

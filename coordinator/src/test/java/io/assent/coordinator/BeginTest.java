@@ -3,7 +3,7 @@ package io.assent.coordinator;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.coordinator.leader.Group;
-import io.assent.coordinator.leader.LeaderAnswer;
+import io.assent.coordinator.leader.LeaderResponse;
 import io.assent.coordinator.leader.Transaction;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.TransactionId;
@@ -37,7 +37,7 @@ class BeginTest {
     @BeforeEach
     void issue() {
         id = group.issue();
-        group.respondWith(new LeaderAnswer.Shown(FakeGroup.transaction(id, Transaction.State.ACTIVE, null), true));
+        group.respondWith(new LeaderResponse.Shown(FakeGroup.transaction(id, Transaction.State.ACTIVE, null), true));
     }
 
     private Group.Begin lastBegin() {
@@ -78,7 +78,8 @@ class BeginTest {
 
     @Test
     void returns200ForARepeatedIdempotencyKey() {
-        group.respondWith(new LeaderAnswer.Shown(FakeGroup.transaction(id, Transaction.State.PREPARING, null), false));
+        group.respondWith(
+                new LeaderResponse.Shown(FakeGroup.transaction(id, Transaction.State.PREPARING, null), false));
 
         Api.Reply reply = api.post(PATH, "", KEY, "order-17").expect(200);
 
@@ -102,7 +103,7 @@ class BeginTest {
 
     @Test
     void rejectsAnIdempotencyKeyUsedForADifferentRequest() {
-        group.respondWith(new LeaderAnswer.KeyTaken(id));
+        group.respondWith(new LeaderResponse.KeyTaken(id));
 
         Api.Reply reply = api.post(PATH, "", KEY, "k").expect(ProblemType.IDEMPOTENCY_CONFLICT);
 
@@ -201,21 +202,21 @@ class BeginTest {
 
     @Test
     void returns429WhenTheLeaderIsOverloaded() {
-        group.respondWith(LeaderAnswer.Plain.OVERLOADED);
+        group.respondWith(LeaderResponse.Plain.OVERLOADED);
 
         api.post(PATH, "").expect(ProblemType.OVERLOADED);
     }
 
     @Test
     void returnsNotReadyIfTheKeysSlotBelongsToAnotherGroup() {
-        group.respondWith(LeaderAnswer.Plain.SLOT_ELSEWHERE);
+        group.respondWith(LeaderResponse.Plain.SLOT_ELSEWHERE);
 
         api.post(PATH, "", KEY, "k").expect(ProblemType.NOT_READY);
     }
 
     @Test
     void forwardedBeginWithAMovedIdempotencyKeyReturnsNotReadyAndNamesTheOriginalGroup() {
-        group.respondWith(new LeaderAnswer.KeyAtHome(1));
+        group.respondWith(new LeaderResponse.KeyAtHome(1));
 
         Api.Reply reply = api.post(PATH, "", KEY, "k", "Assent-Forwarded", "1").expect(ProblemType.NOT_READY);
 
@@ -224,7 +225,7 @@ class BeginTest {
 
     @Test
     void returnsNotReadyForPaxosCommitUntilAllAcceptorsAreKnown() {
-        group.respondWith(LeaderAnswer.Plain.ACCEPTORS_UNKNOWN);
+        group.respondWith(LeaderResponse.Plain.ACCEPTORS_UNKNOWN);
 
         assertThat(api.post(PATH, "{'protocol':'PAXOS_COMMIT'}")
                         .expect(ProblemType.NOT_READY)

@@ -2,7 +2,7 @@ package io.assent.coordinator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.assent.coordinator.leader.LeaderAnswer;
+import io.assent.coordinator.leader.LeaderResponse;
 import io.assent.coordinator.leader.Transaction;
 import io.assent.protocol.IncarnationKey;
 import io.assent.protocol.Protocol;
@@ -181,7 +181,7 @@ class CommonRulesTest {
     @Test
     void internalErrorReturns500AndWarnsThatTheEffectIsUnknown() {
         TransactionId id = group.issue();
-        group.respondWith(new LeaderAnswer.Barrier(1, 1));
+        group.respondWith(new LeaderResponse.Barrier(1, 1));
 
         Api.Reply reply = api.post("/v1/transactions/" + id + "/commit", "").expect(500);
 

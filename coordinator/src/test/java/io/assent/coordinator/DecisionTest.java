@@ -3,7 +3,7 @@ package io.assent.coordinator;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.coordinator.leader.Group;
-import io.assent.coordinator.leader.LeaderAnswer;
+import io.assent.coordinator.leader.LeaderResponse;
 import io.assent.coordinator.leader.Transaction;
 import io.assent.protocol.AbortReason;
 import io.assent.protocol.CommitMember;
@@ -48,11 +48,11 @@ class DecisionTest {
     }
 
     private void leaderReturns(Transaction.State state, Outcome outcome) {
-        group.respondWith(new LeaderAnswer.Shown(transaction(state, outcome), false));
+        group.respondWith(new LeaderResponse.Shown(transaction(state, outcome), false));
     }
 
     private void leaderRejects(RequestRefusal why, Transaction.State state, Outcome outcome) {
-        group.respondWith(new LeaderAnswer.Refused(why, transaction(state, outcome)));
+        group.respondWith(new LeaderResponse.Rejected(why, transaction(state, outcome)));
     }
 
     private Api.Reply commit(String body) {
@@ -252,11 +252,11 @@ class DecisionTest {
 
     @Test
     void returnsExpiredForAnExpiredTransactionAndNotFoundForANeverIssuedId() {
-        group.respondWith(LeaderAnswer.Plain.EXPIRED);
+        group.respondWith(LeaderResponse.Plain.EXPIRED);
         commit("").expect(ProblemType.EXPIRED);
         abort("").expect(ProblemType.EXPIRED);
 
-        group.respondWith(LeaderAnswer.Plain.NEVER_ISSUED);
+        group.respondWith(LeaderResponse.Plain.NEVER_ISSUED);
         commit("").expect(ProblemType.NOT_FOUND);
         abort("").expect(ProblemType.NOT_FOUND);
     }
@@ -270,7 +270,7 @@ class DecisionTest {
 
     @Test
     void returns429WhenTheLeaderIsOverloaded() {
-        group.respondWith(LeaderAnswer.Plain.OVERLOADED);
+        group.respondWith(LeaderResponse.Plain.OVERLOADED);
 
         commit("").expect(ProblemType.OVERLOADED);
         abort("").expect(ProblemType.OVERLOADED);

@@ -2,7 +2,7 @@ package io.assent.coordinator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.assent.coordinator.leader.LeaderAnswer;
+import io.assent.coordinator.leader.LeaderResponse;
 import io.assent.coordinator.leader.Transaction;
 import io.assent.protocol.AbortReason;
 import io.assent.protocol.Member;
@@ -41,7 +41,7 @@ class EnlistTest {
     }
 
     private void leaderEnlists(boolean created) {
-        group.respondWith(new LeaderAnswer.Shown(active(List.of(FakeGroup.branch("bank-a"))), created));
+        group.respondWith(new LeaderResponse.Shown(active(List.of(FakeGroup.branch("bank-a"))), created));
     }
 
     private Transaction active(List<Transaction.Branch> branches) {
@@ -53,7 +53,7 @@ class EnlistTest {
     }
 
     private void leaderRejects(RequestRefusal why) {
-        group.respondWith(new LeaderAnswer.Refused(
+        group.respondWith(new LeaderResponse.Rejected(
                 why,
                 FakeGroup.transaction(
                         id,
@@ -128,7 +128,7 @@ class EnlistTest {
 
     @Test
     void rejectsABranchAboveTheLimitAndStatesTheLimit() {
-        group.respondWith(LeaderAnswer.Plain.TOO_MANY_BRANCHES);
+        group.respondWith(LeaderResponse.Plain.TOO_MANY_BRANCHES);
 
         Api.Reply reply = api.post(path(), BRANCH).expect(ProblemType.TOO_LARGE);
 
@@ -217,16 +217,16 @@ class EnlistTest {
 
     @Test
     void returnsExpiredForAnExpiredTransactionAndNotFoundForANeverIssuedId() {
-        group.respondWith(LeaderAnswer.Plain.NEVER_ISSUED);
+        group.respondWith(LeaderResponse.Plain.NEVER_ISSUED);
         api.post(path(), BRANCH).expect(ProblemType.NOT_FOUND);
 
-        group.respondWith(LeaderAnswer.Plain.EXPIRED);
+        group.respondWith(LeaderResponse.Plain.EXPIRED);
         api.post(path(), BRANCH).expect(ProblemType.EXPIRED);
     }
 
     @Test
     void returns429WhenTheLeaderIsOverloaded() {
-        group.respondWith(LeaderAnswer.Plain.OVERLOADED);
+        group.respondWith(LeaderResponse.Plain.OVERLOADED);
 
         api.post(path(), BRANCH).expect(ProblemType.OVERLOADED);
     }

@@ -2,7 +2,7 @@
 package io.assent.coordinator;
 
 import io.assent.coordinator.leader.Group;
-import io.assent.coordinator.leader.LeaderAnswer;
+import io.assent.coordinator.leader.LeaderResponse;
 import io.assent.coordinator.leader.ListedTransaction;
 import io.assent.coordinator.leader.Log;
 import io.assent.coordinator.leader.Situation;
@@ -59,8 +59,8 @@ final class FakeGroup implements Group {
     private final List<Situation> open = new CopyOnWriteArrayList<>();
     private final List<Transaction> ended = new CopyOnWriteArrayList<>();
     private volatile GroupState state = founded();
-    private volatile Supplier<CompletableFuture<LeaderAnswer>> responses = CompletableFuture::new;
-    private volatile Supplier<CompletableFuture<LeaderAnswer>> barrier = CompletableFuture::new;
+    private volatile Supplier<CompletableFuture<LeaderResponse>> responses = CompletableFuture::new;
+    private volatile Supplier<CompletableFuture<LeaderResponse>> barrier = CompletableFuture::new;
     private final List<String> membershipRequests = new CopyOnWriteArrayList<>();
     private final List<String> transferTargets = new CopyOnWriteArrayList<>();
     private volatile Log.Members members = new Log.Members(new TreeSet<>(), null);
@@ -87,7 +87,7 @@ final class FakeGroup implements Group {
         ended.clear();
         state = founded();
         responses = CompletableFuture::new;
-        barrier = () -> CompletableFuture.completedFuture(new LeaderAnswer.Barrier(INDEX, TERM));
+        barrier = () -> CompletableFuture.completedFuture(new LeaderResponse.Barrier(INDEX, TERM));
         leadership = new Log.Leadership(TERM, "n1", true);
         membershipRequests.clear();
         transferTargets.clear();
@@ -169,11 +169,11 @@ final class FakeGroup implements Group {
     }
 
     /** Sets the leader's response to all further requests. */
-    void respondWith(LeaderAnswer answer) {
+    void respondWith(LeaderResponse answer) {
         responses = () -> CompletableFuture.completedFuture(answer);
     }
 
-    void respondWith(LeaderAnswer first, LeaderAnswer later) {
+    void respondWith(LeaderResponse first, LeaderResponse later) {
         responses = () -> {
             respondWith(later);
             return CompletableFuture.completedFuture(first);
@@ -184,7 +184,7 @@ final class FakeGroup implements Group {
         responses = CompletableFuture::new;
     }
 
-    void respondToBarrierWith(@Nullable LeaderAnswer answer) {
+    void respondToBarrierWith(@Nullable LeaderResponse answer) {
         barrier = () -> answer == null ? new CompletableFuture<>() : CompletableFuture.completedFuture(answer);
     }
 
@@ -278,7 +278,7 @@ final class FakeGroup implements Group {
                 null);
     }
 
-    private CompletableFuture<LeaderAnswer> recordRequest(
+    private CompletableFuture<LeaderResponse> recordRequest(
             String operation, @Nullable TransactionId id, @Nullable Object argument, @Nullable Object second) {
         requests.add(new Request(operation, id, argument, second));
         return responses.get();
@@ -290,23 +290,23 @@ final class FakeGroup implements Group {
     }
 
     @Override
-    public CompletableFuture<LeaderAnswer> begin(Begin begin) {
+    public CompletableFuture<LeaderResponse> begin(Begin begin) {
         return recordRequest("begin", null, begin, null);
     }
 
     @Override
-    public CompletableFuture<LeaderAnswer> enlist(TransactionId id, Member member, int most) {
+    public CompletableFuture<LeaderResponse> enlist(TransactionId id, Member member, int most) {
         return recordRequest("enlist", id, member, null);
     }
 
     @Override
-    public CompletableFuture<LeaderAnswer> commit(
+    public CompletableFuture<LeaderResponse> commit(
             TransactionId id, @Nullable List<CommitMember> branches, Await await) {
         return recordRequest("commit", id, branches, await);
     }
 
     @Override
-    public CompletableFuture<LeaderAnswer> abort(TransactionId id, AbortReason reason, List<CommitMember> branches) {
+    public CompletableFuture<LeaderResponse> abort(TransactionId id, AbortReason reason, List<CommitMember> branches) {
         return recordRequest("abort", id, reason, branches);
     }
 
@@ -316,18 +316,18 @@ final class FakeGroup implements Group {
     }
 
     @Override
-    public CompletableFuture<LeaderAnswer> resolve(TransactionId id, Resolution resolution) {
+    public CompletableFuture<LeaderResponse> resolve(TransactionId id, Resolution resolution) {
         return recordRequest("resolve", id, resolution, null);
     }
 
     @Override
-    public CompletableFuture<LeaderAnswer> write(LogRecord.RowsChanged record, long term, boolean newWork) {
+    public CompletableFuture<LeaderResponse> write(LogRecord.RowsChanged record, long term, boolean newWork) {
         state().apply(record, term);
-        return CompletableFuture.completedFuture(new LeaderAnswer.Barrier(appliedIndex(), term));
+        return CompletableFuture.completedFuture(new LeaderResponse.Barrier(appliedIndex(), term));
     }
 
     @Override
-    public CompletableFuture<LeaderAnswer> barrier() {
+    public CompletableFuture<LeaderResponse> barrier() {
         requests.add(new Request("barrier", null, null, null));
         return barrier.get();
     }

@@ -2,7 +2,7 @@ package io.assent.coordinator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.assent.coordinator.leader.LeaderAnswer;
+import io.assent.coordinator.leader.LeaderResponse;
 import io.assent.coordinator.leader.Transaction;
 import io.assent.protocol.AbortReason;
 import io.assent.protocol.Outcome;
@@ -36,7 +36,7 @@ class FastPathTest {
         this.api = api;
     }
 
-    static Stream<LeaderAnswer> answers() {
+    static Stream<LeaderResponse> byNode() {
         TransactionId id = TransactionId.parse("0000000000000000000000000000000000000000");
         Transaction committed = FakeGroup.transaction(id, Transaction.State.COMMITTED, Outcome.COMMITTED);
         Transaction aborted = FakeGroup.transaction(
@@ -46,19 +46,19 @@ class FastPathTest {
                 AbortReason.ofBranch(AbortReason.Code.VOTE_NO, "bank-a", "no cover: \u00e4\u20ac\"<"),
                 List.of(FakeGroup.branch("bank-a")));
         return Stream.of(
-                new LeaderAnswer.Shown(committed, true),
-                new LeaderAnswer.Shown(committed, false),
-                new LeaderAnswer.Shown(aborted, false),
-                new LeaderAnswer.Refused(RequestRefusal.NO_BRANCHES, aborted),
-                new LeaderAnswer.Refused(RequestRefusal.BRANCH_MISMATCH, committed),
-                LeaderAnswer.Plain.OVERLOADED,
-                LeaderAnswer.Plain.EXPIRED,
-                LeaderAnswer.Plain.LEADER_CHANGED);
+                new LeaderResponse.Shown(committed, true),
+                new LeaderResponse.Shown(committed, false),
+                new LeaderResponse.Shown(aborted, false),
+                new LeaderResponse.Rejected(RequestRefusal.NO_BRANCHES, aborted),
+                new LeaderResponse.Rejected(RequestRefusal.BRANCH_MISMATCH, committed),
+                LeaderResponse.Plain.OVERLOADED,
+                LeaderResponse.Plain.EXPIRED,
+                LeaderResponse.Plain.LEADER_CHANGED);
     }
 
     @ParameterizedTest
     @MethodSource("answers")
-    void fastPathAndSpringMvcRespondAlikeToEachLeaderResult(LeaderAnswer answer) {
+    void fastPathAndSpringMvcRespondAlikeToEachLeaderResult(LeaderResponse answer) {
         group.respondWith(answer);
         for (String path : paths()) {
             assertSameResponse(path, "{}");
@@ -79,7 +79,7 @@ class FastPathTest {
                 "{} {}"
             })
     void fastPathAndSpringMvcRejectInvalidBodiesAlike(String body) {
-        group.respondWith(LeaderAnswer.Plain.OVERLOADED);
+        group.respondWith(LeaderResponse.Plain.OVERLOADED);
         for (String path : paths()) {
             assertSameResponse(path, body);
         }

@@ -18,7 +18,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.github.tomakehurst.wiremock.WireMockServer;
 import com.github.tomakehurst.wiremock.http.Fault;
-import io.assent.coordinator.leader.LeaderAnswer;
+import io.assent.coordinator.leader.LeaderResponse;
 import io.assent.coordinator.leader.Transaction;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.MissingNodeView;
@@ -195,7 +195,7 @@ class ForwardingTest {
     @Test
     void handlesTheRequestLocallyAfterBecomingLeaderBetweenRetries() {
         OTHER.stubFor(post(anyUrl()).willReturn(aResponse().withFault(Fault.CONNECTION_RESET_BY_PEER)));
-        group.respondWith(new LeaderAnswer.Shown(FakeGroup.transaction(id, Transaction.State.ACTIVE, null), true));
+        group.respondWith(new LeaderResponse.Shown(FakeGroup.transaction(id, Transaction.State.ACTIVE, null), true));
         group.becomeLeaderWhen(() -> !OTHER.getAllServeEvents().isEmpty());
 
         send("/v1/transactions", "").expect(201);

@@ -2,7 +2,7 @@ package io.assent.coordinator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.assent.coordinator.leader.LeaderAnswer;
+import io.assent.coordinator.leader.LeaderResponse;
 import io.assent.coordinator.leader.Transaction;
 import io.assent.protocol.CommitMember;
 import io.assent.protocol.Outcome;
@@ -29,7 +29,7 @@ class IgnoredVotesTest {
     @Test
     void ignoresYesAndReadOnlyVotesInACommitRequestButKeepsNo() {
         TransactionId id = group.issue();
-        group.respondWith(new LeaderAnswer.Shown(
+        group.respondWith(new LeaderResponse.Shown(
                 FakeGroup.transaction(id, Transaction.State.COMMITTED, Outcome.COMMITTED, null, List.of()), false));
 
         api.post(

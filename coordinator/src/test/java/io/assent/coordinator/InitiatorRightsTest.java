@@ -3,7 +3,7 @@ package io.assent.coordinator;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.coordinator.leader.Group;
-import io.assent.coordinator.leader.LeaderAnswer;
+import io.assent.coordinator.leader.LeaderResponse;
 import io.assent.coordinator.leader.Transaction;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.TransactionId;
@@ -43,7 +43,7 @@ class InitiatorRightsTest {
     @BeforeEach
     void committed() {
         id = group.issue();
-        group.respondWith(new LeaderAnswer.Shown(
+        group.respondWith(new LeaderResponse.Shown(
                 FakeGroup.transaction(id, Transaction.State.COMMITTED, Outcome.COMMITTED), false));
     }
 

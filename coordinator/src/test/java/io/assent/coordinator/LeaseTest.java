@@ -3,7 +3,7 @@ package io.assent.coordinator;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.coordinator.leader.Group;
-import io.assent.coordinator.leader.LeaderAnswer;
+import io.assent.coordinator.leader.LeaderResponse;
 import io.assent.coordinator.leader.Transaction;
 import io.assent.protocol.api.ProblemType;
 import org.junit.jupiter.api.Test;
@@ -27,7 +27,7 @@ class LeaseTest {
     @Test
     void beginsEachTransactionWithTheLeaseAddedToItsTimeout() {
         group.respondWith(
-                new LeaderAnswer.Shown(FakeGroup.transaction(group.issue(), Transaction.State.ACTIVE, null), true));
+                new LeaderResponse.Shown(FakeGroup.transaction(group.issue(), Transaction.State.ACTIVE, null), true));
 
         api.post("/v1/leases", "{'begin':{'name':'order','timeout':'2s'},'count':3}")
                 .expect(201);
@@ -58,7 +58,7 @@ class LeaseTest {
 
     @Test
     void returns429WhenTheLeaderIsOverloaded() {
-        group.respondWith(LeaderAnswer.Plain.OVERLOADED);
+        group.respondWith(LeaderResponse.Plain.OVERLOADED);
 
         api.post("/v1/leases", "{'count':2}").expect(ProblemType.OVERLOADED);
     }

@@ -2,7 +2,7 @@ package io.assent.coordinator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.assent.coordinator.leader.LeaderAnswer;
+import io.assent.coordinator.leader.LeaderResponse;
 import io.assent.coordinator.leader.Transaction;
 import io.assent.protocol.Member;
 import io.assent.protocol.TransactionId;
@@ -37,7 +37,7 @@ class NoLeaderTest {
     @Test
     void waitingRequestSucceedsOnceALeaderIsElected() {
         group.loseLeader();
-        group.respondWith(new LeaderAnswer.Shown(FakeGroup.transaction(id, Transaction.State.ACTIVE, null), true));
+        group.respondWith(new LeaderResponse.Shown(FakeGroup.transaction(id, Transaction.State.ACTIVE, null), true));
         AtomicInteger leadershipChecks = new AtomicInteger();
         group.becomeLeaderWhen(() -> leadershipChecks.incrementAndGet() > 1);
 
@@ -49,8 +49,8 @@ class NoLeaderTest {
     @Test
     void retriesARequestAfterALeaderChange() {
         group.respondWith(
-                LeaderAnswer.Plain.LEADER_CHANGED,
-                new LeaderAnswer.Shown(FakeGroup.transaction(id, Transaction.State.ACTIVE, null), true));
+                LeaderResponse.Plain.LEADER_CHANGED,
+                new LeaderResponse.Shown(FakeGroup.transaction(id, Transaction.State.ACTIVE, null), true));
 
         api.post("/v1/transactions", "").expect(201);
 

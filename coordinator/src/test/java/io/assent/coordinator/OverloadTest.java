@@ -3,7 +3,7 @@ package io.assent.coordinator;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.assent.coordinator.leader.LeaderAnswer;
+import io.assent.coordinator.leader.LeaderResponse;
 import io.assent.coordinator.leader.Transaction;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.TransactionId;
@@ -55,7 +55,7 @@ class OverloadTest {
     @Test
     void overloadedNodeRejectsBeginButAcceptsCommit() {
         TransactionId id = group.issue();
-        group.respondWith(new LeaderAnswer.Shown(
+        group.respondWith(new LeaderResponse.Shown(
                 FakeGroup.transaction(id, Transaction.State.COMMITTED, Outcome.COMMITTED), true));
         CompletableFuture<Boolean> unblock = new CompletableFuture<>();
         try {
@@ -80,7 +80,7 @@ class OverloadTest {
 
     @Test
     void rejectsABeginBeforeParsingItsBodyAndCountsItInTheHttpMetrics() {
-        group.respondWith(LeaderAnswer.Plain.OVERLOADED);
+        group.respondWith(LeaderResponse.Plain.OVERLOADED);
         long before = rejectedBegins();
         api.post("/v1/transactions", "{}").expect(ProblemType.OVERLOADED);
         await().atMost(Duration.ofMinutes(1)).until(() -> rejectedBegins() == before + 1);
@@ -130,7 +130,7 @@ class OverloadTest {
 
     @ParameterizedTest
     @CsvSource({"OVERLOADED, 429", "ACCEPTORS_UNKNOWN, 503"})
-    void eachBatchItemThatTheLeaderRejectsIncrementsTheRejectionMetric(LeaderAnswer.Plain answer, String status) {
+    void eachBatchItemThatTheLeaderRejectsIncrementsTheRejectionMetric(LeaderResponse.Plain answer, String status) {
         Counter rejections =
                 meters.get("assent.batch.rejections").tag("status", status).counter();
         double before = rejections.count();
@@ -153,7 +153,7 @@ class OverloadTest {
     }
 
     private void awaitRecovery() {
-        group.respondWith(new LeaderAnswer.Shown(
+        group.respondWith(new LeaderResponse.Shown(
                 FakeGroup.transaction(group.issue(), Transaction.State.COMMITTED, Outcome.COMMITTED), true));
         await().atMost(Duration.ofMinutes(1))
                 .pollDelay(Duration.ZERO)

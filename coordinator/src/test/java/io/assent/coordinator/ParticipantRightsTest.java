@@ -2,7 +2,7 @@ package io.assent.coordinator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.assent.coordinator.leader.LeaderAnswer;
+import io.assent.coordinator.leader.LeaderResponse;
 import io.assent.coordinator.leader.Transaction;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.ProblemType;
@@ -65,7 +65,7 @@ class ParticipantRightsTest {
     @Test
     void enlistingUnderAnotherParticipantsIdIsForbidden() {
         String branch = "{'participant':'bank-a','endpoint':'http://127.0.0.1:1/assent'}";
-        group.respondWith(new LeaderAnswer.Shown(
+        group.respondWith(new LeaderResponse.Shown(
                 FakeGroup.transaction(id, Transaction.State.ACTIVE, null, null, List.of(FakeGroup.branch("bank-a"))),
                 true));
 

@@ -2,7 +2,7 @@ package io.assent.coordinator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.assent.coordinator.leader.LeaderAnswer;
+import io.assent.coordinator.leader.LeaderResponse;
 import io.assent.coordinator.leader.Log;
 import io.assent.coordinator.leader.Transaction;
 import io.assent.protocol.AbortReason;
@@ -256,7 +256,7 @@ class ReadTest {
     @Test
     void returns429WhenTheLeaderIsOverloaded() {
         givenActive();
-        group.respondToBarrierWith(LeaderAnswer.Plain.OVERLOADED);
+        group.respondToBarrierWith(LeaderResponse.Plain.OVERLOADED);
 
         read("").expect(ProblemType.OVERLOADED);
     }

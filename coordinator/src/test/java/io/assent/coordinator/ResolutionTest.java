@@ -3,7 +3,7 @@ package io.assent.coordinator;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.coordinator.leader.Group;
-import io.assent.coordinator.leader.LeaderAnswer;
+import io.assent.coordinator.leader.LeaderResponse;
 import io.assent.coordinator.leader.Transaction;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.RequestRefusal;
@@ -34,7 +34,7 @@ class ResolutionTest {
     @BeforeEach
     void issue() {
         id = group.issue();
-        group.respondWith(new LeaderAnswer.Shown(committed(), false));
+        group.respondWith(new LeaderResponse.Shown(committed(), false));
     }
 
     private Transaction committed() {
@@ -84,13 +84,13 @@ class ResolutionTest {
 
     @Test
     void rejectsResolvingABranchThatIsNotStuckAndShowsTheCurrentState() {
-        group.respondWith(new LeaderAnswer.Refused(RequestRefusal.NOTHING_TO_RESOLVE, committed()));
+        group.respondWith(new LeaderResponse.Rejected(RequestRefusal.NOTHING_TO_RESOLVE, committed()));
 
         Api.Reply refused = resolve(BODY).expect(ProblemType.NOTHING_TO_RESOLVE);
 
         assertThat(refused.text("/current/outcome")).isEqualTo("COMMITTED");
         assertThat(refused.text("/detail")).contains("COMMITTED and this branch needs no resolution");
-        group.respondWith(new LeaderAnswer.Refused(
+        group.respondWith(new LeaderResponse.Rejected(
                 RequestRefusal.NOTHING_TO_RESOLVE, FakeGroup.transaction(id, Transaction.State.PREPARING, null)));
         assertThat(resolve(BODY).expect(ProblemType.NOTHING_TO_RESOLVE).text("/detail"))
                 .contains("is undecided");
@@ -98,11 +98,11 @@ class ResolutionTest {
 
     @Test
     void reportsAnExpiredTransactionANeverIssuedIdAndOverloadAsDistinctErrors() {
-        group.respondWith(LeaderAnswer.Plain.EXPIRED);
+        group.respondWith(LeaderResponse.Plain.EXPIRED);
         resolve(BODY).expect(ProblemType.EXPIRED);
-        group.respondWith(LeaderAnswer.Plain.NEVER_ISSUED);
+        group.respondWith(LeaderResponse.Plain.NEVER_ISSUED);
         resolve(BODY).expect(ProblemType.NOT_FOUND);
-        group.respondWith(LeaderAnswer.Plain.OVERLOADED);
+        group.respondWith(LeaderResponse.Plain.OVERLOADED);
         resolve(BODY).expect(ProblemType.OVERLOADED);
     }
 }

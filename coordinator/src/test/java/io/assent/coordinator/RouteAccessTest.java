@@ -2,7 +2,7 @@ package io.assent.coordinator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.assent.coordinator.leader.LeaderAnswer;
+import io.assent.coordinator.leader.LeaderResponse;
 import io.assent.coordinator.security.Role;
 import io.assent.protocol.api.ProblemType;
 import java.util.ArrayList;
@@ -153,7 +153,7 @@ class RouteAccessTest {
 
     @BeforeEach
     void stubOverloadedLeader() {
-        group.respondWith(LeaderAnswer.Plain.OVERLOADED);
+        group.respondWith(LeaderResponse.Plain.OVERLOADED);
     }
 
     static Collection<String> routes() {

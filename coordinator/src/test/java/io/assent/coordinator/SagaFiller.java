@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.assent.coordinator.leader.Group;
-import io.assent.coordinator.leader.LeaderAnswer;
+import io.assent.coordinator.leader.LeaderResponse;
 import io.assent.coordinator.routing.HostedGroups;
 import io.assent.protocol.saga.Links;
 import io.assent.protocol.saga.Relation;
@@ -55,11 +55,11 @@ final class SagaFiller {
     private static void fill(Group group, int count, String participant) {
         long incarnation = Objects.requireNonNull(group.state().founded()).incarnation();
         for (int first = 0; first < count; first += IN_FLIGHT) {
-            List<CompletableFuture<LeaderAnswer>> writes = IntStream.range(first, Math.min(count, first + IN_FLIGHT))
+            List<CompletableFuture<LeaderResponse>> writes = IntStream.range(first, Math.min(count, first + IN_FLIGHT))
                     .mapToObj(number -> SagaRows.change(null, saga(number, incarnation, participant)))
                     .map(record -> group.write(record, group.leadership().term(), false))
                     .toList();
-            assertThat(writes).map(CompletableFuture::join).hasOnlyElementsOfType(LeaderAnswer.Barrier.class);
+            assertThat(writes).map(CompletableFuture::join).hasOnlyElementsOfType(LeaderResponse.Barrier.class);
         }
     }
 

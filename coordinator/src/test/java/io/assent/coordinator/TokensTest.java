@@ -16,7 +16,7 @@ import com.nimbusds.jose.jwk.RSAKey;
 import com.nimbusds.jose.jwk.gen.RSAKeyGenerator;
 import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.SignedJWT;
-import io.assent.coordinator.leader.LeaderAnswer;
+import io.assent.coordinator.leader.LeaderResponse;
 import io.assent.coordinator.security.CallerAuthenticator;
 import io.assent.coordinator.security.SecurityProperties;
 import io.assent.coordinator.security.TestSecurity;
@@ -102,7 +102,7 @@ class TokensTest {
 
     @BeforeEach
     void stubOverloadedLeader() {
-        group.respondWith(LeaderAnswer.Plain.OVERLOADED);
+        group.respondWith(LeaderResponse.Plain.OVERLOADED);
     }
 
     private static JWTClaimsSet.Builder claimsWithRole(String role) {

@@ -3,7 +3,7 @@ package io.assent.coordinator;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.coordinator.leader.Group;
-import io.assent.coordinator.leader.LeaderAnswer;
+import io.assent.coordinator.leader.LeaderResponse;
 import io.assent.coordinator.leader.Transaction;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.TransactionId;
@@ -46,7 +46,7 @@ class TwoOperatorsTest {
     }
 
     private void stubCommittedTransaction() {
-        group.respondWith(new LeaderAnswer.Shown(
+        group.respondWith(new LeaderResponse.Shown(
                 FakeGroup.transaction(
                         id, Transaction.State.COMMITTED, Outcome.COMMITTED, null, List.of(FakeGroup.branch("bank-b"))),
                 false));
@@ -80,7 +80,7 @@ class TwoOperatorsTest {
     @Test
     void confirmationCanBeRetriedAfterALeaderChange() {
         resolve("anna", "ABORTED").expect(202);
-        group.respondWith(LeaderAnswer.Plain.LEADER_CHANGED);
+        group.respondWith(LeaderResponse.Plain.LEADER_CHANGED);
         resolve("berta", "ABORTED").expect(ProblemType.NO_QUORUM);
 
         stubCommittedTransaction();

@@ -2,7 +2,7 @@ package io.assent.coordinator.backup;
 
 import io.assent.coordinator.leader.Backups;
 import io.assent.coordinator.leader.Group;
-import io.assent.coordinator.leader.LeaderAnswer;
+import io.assent.coordinator.leader.LeaderResponse;
 import io.assent.coordinator.leader.ListedTransaction;
 import io.assent.coordinator.leader.Log;
 import io.assent.coordinator.leader.Logs;
@@ -10,7 +10,7 @@ import io.assent.coordinator.routing.BoundedWait;
 import io.assent.coordinator.routing.ClusterLayout;
 import io.assent.coordinator.routing.IncomingRequest;
 import io.assent.coordinator.routing.LeaderRouting;
-import io.assent.coordinator.routing.RefusedRequestException;
+import io.assent.coordinator.routing.RejectedRequestException;
 import io.assent.coordinator.security.Caller;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.Headers;
@@ -75,7 +75,7 @@ final class BackupController {
             return createBackup(
                     log, committed, ResponseEntity.ok().header(WARNING, limitsOfLocalBackup(log, committed)), request);
         } else if (!consistency.equalsIgnoreCase(LINEARIZABLE)) {
-            throw RefusedRequestException.ofField("consistency", "must be " + LINEARIZABLE + " or " + LOCAL);
+            throw RejectedRequestException.ofField("consistency", "must be " + LINEARIZABLE + " or " + LOCAL);
         }
         IncomingRequest incoming = IncomingRequest.of(request);
         ResponseEntity<?> leaderResponse = routing.atLeader(
@@ -100,11 +100,11 @@ final class BackupController {
                 + " later entries that it cannot prove to be committed, and other nodes may have committed more.";
     }
 
-    private static RefusedRequestException notHosted(ClusterLayout.Group groupLayout) {
+    private static RejectedRequestException notHosted(ClusterLayout.Group groupLayout) {
         List<String> hostUrls = groupLayout.replicas().stream()
                 .map(node -> String.valueOf(node.url()))
                 .toList();
-        return RefusedRequestException.ofField(
+        return RejectedRequestException.ofField(
                 "group", "has no replica on this node; send the request to one of " + hostUrls);
     }
 
@@ -123,9 +123,9 @@ final class BackupController {
                 .filter(id -> isAheadOfLog(leader, id))
                 .toList();
         boolean learned = wait.holds(() -> ahead.stream().noneMatch(id -> isAheadOfLog(leader, id)));
-        LeaderAnswer leaderResponse =
-                LeaderAnswer.await(leader.barrier(), wait.longest()).orElse(null);
-        return learned && leaderResponse instanceof LeaderAnswer.Barrier barrier
+        LeaderResponse leaderResponse =
+                LeaderResponse.await(leader.barrier(), wait.longest()).orElse(null);
+        return learned && leaderResponse instanceof LeaderResponse.Barrier barrier
                 ? Optional.of(barrier.index())
                 : Optional.empty();
     }
@@ -141,7 +141,7 @@ final class BackupController {
             Log log, long index, ResponseEntity.BodyBuilder response, HttpServletRequest request) {
         int group = log.state().group();
         if (!wait.holds(() -> log.appliedIndex() >= index)) {
-            throw RefusedRequestException.of(
+            throw RejectedRequestException.of(
                     ProblemType.NOT_READY,
                     "This node has applied index " + log.appliedIndex() + ", but the log is committed up to index "
                             + index + ". Retry after the Retry-After delay, or send the request to another node.");
@@ -160,7 +160,7 @@ final class BackupController {
                     .body(new InputStreamResource(backup.content()));
         } catch (IOException e) {
             LOG.error("Failed to create a backup: group={}", group, e);
-            throw RefusedRequestException.of(
+            throw RejectedRequestException.of(
                     ProblemType.NOT_READY,
                     "This node failed to write the snapshot; see its log for the cause. Check its disk, or"
                             + " send the request to another node.");

@@ -1,6 +1,6 @@
 package io.assent.coordinator.capacity;
 
-import io.assent.coordinator.leader.LeaderAnswer.Shortage;
+import io.assent.coordinator.leader.LeaderResponse.Shortage;
 import io.assent.coordinator.leader.Log;
 import io.assent.coordinator.raft.RaftNode;
 import io.assent.coordinator.routing.HostedGroups;

@@ -1,7 +1,7 @@
 package io.assent.coordinator.capacity;
 
 import io.assent.coordinator.leader.Capacity;
-import io.assent.coordinator.leader.LeaderAnswer.Shortage;
+import io.assent.coordinator.leader.LeaderResponse.Shortage;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;

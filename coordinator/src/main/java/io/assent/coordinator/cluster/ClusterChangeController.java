@@ -2,7 +2,7 @@ package io.assent.coordinator.cluster;
 
 import io.assent.coordinator.cluster.scaling.ChangeRequests;
 import io.assent.coordinator.cluster.version.VersionController;
-import io.assent.coordinator.routing.RefusedRequestException;
+import io.assent.coordinator.routing.RejectedRequestException;
 import io.assent.protocol.api.PlanRequest;
 import io.assent.protocol.api.ProblemType;
 import jakarta.servlet.http.HttpServletRequest;
@@ -40,7 +40,7 @@ final class ClusterChangeController {
             return versions.raise(form.version(), request);
         }
         if (form.version() != null) {
-            throw RefusedRequestException.ofField("version", "must be set in a request of its own");
+            throw RejectedRequestException.ofField("version", "must be set in a request of its own");
         }
         return changes.resize(form.groups(), form.replicas(), request);
     }
@@ -52,13 +52,13 @@ final class ClusterChangeController {
     @PostMapping("/v1/cluster/plan")
     ResponseEntity<?> plan(@RequestBody(required = false) @Nullable PlanRequest body, HttpServletRequest request) {
         if (body == null || countChanges(body) != 1) {
-            throw RefusedRequestException.of(
+            throw RejectedRequestException.of(
                     ProblemType.INVALID_REQUEST,
                     "A plan needs exactly one change. Set drain, cancelDrain, remove or version, or set one or both"
                             + " of groups and replicas.");
         }
         if (body.force() != null && body.remove() == null) {
-            throw RefusedRequestException.ofField("force", "is valid only together with \"remove\"");
+            throw RejectedRequestException.ofField("force", "is valid only together with \"remove\"");
         }
         return body.version() == null ? changes.plan(body, request) : ResponseEntity.ok(versions.plan(body.version()));
     }

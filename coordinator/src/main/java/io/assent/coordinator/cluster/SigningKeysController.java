@@ -35,7 +35,7 @@ final class SigningKeysController {
         var responses = others.query(IncomingRequest.of(request), KeysView.class, NODE_TIMEOUT);
         List<KeysView.Key> keys = new ArrayList<>();
         keys.add(new KeysView.Key(key.id(), layout.self().id(), CoordinatorSignature.ALGORITHM, key.publicKey(), true));
-        responses.answers().values().forEach(view -> keys.addAll(view.keys()));
+        responses.byNode().values().forEach(view -> keys.addAll(view.keys()));
         return new KeysView(keys, responses.missing());
     }
 }

@@ -103,7 +103,7 @@ final class ParticipantClient implements AutoCloseable {
      *     rejected immediately
      */
     CompletableFuture<DeliveryResult> send(String endpoint, List<Message> messages, List<String> horizons, long now) {
-        Optional<AllowedEndpoints.Refused> rejection = endpoints.refuses(endpoint);
+        Optional<AllowedEndpoints.Rejection> rejection = endpoints.findRejection(endpoint);
         if (rejection.isPresent()) {
             return CompletableFuture.completedFuture(
                     DeliveryResult.failed(Result.FORBIDDEN, rejection.get().sentence()));

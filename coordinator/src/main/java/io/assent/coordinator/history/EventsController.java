@@ -9,7 +9,7 @@ import io.assent.coordinator.routing.HostedGroups;
 import io.assent.coordinator.routing.IncomingRequest;
 import io.assent.coordinator.routing.OtherNodes;
 import io.assent.coordinator.routing.Problem;
-import io.assent.coordinator.routing.RefusedRequestException;
+import io.assent.coordinator.routing.RejectedRequestException;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.EventView;
 import io.assent.protocol.api.EventsView;
@@ -112,11 +112,11 @@ final class EventsController {
                     "The transaction is older than the retention period, or began before the cluster was restored"
                             + " from a backup, so its events are unknown. Do not assume an outcome; contact an"
                             + " operator.";
-            throw new RefusedRequestException(
+            throw new RejectedRequestException(
                     Problem.of(ProblemType.EXPIRED, detail).about(id));
         }
         if (timelines.stream().anyMatch(nodeTimeline -> nodeTimeline.status() == Status.NEVER_ISSUED)) {
-            throw new RefusedRequestException(Problem.neverIssued().about(id));
+            throw new RejectedRequestException(Problem.neverIssued().about(id));
         }
     }
 }

@@ -49,10 +49,10 @@ final class AppendPipeline {
     private final long term;
     private final Deque<LogRecord> pending = new ArrayDeque<>();
     private final Map<Log.BatchId, Batch> inFlight = new HashMap<>();
-    private List<CompletableFuture<LeaderAnswer>> barriers = new ArrayList<>();
+    private List<CompletableFuture<LeaderResponse>> barriers = new ArrayList<>();
 
     /** The responses to changes of rows. The writer submits each record instance only once. */
-    private final IdentityHashMap<LogRecord, CompletableFuture<LeaderAnswer>> writes = new IdentityHashMap<>();
+    private final IdentityHashMap<LogRecord, CompletableFuture<LeaderResponse>> writes = new IdentityHashMap<>();
 
     private long pausedUntil;
     private long lastFlush;
@@ -70,7 +70,7 @@ final class AppendPipeline {
     private long pendingSince;
 
     /** A batch in flight, with the read barriers that complete when it is applied. */
-    record Batch(List<LogRecord> records, List<CompletableFuture<LeaderAnswer>> barriers) {}
+    record Batch(List<LogRecord> records, List<CompletableFuture<LeaderResponse>> barriers) {}
 
     AppendPipeline(Log log, long term) {
         this.log = log;
@@ -90,16 +90,16 @@ final class AppendPipeline {
     }
 
     /** Adds a record, and the response that {@link #completeWrite} completes once it has been applied. */
-    void add(LogRecord.RowsChanged record, CompletableFuture<LeaderAnswer> response) {
+    void add(LogRecord.RowsChanged record, CompletableFuture<LeaderResponse> response) {
         writes.put(record, response);
         add(record);
     }
 
     void completeWrite(LogRecord record, Notification.Applied applied) {
-        CompletableFuture<LeaderAnswer> response =
+        CompletableFuture<LeaderResponse> response =
                 record instanceof LogRecord.RowsChanged ? writes.remove(record) : null;
         if (response != null) {
-            response.complete(new LeaderAnswer.Barrier(applied.index(), applied.term()));
+            response.complete(new LeaderResponse.Barrier(applied.index(), applied.term()));
         }
     }
 
@@ -109,7 +109,7 @@ final class AppendPipeline {
     }
 
     /** Registers a read barrier, which completes when an entry appended after this call has been applied. */
-    void addBarrier(CompletableFuture<LeaderAnswer> barrier) {
+    void addBarrier(CompletableFuture<LeaderResponse> barrier) {
         barriers.add(barrier);
     }
 
@@ -208,7 +208,7 @@ final class AppendPipeline {
     void abandon() {
         barriers.addAll(writes.values());
         inFlight.values().forEach(batch -> barriers.addAll(batch.barriers()));
-        barriers.forEach(barrier -> barrier.complete(LeaderAnswer.Plain.LEADER_CHANGED));
+        barriers.forEach(barrier -> barrier.complete(LeaderResponse.Plain.LEADER_CHANGED));
     }
 
     /** Returns an upper bound on the encoded size of a record, counting three bytes per character of a string. */

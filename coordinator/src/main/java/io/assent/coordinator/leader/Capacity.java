@@ -9,7 +9,7 @@ import java.util.Optional;
 public interface Capacity {
 
     /** Returns the shortage for which a new transaction must be rejected, if any, and counts that rejection. */
-    Optional<LeaderAnswer.Shortage> admit(int group);
+    Optional<LeaderResponse.Shortage> admit(int group);
 
     /** Returns whether this node is short of heap, in which case the leader discards its caches. */
     boolean isHeapShort();

@@ -40,7 +40,7 @@ public interface CommitProtocol {
      * @param retry retries the request; run on the event loop once the protocol is ready
      * @param response the request's response; completed if the protocol is not expected to become ready
      */
-    default boolean isReady(Runnable retry, CompletableFuture<LeaderAnswer> response) {
+    default boolean isReady(Runnable retry, CompletableFuture<LeaderResponse> response) {
         return true;
     }
 

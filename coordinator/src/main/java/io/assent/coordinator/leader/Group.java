@@ -61,37 +61,37 @@ public interface Group {
     int number();
 
     /**
-     * Begins a transaction. The response is a {@link LeaderAnswer.Shown}, {@link LeaderAnswer.KeyTaken} or
-     * {@link LeaderAnswer.Plain}.
+     * Begins a transaction. The response is a {@link LeaderResponse.Shown}, {@link LeaderResponse.KeyTaken} or
+     * {@link LeaderResponse.Plain}.
      */
-    CompletableFuture<LeaderAnswer> begin(Begin begin);
+    CompletableFuture<LeaderResponse> begin(Begin begin);
 
     /**
      * Enlists a branch. The {@code created} flag of the response indicates whether the branch is new.
      *
      * @param maxBranches the maximum number of branches that the transaction may have
      */
-    CompletableFuture<LeaderAnswer> enlist(TransactionId id, Member member, int maxBranches);
+    CompletableFuture<LeaderResponse> enlist(TransactionId id, Member member, int maxBranches);
 
     /**
      * Requests a commit. Responds at the point given by {@code await}, or immediately if the request is rejected.
      *
      * @param branches the complete set of branches that the initiator saw, or null
      */
-    CompletableFuture<LeaderAnswer> commit(TransactionId id, @Nullable List<CommitMember> branches, Await await);
+    CompletableFuture<LeaderResponse> commit(TransactionId id, @Nullable List<CommitMember> branches, Await await);
 
     /**
      * Requests an abort. Responds when the outcome is known.
      *
      * @param branches the branches that the initiator saw; these are notified even if they are not enlisted
      */
-    CompletableFuture<LeaderAnswer> abort(TransactionId id, AbortReason reason, List<CommitMember> branches);
+    CompletableFuture<LeaderResponse> abort(TransactionId id, AbortReason reason, List<CommitMember> branches);
 
     /** Requests the abort of an unused leased transaction, which is then neither counted nor listed as an abort. */
     void release(TransactionId id);
 
     /** Applies an operator's resolution to a branch that blocks a transaction. Responds once the log has applied it. */
-    CompletableFuture<LeaderAnswer> resolve(TransactionId id, Resolution resolution);
+    CompletableFuture<LeaderResponse> resolve(TransactionId id, Resolution resolution);
 
     /**
      * Starts recovering the outcome of a Paxos Commit transaction that is unknown to this node (Q4). Returns
@@ -101,18 +101,18 @@ public interface Group {
     void settle(TransactionId id);
 
     /**
-     * Requests a read barrier. If this node is the leader, responds with {@link LeaderAnswer.Barrier} once everything
+     * Requests a read barrier. If this node is the leader, responds with {@link LeaderResponse.Barrier} once everything
      * acknowledged before this call has been applied locally.
      */
-    CompletableFuture<LeaderAnswer> barrier();
+    CompletableFuture<LeaderResponse> barrier();
 
     /**
      * Appends a change of rows if this node leads the group in the given term. Responds with
-     * {@link LeaderAnswer.Barrier} once the record has been applied, whether or not its guard held.
+     * {@link LeaderResponse.Barrier} once the record has been applied, whether or not its guard held.
      *
      * @param newWork whether the change is rejected, like a begin request, while the group is overloaded
      */
-    CompletableFuture<LeaderAnswer> write(LogRecord.RowsChanged record, long term, boolean newWork);
+    CompletableFuture<LeaderResponse> write(LogRecord.RowsChanged record, long term, boolean newWork);
 
     /**
      * Starts transferring leadership to another replica. The leader first holds new transactions, and finishes its open

@@ -123,7 +123,7 @@ public final class GroupRuntime implements Group, Log.Listener, AutoCloseable {
             runIteration();
         }
         retire();
-        mailbox.drain(notification -> {}, request -> request.response().complete(LeaderAnswer.Plain.LEADER_CHANGED));
+        mailbox.drain(notification -> {}, request -> request.response().complete(LeaderResponse.Plain.LEADER_CHANGED));
     }
 
     private void runIteration() {
@@ -196,7 +196,7 @@ public final class GroupRuntime implements Group, Log.Listener, AutoCloseable {
     private void handle(Request request) {
         Leader current = leader;
         if (current == null) {
-            request.response().complete(LeaderAnswer.Plain.LEADER_CHANGED);
+            request.response().complete(LeaderResponse.Plain.LEADER_CHANGED);
         } else {
             current.handle(request);
         }
@@ -215,23 +215,23 @@ public final class GroupRuntime implements Group, Log.Listener, AutoCloseable {
     }
 
     @Override
-    public CompletableFuture<LeaderAnswer> begin(Begin begin) {
+    public CompletableFuture<LeaderResponse> begin(Begin begin) {
         return offer(new Request.Begin(begin, new CompletableFuture<>()));
     }
 
     @Override
-    public CompletableFuture<LeaderAnswer> enlist(TransactionId id, Member member, int maxBranches) {
+    public CompletableFuture<LeaderResponse> enlist(TransactionId id, Member member, int maxBranches) {
         return offer(new Request.Enlist(id, member, maxBranches, new CompletableFuture<>()));
     }
 
     @Override
-    public CompletableFuture<LeaderAnswer> commit(
+    public CompletableFuture<LeaderResponse> commit(
             TransactionId id, @Nullable List<CommitMember> branches, Await await) {
         return offer(new Request.Commit(id, branches, await, new CompletableFuture<>()));
     }
 
     @Override
-    public CompletableFuture<LeaderAnswer> abort(TransactionId id, AbortReason reason, List<CommitMember> branches) {
+    public CompletableFuture<LeaderResponse> abort(TransactionId id, AbortReason reason, List<CommitMember> branches) {
         return offer(new Request.Abort(id, reason, branches, new CompletableFuture<>()));
     }
 
@@ -241,7 +241,7 @@ public final class GroupRuntime implements Group, Log.Listener, AutoCloseable {
     }
 
     @Override
-    public CompletableFuture<LeaderAnswer> resolve(TransactionId id, Resolution resolution) {
+    public CompletableFuture<LeaderResponse> resolve(TransactionId id, Resolution resolution) {
         return offer(new Request.Resolve(id, resolution, new CompletableFuture<>()));
     }
 
@@ -251,12 +251,12 @@ public final class GroupRuntime implements Group, Log.Listener, AutoCloseable {
     }
 
     @Override
-    public CompletableFuture<LeaderAnswer> barrier() {
+    public CompletableFuture<LeaderResponse> barrier() {
         return offer(new Request.Barrier(new CompletableFuture<>()));
     }
 
     @Override
-    public CompletableFuture<LeaderAnswer> write(LogRecord.RowsChanged record, long term, boolean newWork) {
+    public CompletableFuture<LeaderResponse> write(LogRecord.RowsChanged record, long term, boolean newWork) {
         return offer(new Request.Write(record, term, newWork, new CompletableFuture<>()));
     }
 
@@ -276,9 +276,9 @@ public final class GroupRuntime implements Group, Log.Listener, AutoCloseable {
         }
     }
 
-    private CompletableFuture<LeaderAnswer> offer(Request request) {
+    private CompletableFuture<LeaderResponse> offer(Request request) {
         if (closed) {
-            request.response().complete(LeaderAnswer.Plain.LEADER_CHANGED);
+            request.response().complete(LeaderResponse.Plain.LEADER_CHANGED);
         } else {
             mailbox.offer(request);
         }
@@ -355,8 +355,8 @@ public final class GroupRuntime implements Group, Log.Listener, AutoCloseable {
     }
 
     @Override
-    public void refused(Log.BatchId id) {
-        mailbox.post(new Notification.Refused(id));
+    public void rejected(Log.BatchId id) {
+        mailbox.post(new Notification.Rejected(id));
     }
 
     @Override

@@ -158,7 +158,7 @@ final class Handover {
             return hasSequenceFor(request);
         }
         if (stage == Stage.STOPPED || held.size() >= MAX_HELD) {
-            request.response().complete(LeaderAnswer.Plain.LEADER_CHANGED);
+            request.response().complete(LeaderResponse.Plain.LEADER_CHANGED);
         } else {
             held.add(request);
         }
@@ -177,7 +177,7 @@ final class Handover {
                     context.group(),
                     table.term());
         }
-        request.response().complete(LeaderAnswer.Plain.OVERLOADED);
+        request.response().complete(LeaderResponse.Plain.OVERLOADED);
         return false;
     }
 
@@ -199,7 +199,7 @@ final class Handover {
 
     /** Completes the held requests with {@code LEADER_CHANGED}, which routes them to the next leader. */
     void releaseHeld() {
-        held.forEach(request -> request.response().complete(LeaderAnswer.Plain.LEADER_CHANGED));
+        held.forEach(request -> request.response().complete(LeaderResponse.Plain.LEADER_CHANGED));
         held.clear();
     }
 

@@ -190,7 +190,7 @@ final class Leader {
             return;
         }
         switch (result) {
-            case Notification.Refused r -> pipeline.requeue(batch, false, context.now());
+            case Notification.Rejected r -> pipeline.requeue(batch, false, context.now());
             case Notification.Unknown r -> pipeline.requeue(batch, true, context.now());
             case Notification.Applied applied -> {
                 for (int i = 0; i < batch.records().size(); i++) {
@@ -198,8 +198,8 @@ final class Leader {
                     pipeline.completeWrite(batch.records().get(i), applied);
                 }
                 batch.barriers()
-                        .forEach(
-                                barrier -> barrier.complete(new LeaderAnswer.Barrier(applied.index(), applied.term())));
+                        .forEach(barrier ->
+                                barrier.complete(new LeaderResponse.Barrier(applied.index(), applied.term())));
             }
         }
     }
@@ -224,7 +224,7 @@ final class Leader {
     }
 
     private void handleApplied(TransactionTable.Entry entry, LogRecord.OfTransaction record, ApplyResult result) {
-        CompletableFuture<LeaderAnswer> beginResponse = entry.beginResponse();
+        CompletableFuture<LeaderResponse> beginResponse = entry.beginResponse();
         entry.setBeginResponse(null);
         OpenTransaction open = state().open(record.transaction());
         driver.advance(entry, entry.role().on(new CoordinatorEvent.Applied(record, result, open), context.now()));
@@ -312,7 +312,7 @@ final class Leader {
             case Request.Write write -> write(write);
             case Request.Settle settle -> {
                 driver.recover(settle.id());
-                settle.response().complete(LeaderAnswer.Plain.LEADER_CHANGED);
+                settle.response().complete(LeaderResponse.Plain.LEADER_CHANGED);
             }
             case Request.OfTransaction ofTransaction -> handle(ofTransaction);
         }
@@ -320,7 +320,7 @@ final class Leader {
 
     private void write(Request.Write request) {
         if (request.term() != table.term()) {
-            request.response().complete(LeaderAnswer.Plain.LEADER_CHANGED);
+            request.response().complete(LeaderResponse.Plain.LEADER_CHANGED);
         } else if (!request.newWork() || !rejectIfOverloaded(request)) {
             pipeline.add(request.record(), request.response());
         }
@@ -333,7 +333,7 @@ final class Leader {
         Group.Begin begin = request.begin();
         LogRecord.Founded founded = state().founded();
         if (founded == null) {
-            request.response().complete(LeaderAnswer.Plain.LEADER_CHANGED);
+            request.response().complete(LeaderResponse.Plain.LEADER_CHANGED);
             return;
         }
         String key = begin.key();
@@ -343,7 +343,7 @@ final class Leader {
             return;
         }
         if (key != null && !state().ownsSlotOf(key)) {
-            request.response().complete(LeaderAnswer.Plain.SLOT_ELSEWHERE);
+            request.response().complete(LeaderResponse.Plain.SLOT_ELSEWHERE);
             return;
         }
         if (rejectIfOverloaded(request)) {
@@ -374,27 +374,27 @@ final class Leader {
         entry.timeline().add(now, Timeline.Type.BEGUN, null, null);
         driver.advance(entry, step);
         if (key == null) {
-            request.response().complete(new LeaderAnswer.Shown(entry.toView(), true));
+            request.response().complete(new LeaderResponse.Shown(entry.toView(), true));
         }
     }
 
-    private LeaderAnswer respondToDuplicate(GroupState.KeyedBegin earlier, Group.Begin begin) {
+    private LeaderResponse respondToDuplicate(GroupState.KeyedBegin earlier, Group.Begin begin) {
         boolean sameDigest = earlier.digest().equals(begin.digest());
         // The key's holder may be the only one who knows this transaction, so recover its outcome from the acceptors
         // here. A matching request that starts the recovery must be retried.
         boolean recovering =
                 earlier.transaction().group() == context.group() && driver.recover(earlier.transaction()) != null;
         return sameDigest && recovering
-                ? LeaderAnswer.Plain.LEADER_CHANGED
+                ? LeaderResponse.Plain.LEADER_CHANGED
                 : stateResponses.forDuplicateBegin(earlier.transaction(), sameDigest);
     }
 
     /** Rejects a request for a new transaction if a limit is reached or a resource is short, and then returns true. */
     private boolean rejectIfOverloaded(Request request) {
         RuntimeLimits limits = context.settings().limits();
-        LeaderAnswer rejection =
+        LeaderResponse rejection =
                 table.size() >= limits.openTransactions() || pipeline.pendingCount() >= limits.pendingRecords()
-                        ? LeaderAnswer.Plain.OVERLOADED
+                        ? LeaderResponse.Plain.OVERLOADED
                         : context.settings().capacity().admit(context.group()).orElse(null);
         if (rejection != null) {
             request.response().complete(rejection);
@@ -406,7 +406,7 @@ final class Leader {
         if (!request.reportedBranches().isEmpty()) {
             // The callback runs on the event loop, which completes the response. It is skipped if the caller cancels.
             var unused = request.response().thenAccept(response -> {
-                if (response instanceof LeaderAnswer.Shown shown
+                if (response instanceof LeaderResponse.Shown shown
                         && shown.transaction().outcome() == Outcome.ABORTED) {
                     outbox.abortUnenlisted(request.reportedBranches(), shown.transaction());
                 }
@@ -425,10 +425,10 @@ final class Leader {
         if (entry == null) {
             request.response().complete(stateResponses.forRequest(request));
         } else if (handover.redirects(entry, request)) {
-            request.response().complete(LeaderAnswer.Plain.LEADER_CHANGED);
+            request.response().complete(LeaderResponse.Plain.LEADER_CHANGED);
         } else if (request instanceof Request.Enlist
                 && pipeline.pendingCount() >= context.settings().limits().pendingRecords()) {
-            request.response().complete(LeaderAnswer.Plain.OVERLOADED);
+            request.response().complete(LeaderResponse.Plain.OVERLOADED);
         } else {
             driver.accept(entry, request);
         }

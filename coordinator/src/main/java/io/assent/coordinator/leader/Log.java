@@ -29,7 +29,7 @@ public interface Log {
     record BatchId(long number) {}
 
     /**
-     * Submits a batch to be appended as one entry. Exactly one of {@link Listener#applied}, {@link Listener#refused}
+     * Submits a batch to be appended as one entry. Exactly one of {@link Listener#applied}, {@link Listener#rejected}
      * and {@link Listener#unknown} is called for it.
      *
      * <p>A rejection may be reported on the caller's thread, before this method returns.
@@ -163,7 +163,7 @@ public interface Log {
         void applied(BatchId id, long index, long term, List<ApplyResult> results);
 
         /** Called when a batch from this process was definitely not appended. */
-        void refused(BatchId id);
+        void rejected(BatchId id);
 
         /**
          * Called when it is unknown whether a batch from this process was appended. A later entry or a change of leader

@@ -36,7 +36,7 @@ final class Mailbox {
         if (requests.offer(request) || (finishesTransaction && reservedRequests.offer(request))) {
             wake();
         } else {
-            request.response().complete(LeaderAnswer.Plain.OVERLOADED);
+            request.response().complete(LeaderResponse.Plain.OVERLOADED);
         }
     }
 

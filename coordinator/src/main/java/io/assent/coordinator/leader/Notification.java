@@ -19,7 +19,7 @@ sealed interface Notification {
 
     record Applied(Log.BatchId batch, long index, long term, List<ApplyResult> results) implements OfBatch {}
 
-    record Refused(Log.BatchId batch) implements OfBatch {}
+    record Rejected(Log.BatchId batch) implements OfBatch {}
 
     record Unknown(Log.BatchId batch) implements OfBatch {}
 

@@ -76,12 +76,12 @@ final class PendingResolutions {
                 .complete(
                         result instanceof ApplyResult.Known
                                 ? stateResponses.currentView(request.id())
-                                : LeaderAnswer.Plain.LEADER_CHANGED);
+                                : LeaderResponse.Plain.LEADER_CHANGED);
         return null;
     }
 
     void abandon() {
-        pendingByRecord.values().forEach(request -> request.response().complete(LeaderAnswer.Plain.LEADER_CHANGED));
+        pendingByRecord.values().forEach(request -> request.response().complete(LeaderResponse.Plain.LEADER_CHANGED));
         pendingByRecord.clear();
     }
 }

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 sealed interface Request {
 
     /** Returns the future for the response. The event loop completes it, unless the request cannot be queued. */
-    CompletableFuture<LeaderAnswer> response();
+    CompletableFuture<LeaderResponse> response();
 
     /** A request that concerns one existing transaction. */
     sealed interface OfTransaction extends Request {
@@ -37,17 +37,17 @@ sealed interface Request {
         }
     }
 
-    record Begin(Group.Begin begin, CompletableFuture<LeaderAnswer> response) implements Request {}
+    record Begin(Group.Begin begin, CompletableFuture<LeaderResponse> response) implements Request {}
 
     /** A request to recover the outcome of a transaction that this node cannot determine from its own state. */
-    record Settle(TransactionId id, CompletableFuture<LeaderAnswer> response) implements Request {}
+    record Settle(TransactionId id, CompletableFuture<LeaderResponse> response) implements Request {}
 
-    record Barrier(CompletableFuture<LeaderAnswer> response) implements Request {}
+    record Barrier(CompletableFuture<LeaderResponse> response) implements Request {}
 
-    record Write(LogRecord.RowsChanged record, long term, boolean newWork, CompletableFuture<LeaderAnswer> response)
+    record Write(LogRecord.RowsChanged record, long term, boolean newWork, CompletableFuture<LeaderResponse> response)
             implements Request {}
 
-    record Enlist(TransactionId id, Member member, int maxBranches, CompletableFuture<LeaderAnswer> response)
+    record Enlist(TransactionId id, Member member, int maxBranches, CompletableFuture<LeaderResponse> response)
             implements OfTransaction {
         @Override
         public CoordinatorEvent event() {
@@ -59,7 +59,7 @@ sealed interface Request {
             TransactionId id,
             @Nullable List<CommitMember> branches,
             Group.Await await,
-            CompletableFuture<LeaderAnswer> response)
+            CompletableFuture<LeaderResponse> response)
             implements OfTransaction {
         @Override
         public List<CommitMember> reportedBranches() {
@@ -72,7 +72,7 @@ sealed interface Request {
         }
     }
 
-    record Resolve(TransactionId id, Group.Resolution resolution, CompletableFuture<LeaderAnswer> response)
+    record Resolve(TransactionId id, Group.Resolution resolution, CompletableFuture<LeaderResponse> response)
             implements OfTransaction {
         @Override
         public CoordinatorEvent.Resolved event() {
@@ -81,7 +81,7 @@ sealed interface Request {
     }
 
     /** A request to abort a leased transaction that its initiator has not used. */
-    record Release(TransactionId id, CompletableFuture<LeaderAnswer> response) implements OfTransaction {
+    record Release(TransactionId id, CompletableFuture<LeaderResponse> response) implements OfTransaction {
 
         private static final AbortReason REASON =
                 new AbortReason(AbortReason.Code.INITIATOR, null, "The transaction was leased but not used");
@@ -96,7 +96,7 @@ sealed interface Request {
             TransactionId id,
             AbortReason reason,
             List<CommitMember> reportedBranches,
-            CompletableFuture<LeaderAnswer> response)
+            CompletableFuture<LeaderResponse> response)
             implements OfTransaction {
         @Override
         public CoordinatorEvent event() {

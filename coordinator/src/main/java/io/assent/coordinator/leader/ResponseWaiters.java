@@ -26,19 +26,19 @@ final class ResponseWaiters {
     /** Enlistments that are waiting for their log record. Bounded by the number of records in flight. */
     private final IdentityHashMap<LogRecord, Enlistment> enlistments = new IdentityHashMap<>();
 
-    private record Enlistment(boolean isNew, CompletableFuture<LeaderAnswer> response) {}
+    private record Enlistment(boolean isNew, CompletableFuture<LeaderResponse> response) {}
 
-    private record Waiter(Group.Await await, CompletableFuture<LeaderAnswer> response) {}
+    private record Waiter(Group.Await await, CompletableFuture<LeaderResponse> response) {}
 
     /**
      * Registers a response to be completed when the transaction reaches the awaited point. Waiters that have given up
      * are removed first; if the transaction still has too many, the response is {@code OVERLOADED}.
      */
-    void await(TransactionId id, Group.Await await, CompletableFuture<LeaderAnswer> response) {
+    void await(TransactionId id, Group.Await await, CompletableFuture<LeaderResponse> response) {
         List<Waiter> list = waiters.computeIfAbsent(id, any -> new ArrayList<>(1));
         list.removeIf(waiter -> waiter.response().isDone());
         if (list.size() >= MAX_WAITERS) {
-            response.complete(LeaderAnswer.Plain.OVERLOADED);
+            response.complete(LeaderResponse.Plain.OVERLOADED);
         } else {
             list.add(new Waiter(await, response));
         }
@@ -48,7 +48,7 @@ final class ResponseWaiters {
      * Delays the response to an enlistment until its record is applied. A participant that enlists itself relies on
      * later leaders knowing about its branch.
      */
-    void await(LogRecord record, boolean isNew, CompletableFuture<LeaderAnswer> response) {
+    void await(LogRecord record, boolean isNew, CompletableFuture<LeaderResponse> response) {
         enlistments.put(record, new Enlistment(isNew, response));
     }
 
@@ -60,8 +60,8 @@ final class ResponseWaiters {
         if (enlistments.remove(record) instanceof Enlistment(var isNew, var response)) {
             response.complete(
                     entry != null && result == ApplyResult.Known.APPLIED
-                            ? new LeaderAnswer.Shown(entry.toView(), isNew)
-                            : LeaderAnswer.Plain.LEADER_CHANGED);
+                            ? new LeaderResponse.Shown(entry.toView(), isNew)
+                            : LeaderResponse.Plain.LEADER_CHANGED);
         }
     }
 
@@ -87,14 +87,14 @@ final class ResponseWaiters {
     void drop(TransactionTable.Entry entry) {
         List<Waiter> list = waiters.remove(entry.role().id());
         if (list != null) {
-            list.forEach(waiter -> waiter.response().complete(LeaderAnswer.Plain.LEADER_CHANGED));
+            list.forEach(waiter -> waiter.response().complete(LeaderResponse.Plain.LEADER_CHANGED));
         }
     }
 
-    private static LeaderAnswer toResponse(TransactionTable.Entry entry) {
+    private static LeaderResponse toResponse(TransactionTable.Entry entry) {
         return entry.role().phase() == Phase.EXPIRED
-                ? LeaderAnswer.Plain.EXPIRED
-                : new LeaderAnswer.Shown(entry.toView(), false);
+                ? LeaderResponse.Plain.EXPIRED
+                : new LeaderResponse.Shown(entry.toView(), false);
     }
 
     private static boolean isSatisfied(TransactionTable.Entry entry, Group.Await await) {
@@ -111,9 +111,10 @@ final class ResponseWaiters {
     /** Completes all pending responses with {@code LEADER_CHANGED}. */
     void abandon() {
         waiters.values()
-                .forEach(list -> list.forEach(waiter -> waiter.response().complete(LeaderAnswer.Plain.LEADER_CHANGED)));
+                .forEach(list ->
+                        list.forEach(waiter -> waiter.response().complete(LeaderResponse.Plain.LEADER_CHANGED)));
         waiters.clear();
-        enlistments.values().forEach(enlistment -> enlistment.response().complete(LeaderAnswer.Plain.LEADER_CHANGED));
+        enlistments.values().forEach(enlistment -> enlistment.response().complete(LeaderResponse.Plain.LEADER_CHANGED));
         enlistments.clear();
     }
 }

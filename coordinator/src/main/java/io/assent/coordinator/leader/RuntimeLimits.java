@@ -4,7 +4,7 @@ import java.time.Duration;
 
 /**
  * The capacity limits and retention of one group's runtime. A request that exceeds a limit on transactions, records or
- * requests is rejected with {@link LeaderAnswer.Plain#OVERLOADED}. No limit stops a decided transaction.
+ * requests is rejected with {@link LeaderResponse.Plain#OVERLOADED}. No limit stops a decided transaction.
  *
  * @param openTransactions the number of open transactions at which begin is rejected
  * @param pendingRecords the number of records waiting for the log at which begin and enlist are rejected

@@ -19,57 +19,57 @@ final class StateResponses {
     }
 
     /** Returns the response to a begin request with an idempotency key, given the result of applying its record. */
-    LeaderAnswer forKeyedBegin(TransactionTable.Entry entry, ApplyResult result) {
+    LeaderResponse forKeyedBegin(TransactionTable.Entry entry, ApplyResult result) {
         return switch (result) {
             case ApplyResult.KeyOf other -> forDuplicateBegin(other.transaction(), other.sameDigest());
-            case ApplyResult.OwnedBy owner -> LeaderAnswer.Plain.LEADER_CHANGED;
+            case ApplyResult.OwnedBy owner -> LeaderResponse.Plain.LEADER_CHANGED;
             case ApplyResult.Known known ->
                 switch (known) {
-                    case SLOT_ELSEWHERE -> LeaderAnswer.Plain.SLOT_ELSEWHERE;
-                    case DEAD, EXPIRED -> LeaderAnswer.Plain.LEADER_CHANGED;
-                    case APPLIED, COMMITTED, ABORTED, ONE_PHASE -> new LeaderAnswer.Shown(entry.toView(), true);
+                    case SLOT_ELSEWHERE -> LeaderResponse.Plain.SLOT_ELSEWHERE;
+                    case DEAD, EXPIRED -> LeaderResponse.Plain.LEADER_CHANGED;
+                    case APPLIED, COMMITTED, ABORTED, ONE_PHASE -> new LeaderResponse.Shown(entry.toView(), true);
                 };
         };
     }
 
     /** Returns the response to a begin request whose idempotency key already identifies a transaction. */
-    LeaderAnswer forDuplicateBegin(TransactionId id, boolean sameDigest) {
+    LeaderResponse forDuplicateBegin(TransactionId id, boolean sameDigest) {
         if (id.group() != reader.state().group()) {
-            return new LeaderAnswer.KeyAtHome(id.group());
+            return new LeaderResponse.KeyAtHome(id.group());
         }
-        return sameDigest ? currentView(id) : new LeaderAnswer.KeyTaken(id);
+        return sameDigest ? currentView(id) : new LeaderResponse.KeyTaken(id);
     }
 
     /**
      * Returns the current view of a transaction. If there is none, returns a retryable response, unless the transaction
      * was lost in a restore.
      */
-    LeaderAnswer currentView(TransactionId id) {
+    LeaderResponse currentView(TransactionId id) {
         Transaction transaction = reader.show(id);
         if (transaction != null) {
-            return new LeaderAnswer.Shown(transaction, false);
+            return new LeaderResponse.Shown(transaction, false);
         }
         // The key may come from a backup in which its transaction was undecided. Beginning that transaction again could
         // apply its effects twice (D4).
         return !reader.state().isOfThisIncarnation(id) && reader.state().read(id) instanceof TransactionStatus.Expired
-                ? LeaderAnswer.Plain.EXPIRED
-                : LeaderAnswer.Plain.LEADER_CHANGED;
+                ? LeaderResponse.Plain.EXPIRED
+                : LeaderResponse.Plain.LEADER_CHANGED;
     }
 
     /** Returns the response to a request for a transaction that is neither in the table nor open in the log. */
-    LeaderAnswer forRequest(Request.OfTransaction request) {
+    LeaderResponse forRequest(Request.OfTransaction request) {
         OutcomeReader.Result outcome = reader.outcome(request.id());
         return switch (outcome.status()) {
-            case PENDING -> LeaderAnswer.Plain.LEADER_CHANGED;
-            case EXPIRED -> LeaderAnswer.Plain.EXPIRED;
-            case NEVER_ISSUED -> LeaderAnswer.Plain.NEVER_ISSUED;
+            case PENDING -> LeaderResponse.Plain.LEADER_CHANGED;
+            case EXPIRED -> LeaderResponse.Plain.EXPIRED;
+            case NEVER_ISSUED -> LeaderResponse.Plain.NEVER_ISSUED;
             case COMMITTED, ABORTED -> {
                 Transaction view = reader.show(request.id());
                 Transaction transaction = view == null ? Transaction.finished(request.id(), outcome) : view;
                 RequestRefusal rejection = rejectionOf(request, outcome, transaction);
                 yield rejection == null
-                        ? new LeaderAnswer.Shown(transaction, false)
-                        : new LeaderAnswer.Refused(rejection, transaction);
+                        ? new LeaderResponse.Shown(transaction, false)
+                        : new LeaderResponse.Rejected(rejection, transaction);
             }
         };
     }

@@ -70,15 +70,15 @@ final class TransactionDriver {
         Step step = entry.role().on(request.event(), context.now());
         boolean isNew = request instanceof Request.Enlist
                 && step.next().members().size() > entry.role().members().size();
-        RequestRefusal rejection = step.refusal();
+        RequestRefusal rejection = step.rejection();
         if (rejection == RequestRefusal.ADOPTING) {
             entry.defer(request);
         } else if (rejection != null) {
-            request.response().complete(new LeaderAnswer.Refused(rejection, entry.toView()));
+            request.response().complete(new LeaderResponse.Rejected(rejection, entry.toView()));
         } else if (isNew
                 && request instanceof Request.Enlist enlist
                 && step.next().members().size() > enlist.maxBranches()) {
-            request.response().complete(LeaderAnswer.Plain.TOO_MANY_BRANCHES);
+            request.response().complete(LeaderResponse.Plain.TOO_MANY_BRANCHES);
         } else if (request instanceof Request.Resolve resolve && !step.append().isEmpty()) {
             outbox.withdraw(entry.role(), resolve.event().participant()::equals);
             resolutions.await(step.append().getFirst(), resolve);
@@ -94,7 +94,7 @@ final class TransactionDriver {
                 waiters.await(request.id(), await, request.response());
                 waiters.completeReached(entry);
             } else if (step.append().isEmpty()) {
-                request.response().complete(new LeaderAnswer.Shown(entry.toView(), isNew));
+                request.response().complete(new LeaderResponse.Shown(entry.toView(), isNew));
             } else {
                 waiters.await(step.append().getFirst(), isNew, request.response());
                 pipeline.markAwaited();

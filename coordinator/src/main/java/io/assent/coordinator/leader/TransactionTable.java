@@ -54,7 +54,7 @@ final class TransactionTable implements LeaderTable {
         private volatile long abortedAt;
         private volatile long completedAt;
         private final List<Request.OfTransaction> deferred = new ArrayList<>(0);
-        private volatile @Nullable CompletableFuture<LeaderAnswer> beginResponse;
+        private volatile @Nullable CompletableFuture<LeaderResponse> beginResponse;
         private long timerAt;
         private volatile long phaseSince;
         private long commitSince;
@@ -155,7 +155,7 @@ final class TransactionTable implements LeaderTable {
         /** Defers a request, or completes it with {@code OVERLOADED} if too many are deferred already. */
         void defer(Request.OfTransaction request) {
             if (deferred.size() >= MAX_DEFERRED) {
-                request.response().complete(LeaderAnswer.Plain.OVERLOADED);
+                request.response().complete(LeaderResponse.Plain.OVERLOADED);
             } else {
                 deferred.add(request);
             }
@@ -163,21 +163,21 @@ final class TransactionTable implements LeaderTable {
 
         /** Returns the pending response of a begin with an idempotency key whose record is not applied yet, or null. */
         @Nullable
-        CompletableFuture<LeaderAnswer> beginResponse() {
+        CompletableFuture<LeaderResponse> beginResponse() {
             return beginResponse;
         }
 
         /** Sets or clears the pending begin response. While it is set, the transaction is hidden from readers. */
-        void setBeginResponse(@Nullable CompletableFuture<LeaderAnswer> response) {
+        void setBeginResponse(@Nullable CompletableFuture<LeaderResponse> response) {
             beginResponse = response;
         }
 
         /** Completes the deferred requests and the pending begin response with {@code LEADER_CHANGED}. */
         void abandon() {
-            deferred.forEach(request -> request.response().complete(LeaderAnswer.Plain.LEADER_CHANGED));
-            CompletableFuture<LeaderAnswer> pendingBegin = beginResponse;
+            deferred.forEach(request -> request.response().complete(LeaderResponse.Plain.LEADER_CHANGED));
+            CompletableFuture<LeaderResponse> pendingBegin = beginResponse;
             if (pendingBegin != null) {
-                pendingBegin.complete(LeaderAnswer.Plain.LEADER_CHANGED);
+                pendingBegin.complete(LeaderResponse.Plain.LEADER_CHANGED);
             }
         }
 
@@ -288,7 +288,7 @@ final class TransactionTable implements LeaderTable {
     Entry addIssued(
             CoordinatorRole role,
             Transaction.Description description,
-            @Nullable CompletableFuture<LeaderAnswer> beginResponse,
+            @Nullable CompletableFuture<LeaderResponse> beginResponse,
             long nanos) {
         Entry entry = new Entry(role, description, nanos);
         entry.setBeginResponse(beginResponse);

@@ -1,7 +1,7 @@
 package io.assent.coordinator.paxos;
 
 import io.assent.coordinator.leader.LeaderAccess;
-import io.assent.coordinator.leader.LeaderAnswer;
+import io.assent.coordinator.leader.LeaderResponse;
 import io.assent.coordinator.leader.Log;
 import io.assent.protocol.AcceptorId;
 import io.assent.protocol.AcceptorList;
@@ -50,7 +50,7 @@ final class AcceptorRegistry implements ForgetFence.AcceptorAccess {
     /** The last list that was needed but does not include this node's acceptor, or null. */
     private @Nullable AcceptorList listExcludingSelf;
 
-    private record WaitingRequest(Runnable retry, CompletableFuture<LeaderAnswer> response) {}
+    private record WaitingRequest(Runnable retry, CompletableFuture<LeaderResponse> response) {}
 
     AcceptorRegistry(LeaderAccess leader, Acceptors acceptors) {
         this.leader = leader;
@@ -102,7 +102,7 @@ final class AcceptorRegistry implements ForgetFence.AcceptorAccess {
      * Returns whether transactions can begin. If the term has no acceptor list yet, queues the request and starts
      * discovery. Rejects the request if the queue is full or this node's acceptor is unusable.
      */
-    boolean isReady(Runnable retry, CompletableFuture<LeaderAnswer> response) {
+    boolean isReady(Runnable retry, CompletableFuture<LeaderResponse> response) {
         AcceptorList list = currentList();
         if (list != null && own(list) != null) {
             return true;
@@ -111,12 +111,12 @@ final class AcceptorRegistry implements ForgetFence.AcceptorAccess {
                 .state()
                 .cluster()
                 .admitsAcceptorOn(ClusterNode.nodeOf(leader.log().replica()))) {
-            response.complete(LeaderAnswer.Plain.LEADER_CHANGED); // This replica is leaving, and will hand over.
+            response.complete(LeaderResponse.Plain.LEADER_CHANGED); // This replica is leaving, and will hand over.
         } else if (list != null) {
             // The local storage is not open, or is not the one that the group has recorded.
-            response.complete(LeaderAnswer.Plain.ACCEPTORS_UNKNOWN);
+            response.complete(LeaderResponse.Plain.ACCEPTORS_UNKNOWN);
         } else if (waiting.size() >= MAX_WAITING) {
-            response.complete(LeaderAnswer.Plain.OVERLOADED);
+            response.complete(LeaderResponse.Plain.OVERLOADED);
         } else {
             waiting.add(new WaitingRequest(retry, response));
             startDiscovery();
@@ -125,7 +125,7 @@ final class AcceptorRegistry implements ForgetFence.AcceptorAccess {
     }
 
     /** Completes all requests that are waiting for the acceptor list with the given response. */
-    void completeWaiting(LeaderAnswer response) {
+    void completeWaiting(LeaderResponse response) {
         takeWaiting().forEach(each -> each.response().complete(response));
     }
 
@@ -167,7 +167,7 @@ final class AcceptorRegistry implements ForgetFence.AcceptorAccess {
             leader.append(new LogRecord.Acceptors(list.get()));
         } else {
             discoveryStartedAt = 0;
-            completeWaiting(LeaderAnswer.Plain.ACCEPTORS_UNKNOWN);
+            completeWaiting(LeaderResponse.Plain.ACCEPTORS_UNKNOWN);
         }
     }
 

@@ -2,7 +2,7 @@ package io.assent.coordinator.paxos;
 
 import io.assent.coordinator.leader.CommitProtocol;
 import io.assent.coordinator.leader.LeaderAccess;
-import io.assent.coordinator.leader.LeaderAnswer;
+import io.assent.coordinator.leader.LeaderResponse;
 import io.assent.protocol.AcceptorId;
 import io.assent.protocol.AcceptorList;
 import io.assent.protocol.TransactionId;
@@ -79,13 +79,13 @@ public final class PaxosCommit implements CommitProtocol {
     @Override
     public void retire() {
         acceptors.listen((acceptorId, votes) -> {});
-        registry.completeWaiting(LeaderAnswer.Plain.LEADER_CHANGED);
+        registry.completeWaiting(LeaderResponse.Plain.LEADER_CHANGED);
     }
 
     // Creating roles
 
     @Override
-    public boolean isReady(Runnable retry, CompletableFuture<LeaderAnswer> response) {
+    public boolean isReady(Runnable retry, CompletableFuture<LeaderResponse> response) {
         return registry.isReady(retry, response);
     }
 

@@ -76,7 +76,7 @@ final class BatchSubmitter implements AutoCloseable {
     void append(BatchId id, long term, List<LogRecord> records) {
         PendingBatch batch = new PendingBatch(batchNumbers.incrementAndGet(), id, term, records, System.nanoTime());
         if (closed || pending.size() >= capacity || !engine.isOpen()) {
-            verdictListener.accept(id, PendingBatch.Verdict.REFUSED);
+            verdictListener.accept(id, PendingBatch.Verdict.REJECTED);
             return;
         }
         pending.put(batch.number(), batch);

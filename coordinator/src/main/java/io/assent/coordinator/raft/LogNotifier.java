@@ -81,8 +81,8 @@ final class LogNotifier {
 
     void reportVerdict(BatchId batch, PendingBatch.Verdict verdict) {
         Listener currentListener = listener;
-        if (currentListener != null && verdict == PendingBatch.Verdict.REFUSED) {
-            currentListener.refused(batch);
+        if (currentListener != null && verdict == PendingBatch.Verdict.REJECTED) {
+            currentListener.rejected(batch);
         } else if (currentListener != null) {
             currentListener.unknown(batch);
         }

@@ -27,7 +27,7 @@ final class PendingBatch {
 
     /** The result to report for an abandoned batch. */
     enum Verdict {
-        REFUSED,
+        REJECTED,
         UNKNOWN
     }
 
@@ -92,7 +92,7 @@ final class PendingBatch {
     @Nullable
     Verdict abandon() {
         return switch (stage.getAndSet(Stage.SETTLED)) {
-            case QUEUED, SUBMITTED -> Verdict.REFUSED;
+            case QUEUED, SUBMITTED -> Verdict.REJECTED;
             case APPENDED -> Verdict.UNKNOWN;
             case SETTLED -> null;
         };

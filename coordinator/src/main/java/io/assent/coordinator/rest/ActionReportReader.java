@@ -1,6 +1,6 @@
 package io.assent.coordinator.rest;
 
-import io.assent.coordinator.routing.RefusedRequestException;
+import io.assent.coordinator.routing.RejectedRequestException;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.ActionReport;
 import io.assent.protocol.api.ActionsView;
@@ -26,11 +26,11 @@ final class ActionReportReader {
     /**
      * Returns the content of a report, with the oldest action first.
      *
-     * @throws RefusedRequestException if the report is too large or a field is invalid
+     * @throws RejectedRequestException if the report is too large or a field is invalid
      */
     static ActionsView.Report read(@Nullable ActionReport body) {
         if (body == null) {
-            throw RefusedRequestException.ofField("participant", "is missing because the request has no body");
+            throw RejectedRequestException.ofField("participant", "is missing because the request has no body");
         }
         return new ActionReportReader().readReport(body);
     }
@@ -38,7 +38,7 @@ final class ActionReportReader {
     private ActionsView.Report readReport(ActionReport body) {
         List<ActionReport.@Nullable Entry> entries = body.actions();
         if (entries != null && entries.size() > ActionReport.MAX_ACTIONS) {
-            throw RefusedRequestException.of(
+            throw RejectedRequestException.of(
                     ProblemType.TOO_LARGE,
                     "The report lists " + entries.size() + " actions, but the maximum is " + ActionReport.MAX_ACTIONS
                             + ". Report only the oldest actions.");

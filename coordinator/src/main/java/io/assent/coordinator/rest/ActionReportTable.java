@@ -1,6 +1,6 @@
 package io.assent.coordinator.rest;
 
-import io.assent.coordinator.routing.RefusedRequestException;
+import io.assent.coordinator.routing.RejectedRequestException;
 import io.assent.protocol.api.ActionsView;
 import io.assent.protocol.api.ProblemType;
 import java.time.Duration;
@@ -34,7 +34,7 @@ final class ActionReportTable {
     /**
      * Replaces a participant's report, or removes it if the new total is zero.
      *
-     * @throws RefusedRequestException if the table is full
+     * @throws RejectedRequestException if the table is full
      */
     synchronized void replace(ActionsView.Report report, long now) {
         expire(now);
@@ -43,7 +43,7 @@ final class ActionReportTable {
             return;
         }
         if (byParticipant.size() >= MAX_REPORTS) {
-            throw RefusedRequestException.of(
+            throw RejectedRequestException.of(
                     ProblemType.OVERLOADED,
                     "The report was dropped, because " + MAX_REPORTS
                             + " other participants have reported troubled actions. Send a new report later.");

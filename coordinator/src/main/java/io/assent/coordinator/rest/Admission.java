@@ -1,7 +1,7 @@
 package io.assent.coordinator.rest;
 
 import io.assent.coordinator.routing.Problem;
-import io.assent.coordinator.routing.RefusedRequestException;
+import io.assent.coordinator.routing.RejectedRequestException;
 import io.assent.protocol.api.ProblemType;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
@@ -188,12 +188,12 @@ public final class Admission implements WebServerFactoryCustomizer<ConfigurableT
     /**
      * Checks that a new transaction may begin.
      *
-     * @throws RefusedRequestException if the node is overloaded
+     * @throws RejectedRequestException if the node is overloaded
      */
     public void admit() {
         Problem rejection = tryAdmit();
         if (rejection != null) {
-            throw new RefusedRequestException(rejection);
+            throw new RejectedRequestException(rejection);
         }
     }
 

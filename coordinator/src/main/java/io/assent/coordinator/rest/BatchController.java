@@ -2,7 +2,7 @@ package io.assent.coordinator.rest;
 
 import io.assent.coordinator.routing.IncomingRequest;
 import io.assent.coordinator.routing.LeaderRouting;
-import io.assent.coordinator.routing.RefusedRequestException;
+import io.assent.coordinator.routing.RejectedRequestException;
 import io.assent.coordinator.security.AccessRules;
 import io.assent.coordinator.security.Caller;
 import io.assent.protocol.api.BatchRequest;
@@ -92,7 +92,7 @@ final class BatchController {
         FieldErrors errors = new FieldErrors();
         List<BatchRequest.@Nullable Item> given = body == null || body.requests() == null ? List.of() : body.requests();
         if (given.size() > MAX_REQUESTS) {
-            throw RefusedRequestException.of(
+            throw RejectedRequestException.of(
                     ProblemType.TOO_LARGE,
                     "The batch has " + given.size() + " requests, but the maximum is " + MAX_REQUESTS
                             + ". Split it into several batches.");

@@ -1,7 +1,7 @@
 package io.assent.coordinator.rest;
 
 import io.assent.coordinator.leader.Group;
-import io.assent.coordinator.leader.LeaderAnswer;
+import io.assent.coordinator.leader.LeaderResponse;
 import io.assent.coordinator.routing.IncomingRequest;
 import io.assent.coordinator.routing.LeaderRouting;
 import io.assent.protocol.api.BatchAnswer;
@@ -57,7 +57,7 @@ final class BatchResponse {
     private record Part(int index, BatchRequest.Item item, String path) {}
 
     /** A pending result from a local leader, with its deadline in terms of {@link System#nanoTime}. */
-    private record PendingCall(CompletableFuture<LeaderAnswer> result, long deadline) {}
+    private record PendingCall(CompletableFuture<LeaderResponse> result, long deadline) {}
 
     BatchResponse(LeaderRouting routing, IncomingRequest batchRequest, Consumer<HttpStatusCode> statusListener) {
         this.routing = routing;
@@ -96,7 +96,7 @@ final class BatchResponse {
     }
 
     private void submit(Part part, LeaderCall call, Group group) {
-        CompletableFuture<LeaderAnswer> result = call.submission().apply(group);
+        CompletableFuture<LeaderResponse> result = call.submission().apply(group);
         pendingCalls.add(new PendingCall(
                 result, System.nanoTime() + call.timeLeft().get().toNanos()));
         // The group's event loop completes the future, and must not spend time building the response.

@@ -1,7 +1,7 @@
 package io.assent.coordinator.rest;
 
 import io.assent.coordinator.leader.Group;
-import io.assent.coordinator.leader.LeaderAnswer;
+import io.assent.coordinator.leader.LeaderResponse;
 import io.assent.coordinator.leader.Transaction;
 import io.assent.coordinator.routing.ClusterLayout;
 import io.assent.coordinator.routing.IncomingRequest;
@@ -78,7 +78,7 @@ final class BeginController {
         return LeaderCall.of(
                 routing.homeOf(begin.key()), limits.waitDefault(), group -> group.begin(begin), (result, group) -> {
                     String key = begin.key();
-                    int next = key != null && result == LeaderAnswer.Plain.SLOT_ELSEWHERE
+                    int next = key != null && result == LeaderResponse.Plain.SLOT_ELSEWHERE
                             ? layout.groupAfter(group.number(), key)
                             : group.number();
                     return next != group.number()
@@ -87,7 +87,7 @@ final class BeginController {
                 });
     }
 
-    private ResponseEntity<?> toResponse(LeaderAnswer.Shown shown, Group group, String path) {
+    private ResponseEntity<?> toResponse(LeaderResponse.Shown shown, Group group, String path) {
         HttpHeaders headers = responses.headers(group);
         if (shown.created()) {
             headers.set(HttpHeaders.LOCATION, path + "/" + shown.transaction().id());

@@ -1,7 +1,7 @@
 package io.assent.coordinator.rest;
 
 import io.assent.coordinator.routing.BufferedRequest;
-import io.assent.coordinator.routing.RefusedRequestException;
+import io.assent.coordinator.routing.RejectedRequestException;
 import io.assent.protocol.api.ProblemType;
 import jakarta.servlet.FilterChain;
 import jakarta.servlet.ServletException;
@@ -49,7 +49,7 @@ final class BodyFilter extends OncePerRequestFilter {
                     request,
                     response,
                     null,
-                    RefusedRequestException.of(
+                    RejectedRequestException.of(
                             ProblemType.TOO_LARGE,
                             "The request body exceeds the limit of " + limit
                                     + " bytes. Send a smaller request, or increase assent.limits.body."));

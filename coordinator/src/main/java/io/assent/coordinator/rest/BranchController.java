@@ -1,7 +1,7 @@
 package io.assent.coordinator.rest;
 
 import io.assent.coordinator.leader.Group;
-import io.assent.coordinator.leader.LeaderAnswer;
+import io.assent.coordinator.leader.LeaderResponse;
 import io.assent.coordinator.leader.Transaction;
 import io.assent.coordinator.routing.IncomingRequest;
 import io.assent.coordinator.routing.LeaderRouting;
@@ -63,7 +63,7 @@ final class BranchController {
         return call.await(routing, IncomingRequest.of(request));
     }
 
-    private ResponseEntity<?> toResponse(LeaderAnswer.Shown shown, Member member, Group group) {
+    private ResponseEntity<?> toResponse(LeaderResponse.Shown shown, Member member, Group group) {
         Transaction.Branch branch = shown.transaction().branches().stream()
                 .filter(one -> one.participant().equals(member.participant()))
                 .findFirst()

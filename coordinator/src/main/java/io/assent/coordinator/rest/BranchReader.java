@@ -1,6 +1,6 @@
 package io.assent.coordinator.rest;
 
-import io.assent.coordinator.routing.RefusedRequestException;
+import io.assent.coordinator.routing.RejectedRequestException;
 import io.assent.coordinator.routing.VoteProperties;
 import io.assent.coordinator.security.AllowedEndpoints;
 import io.assent.coordinator.security.Credentials;
@@ -48,11 +48,11 @@ final class BranchReader {
     /**
      * Returns the member described by an enlist request.
      *
-     * @throws RefusedRequestException if a field is invalid or the body is missing
+     * @throws RejectedRequestException if a field is invalid or the body is missing
      */
     Member read(@Nullable BranchRequest body) {
         if (body == null) {
-            throw RefusedRequestException.ofField("participant", "is missing because the request has no body");
+            throw RejectedRequestException.ofField("participant", "is missing because the request has no body");
         }
         FieldErrors errors = new FieldErrors();
         boolean votesNo = InputFormats.matches(body.vote(), Vote.NO);
@@ -81,7 +81,7 @@ final class BranchReader {
             return null;
         }
         if (given.size() > limits.branches()) {
-            throw RefusedRequestException.of(
+            throw RejectedRequestException.of(
                     ProblemType.TOO_LARGE,
                     "The request lists " + given.size() + " branches, but the maximum per transaction is "
                             + limits.branches()

@@ -1,7 +1,7 @@
 package io.assent.coordinator.rest;
 
 import io.assent.coordinator.leader.SteadyClock;
-import io.assent.coordinator.routing.RefusedRequestException;
+import io.assent.coordinator.routing.RejectedRequestException;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.api.VictimsView;
@@ -51,7 +51,7 @@ final class DeadlockDetector {
     /**
      * Replaces an instance's report, and returns the victims that wait at that instance.
      *
-     * @throws RefusedRequestException if the table is full
+     * @throws RejectedRequestException if the table is full
      */
     VictimsView report(WaitReportReader.Report report) {
         WaitTable.Result result;
@@ -73,8 +73,8 @@ final class DeadlockDetector {
                 .toList());
     }
 
-    private static RefusedRequestException tableIsFull() {
-        return RefusedRequestException.of(
+    private static RejectedRequestException tableIsFull() {
+        return RejectedRequestException.of(
                 ProblemType.OVERLOADED,
                 "The reports of all participants would exceed " + WaitTable.MAX_SIZE
                         + " branches and blockers, so this instance's report was dropped."

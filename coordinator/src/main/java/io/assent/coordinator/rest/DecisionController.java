@@ -1,7 +1,7 @@
 package io.assent.coordinator.rest;
 
 import io.assent.coordinator.leader.Group;
-import io.assent.coordinator.leader.LeaderAnswer;
+import io.assent.coordinator.leader.LeaderResponse;
 import io.assent.coordinator.leader.Transaction;
 import io.assent.coordinator.routing.HostedGroups;
 import io.assent.coordinator.routing.IncomingRequest;
@@ -110,7 +110,7 @@ final class DecisionController {
             TransactionId id, Outcome requested, @Nullable List<CommitMember> members, String path) {}
 
     private LeaderCall call(
-            Decision decision, Duration maxWait, Function<Group, CompletableFuture<LeaderAnswer>> submission) {
+            Decision decision, Duration maxWait, Function<Group, CompletableFuture<LeaderResponse>> submission) {
         long end = System.nanoTime() + maxWait.toNanos();
         return new LeaderCall(
                 decision.id().group(),
@@ -123,28 +123,28 @@ final class DecisionController {
     }
 
     /** Returns the current state of the transaction, which is the result when the wait times out. */
-    private static Optional<LeaderAnswer> currentResult(Decision decision, Group group) {
-        return Optional.ofNullable(group.show(decision.id())).map(shown -> new LeaderAnswer.Shown(shown, false));
+    private static Optional<LeaderResponse> currentResult(Decision decision, Group group) {
+        return Optional.ofNullable(group.show(decision.id())).map(shown -> new LeaderResponse.Shown(shown, false));
     }
 
     /** Returns the outcome that this node can prove (rules U1 and U3). A decision is final even without a leader. */
-    private static Optional<LeaderAnswer> provenResult(Decision decision, Group group) {
+    private static Optional<LeaderResponse> provenResult(Decision decision, Group group) {
         OutcomeReader.Result outcome = group.outcome(decision.id());
         return switch (outcome.status()) {
             case COMMITTED, ABORTED -> {
                 Transaction known = group.show(decision.id(), outcome);
                 yield Optional.of(
                         outcome.committedWithOtherBranches(decision.members())
-                                ? new LeaderAnswer.Refused(RequestRefusal.BRANCH_MISMATCH, known)
-                                : new LeaderAnswer.Shown(known, false));
+                                ? new LeaderResponse.Rejected(RequestRefusal.BRANCH_MISMATCH, known)
+                                : new LeaderResponse.Shown(known, false));
             }
-            case EXPIRED -> Optional.of(LeaderAnswer.Plain.EXPIRED);
+            case EXPIRED -> Optional.of(LeaderResponse.Plain.EXPIRED);
             case PENDING, NEVER_ISSUED -> Optional.empty();
         };
     }
 
-    private Optional<ResponseEntity<?>> fromResult(Optional<LeaderAnswer> result, Decision decision, Group group) {
-        Function<LeaderAnswer.Shown, ResponseEntity<?>> outcome =
+    private Optional<ResponseEntity<?>> fromResult(Optional<LeaderResponse> result, Decision decision, Group group) {
+        Function<LeaderResponse.Shown, ResponseEntity<?>> outcome =
                 shown -> responses.fromOutcome(decision.requested(), shown.transaction(), group, decision.path());
         return result.flatMap(known -> responses.fromResult(known, decision.id(), group, decision.path(), outcome));
     }

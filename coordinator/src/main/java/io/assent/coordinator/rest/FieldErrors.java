@@ -1,6 +1,6 @@
 package io.assent.coordinator.rest;
 
-import io.assent.coordinator.routing.RefusedRequestException;
+import io.assent.coordinator.routing.RejectedRequestException;
 import io.assent.coordinator.security.AllowedEndpoints;
 import io.assent.protocol.MalformedTransactionIdException;
 import io.assent.protocol.Member;
@@ -62,8 +62,8 @@ public final class FieldErrors {
         if (url == null) {
             return;
         }
-        endpoints.refuses(url).ifPresent(rejection -> {
-            if (rejection.kind() == AllowedEndpoints.Refusal.NOT_A_URL) {
+        endpoints.findRejection(url).ifPresent(rejection -> {
+            if (rejection.kind() == AllowedEndpoints.Reason.NOT_A_URL) {
                 add(field, rejection.sentence());
             } else {
                 addForbiddenEndpoint(field, rejection.sentence());
@@ -149,11 +149,11 @@ public final class FieldErrors {
     /**
      * Rejects the request if any error was recorded.
      *
-     * @throws RefusedRequestException if a field is invalid
+     * @throws RejectedRequestException if a field is invalid
      */
     public void throwIfAny() {
         if (!errors.isEmpty()) {
-            throw RefusedRequestException.ofFields(type, List.copyOf(errors));
+            throw RejectedRequestException.ofFields(type, List.copyOf(errors));
         }
     }
 }

@@ -1,7 +1,7 @@
 package io.assent.coordinator.rest;
 
 import io.assent.coordinator.leader.Group;
-import io.assent.coordinator.leader.LeaderAnswer;
+import io.assent.coordinator.leader.LeaderResponse;
 import io.assent.coordinator.routing.IncomingRequest;
 import io.assent.coordinator.routing.LeaderRouting;
 import io.assent.coordinator.routing.NoLeaderException;
@@ -27,7 +27,7 @@ record LeaderCall(
         int groupNumber,
         Duration maxWait,
         Supplier<Duration> timeLeft,
-        Function<Group, CompletableFuture<LeaderAnswer>> submission,
+        Function<Group, CompletableFuture<LeaderResponse>> submission,
         Responder responder,
         Supplier<Optional<ResponseEntity<?>>> withoutLeader) {
 
@@ -40,15 +40,15 @@ record LeaderCall(
          *
          * @param result the leader's result, or empty if it timed out
          */
-        Optional<ResponseEntity<?>> respond(Optional<LeaderAnswer> result, Group group);
+        Optional<ResponseEntity<?>> respond(Optional<LeaderResponse> result, Group group);
     }
 
     /** Creates a call that only a leader can serve, and that is retried if no result arrives within the timeout. */
     static LeaderCall of(
             int groupNumber,
             Duration timeout,
-            Function<Group, CompletableFuture<LeaderAnswer>> submission,
-            BiFunction<LeaderAnswer, Group, Optional<ResponseEntity<?>>> writer) {
+            Function<Group, CompletableFuture<LeaderResponse>> submission,
+            BiFunction<LeaderResponse, Group, Optional<ResponseEntity<?>>> writer) {
         Responder responder = (result, group) -> result.flatMap(known -> writer.apply(known, group));
         return new LeaderCall(groupNumber, Duration.ZERO, () -> timeout, submission, responder, Optional::empty);
     }
@@ -69,7 +69,7 @@ record LeaderCall(
                     groupNumber,
                     request,
                     maxWait,
-                    group -> responder.respond(LeaderAnswer.await(submission.apply(group), timeLeft.get()), group));
+                    group -> responder.respond(LeaderResponse.await(submission.apply(group), timeLeft.get()), group));
         } catch (NoLeaderException e) {
             return withoutLeader.get().orElseThrow(() -> e);
         }

@@ -1,10 +1,10 @@
 package io.assent.coordinator.rest;
 
 import io.assent.coordinator.leader.Group;
-import io.assent.coordinator.leader.LeaderAnswer;
+import io.assent.coordinator.leader.LeaderResponse;
 import io.assent.coordinator.routing.IncomingRequest;
 import io.assent.coordinator.routing.LeaderRouting;
-import io.assent.coordinator.routing.RefusedRequestException;
+import io.assent.coordinator.routing.RejectedRequestException;
 import io.assent.coordinator.security.Caller;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.LeaseRequest;
@@ -55,11 +55,11 @@ final class LeaseController {
     ResponseEntity<?> lease(@RequestBody(required = false) @Nullable LeaseRequest body, HttpServletRequest request) {
         int count = body == null || body.count() == null ? 0 : body.count();
         if (body == null || count < 1 || count > LeaseRequest.MAX_COUNT) {
-            throw RefusedRequestException.ofField("count", "must be between 1 and " + LeaseRequest.MAX_COUNT);
+            throw RejectedRequestException.ofField("count", "must be between 1 and " + LeaseRequest.MAX_COUNT);
         }
         Group.Begin begin = begins.admit(body.begin(), List.of(), Caller.of(request));
         if (begin.protocol().asksAcceptors()) {
-            throw RefusedRequestException.ofField(
+            throw RejectedRequestException.ofField(
                     "protocol", "must be TWO_PHASE or THREE_PHASE. Begin each PAXOS_COMMIT transaction separately");
         }
         Group.Begin extended = new Group.Begin(
@@ -77,15 +77,15 @@ final class LeaseController {
 
     /** Responds with the transactions that the leader has begun, or with its rejection if there are none. */
     private Optional<ResponseEntity<?>> beginAll(Group group, Group.Begin begin, int count, String path) {
-        List<CompletableFuture<LeaderAnswer>> pending =
+        List<CompletableFuture<LeaderResponse>> pending =
                 Stream.generate(() -> group.begin(begin)).limit(count).toList();
         long end = System.nanoTime() + limits.waitDefault().toNanos();
-        List<LeaderAnswer> results = pending.stream()
-                .flatMap(result -> LeaderAnswer.await(result, Duration.ofNanos(end - System.nanoTime())).stream())
+        List<LeaderResponse> results = pending.stream()
+                .flatMap(result -> LeaderResponse.await(result, Duration.ofNanos(end - System.nanoTime())).stream())
                 .toList();
         List<@Nullable String> leased = new ArrayList<>();
-        for (LeaderAnswer result : results) {
-            if (result instanceof LeaderAnswer.Shown shown) {
+        for (LeaderResponse result : results) {
+            if (result instanceof LeaderResponse.Shown shown) {
                 leased.add(shown.transaction().id().toString());
             }
         }
@@ -102,14 +102,14 @@ final class LeaseController {
     ResponseEntity<?> release(@RequestBody(required = false) @Nullable LeasedIds body, HttpServletRequest request) {
         List<@Nullable String> given = body == null || body.transactions() == null ? List.of() : body.transactions();
         if (given.isEmpty() || given.size() > LeaseRequest.MAX_COUNT) {
-            throw RefusedRequestException.ofField(
+            throw RejectedRequestException.ofField(
                     "transactions", "must contain between 1 and " + LeaseRequest.MAX_COUNT + " transaction IDs");
         }
         List<TransactionId> unusedIds =
                 given.stream().map(id -> ids.read(String.valueOf(id))).toList();
         int home = unusedIds.getFirst().group();
         if (unusedIds.stream().anyMatch(id -> id.group() != home)) {
-            throw RefusedRequestException.ofField("transactions", "must belong to one lease");
+            throw RejectedRequestException.ofField("transactions", "must belong to one lease");
         }
         return routing.atLeader(home, IncomingRequest.of(request), Duration.ZERO, group -> {
             unusedIds.forEach(group::release);

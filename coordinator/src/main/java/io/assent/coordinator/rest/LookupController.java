@@ -4,7 +4,7 @@ import io.assent.coordinator.leader.Group;
 import io.assent.coordinator.routing.HostedGroups;
 import io.assent.coordinator.routing.IncomingRequest;
 import io.assent.coordinator.routing.LeaderRouting;
-import io.assent.coordinator.routing.RefusedRequestException;
+import io.assent.coordinator.routing.RejectedRequestException;
 import io.assent.coordinator.security.Caller;
 import io.assent.protocol.MalformedTransactionIdException;
 import io.assent.protocol.TransactionId;
@@ -104,10 +104,10 @@ final class LookupController {
         FieldErrors errors = new FieldErrors();
         List<LookupRequest.@Nullable Item> items = body == null ? null : body.branches();
         if (items == null) {
-            throw RefusedRequestException.ofField("branches", "is missing");
+            throw RejectedRequestException.ofField("branches", "is missing");
         }
         if (items.size() > limits.lookups()) {
-            throw RefusedRequestException.of(
+            throw RejectedRequestException.of(
                     ProblemType.TOO_LARGE,
                     "The request lists " + items.size() + " branches, but the maximum per lookup is " + limits.lookups()
                             + ". Split it into several requests.");

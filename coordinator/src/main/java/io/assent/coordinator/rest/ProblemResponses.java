@@ -2,8 +2,8 @@ package io.assent.coordinator.rest;
 
 import io.assent.coordinator.routing.NoLeaderException;
 import io.assent.coordinator.routing.Problem;
-import io.assent.coordinator.routing.RefusedRequestException;
-import io.assent.coordinator.security.AccessRefusedException;
+import io.assent.coordinator.routing.RejectedRequestException;
+import io.assent.coordinator.security.AccessRejectedException;
 import io.assent.protocol.api.Headers;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.api.ProblemView;
@@ -59,8 +59,8 @@ final class ProblemResponses {
      */
     static ResponseEntity<ProblemView> of(Exception failure, String method, String path) {
         return switch (failure) {
-            case RefusedRequestException e -> create(e.problem(), new HttpHeaders(), path);
-            case AccessRefusedException e ->
+            case RejectedRequestException e -> create(e.problem(), new HttpHeaders(), path);
+            case AccessRejectedException e ->
                 create(Problem.of(e.type(), String.valueOf(e.getMessage())), new HttpHeaders(), path);
             case HttpMessageNotReadableException e ->
                 create(UnreadableBody.explain(e.getCause()), new HttpHeaders(), path);
@@ -88,7 +88,7 @@ final class ProblemResponses {
 
     private static Problem invalidParameter(MethodArgumentTypeMismatchException e) {
         String expected = e.getRequiredType() == boolean.class ? "true or false" : "a whole number";
-        return RefusedRequestException.ofField(e.getName(), "must be " + expected)
+        return RejectedRequestException.ofField(e.getName(), "must be " + expected)
                 .problem();
     }
 

@@ -1,7 +1,7 @@
 package io.assent.coordinator.rest;
 
 import io.assent.coordinator.leader.Group;
-import io.assent.coordinator.leader.LeaderAnswer;
+import io.assent.coordinator.leader.LeaderResponse;
 import io.assent.coordinator.leader.Transaction;
 import io.assent.coordinator.routing.BoundedWait;
 import io.assent.coordinator.routing.HostedGroups;
@@ -98,9 +98,10 @@ final class ReadController {
                         complete && isIncomplete(known) ? queryLeader(read) : Optional.empty();
                 yield fromLeader.or(() -> Optional.of(show(read, HttpStatus.OK, Views.of(known))));
             }
-            case EXPIRED -> responses.fromPlainResult(LeaderAnswer.Plain.EXPIRED, read.id(), read.group(), read.path());
+            case EXPIRED ->
+                responses.fromPlainResult(LeaderResponse.Plain.EXPIRED, read.id(), read.group(), read.path());
             case NEVER_ISSUED ->
-                responses.fromPlainResult(LeaderAnswer.Plain.NEVER_ISSUED, read.id(), read.group(), read.path());
+                responses.fromPlainResult(LeaderResponse.Plain.NEVER_ISSUED, read.id(), read.group(), read.path());
             case PENDING -> Optional.empty();
         };
     }
@@ -141,9 +142,9 @@ final class ReadController {
     }
 
     private Optional<ResponseEntity<?>> linearizable(Read read, Group group) {
-        LeaderAnswer barrier = LeaderAnswer.await(group.barrier(), wait.longest())
+        LeaderResponse barrier = LeaderResponse.await(group.barrier(), wait.longest())
                 .orElseThrow(() -> new NoLeaderException(group.number(), null));
-        if (barrier instanceof LeaderAnswer.Plain plain) {
+        if (barrier instanceof LeaderResponse.Plain plain) {
             return responses.fromPlainResult(plain, read.id(), group, read.path());
         }
         recoverIfOrphaned(read);

@@ -1,6 +1,6 @@
 package io.assent.coordinator.rest;
 
-import io.assent.coordinator.routing.RefusedRequestException;
+import io.assent.coordinator.routing.RejectedRequestException;
 import java.util.Arrays;
 import java.util.Locale;
 import java.util.stream.Collectors;
@@ -32,7 +32,7 @@ record ReadOptions(Level level, long minIndex) {
     /**
      * Parses the query parameters of a read.
      *
-     * @throws RefusedRequestException if a parameter is invalid
+     * @throws RejectedRequestException if a parameter is invalid
      */
     static ReadOptions of(@Nullable String consistency, @Nullable String minIndex) {
         FieldErrors errors = new FieldErrors();

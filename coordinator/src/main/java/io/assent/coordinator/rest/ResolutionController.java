@@ -1,7 +1,7 @@
 package io.assent.coordinator.rest;
 
 import io.assent.coordinator.leader.Group;
-import io.assent.coordinator.leader.LeaderAnswer;
+import io.assent.coordinator.leader.LeaderResponse;
 import io.assent.coordinator.routing.IncomingRequest;
 import io.assent.coordinator.routing.LeaderRouting;
 import io.assent.coordinator.security.Caller;
@@ -31,19 +31,19 @@ final class ResolutionController {
     private final LeaderRouting routing;
     private final LimitProperties limits;
     private final TransactionResponses responses;
-    private final Confirmations confirmations;
+    private final TwoPersonRule twoPersonRule;
 
     ResolutionController(
             TransactionIds ids,
             LeaderRouting routing,
             LimitProperties limits,
             TransactionResponses responses,
-            Confirmations confirmations) {
+            TwoPersonRule twoPersonRule) {
         this.ids = ids;
         this.routing = routing;
         this.limits = limits;
         this.responses = responses;
-        this.confirmations = confirmations;
+        this.twoPersonRule = twoPersonRule;
     }
 
     @PostMapping("/v1/transactions/{id}/resolution")
@@ -63,13 +63,13 @@ final class ResolutionController {
 
     private Optional<ResponseEntity<?>> resolve(
             TransactionId transaction, Group.Resolution resolution, Group group, String path) {
-        Optional<ConfirmationView> pending = confirmations.findOrRecordPending(transaction, resolution);
+        Optional<ConfirmationView> pending = twoPersonRule.findOrRecordPending(transaction, resolution);
         if (pending.isPresent()) {
             return pending.map(ResponseEntity.accepted()::body);
         }
-        return LeaderAnswer.await(group.resolve(transaction, resolution), limits.waitDefault())
+        return LeaderResponse.await(group.resolve(transaction, resolution), limits.waitDefault())
                 .flatMap(result -> responses.fromResult(result, transaction, group, path, shown -> {
-                    confirmations.remove(transaction, resolution);
+                    twoPersonRule.remove(transaction, resolution);
                     return responses.ok(HttpStatus.OK, Views.of(shown.transaction()), group);
                 }));
     }

@@ -3,7 +3,7 @@ package io.assent.coordinator.rest;
 import io.assent.coordinator.routing.ClusterLayout;
 import io.assent.coordinator.routing.HostedGroups;
 import io.assent.coordinator.routing.Problem;
-import io.assent.coordinator.routing.RefusedRequestException;
+import io.assent.coordinator.routing.RejectedRequestException;
 import io.assent.protocol.IncarnationKey;
 import io.assent.protocol.MalformedTransactionIdException;
 import io.assent.protocol.TransactionId;
@@ -27,7 +27,7 @@ public final class TransactionIds {
     /**
      * Parses and validates the transaction ID of a request.
      *
-     * @throws RefusedRequestException if the ID is malformed or forged, or names a group that this cluster does not
+     * @throws RejectedRequestException if the ID is malformed or forged, or names a group that this cluster does not
      *     have
      */
     public TransactionId read(String text) {
@@ -35,20 +35,20 @@ public final class TransactionIds {
         try {
             id = TransactionId.parse(text);
         } catch (MalformedTransactionIdException e) {
-            throw RefusedRequestException.ofId(e.getMessage());
+            throw RejectedRequestException.ofId(e.getMessage());
         }
         if (isForged(id)) {
-            throw RefusedRequestException.ofId("The transaction ID was not issued by this cluster");
+            throw RejectedRequestException.ofId("The transaction ID was not issued by this cluster");
         }
         if (!isOfThisCluster(id) && !knowsAllGroups()) {
-            throw RefusedRequestException.of(
+            throw RejectedRequestException.of(
                     ProblemType.NOT_READY,
                     "This node does not know the transaction's group, and its view of the cluster may be outdated. Retry the same request on another node.");
         }
         if (!isOfThisCluster(id)) {
             String detail = "The transaction ID refers to a group that does not exist in this cluster, so its"
                     + " outcome is unknown. Do not assume an outcome. Contact an operator.";
-            throw new RefusedRequestException(
+            throw new RejectedRequestException(
                     Problem.of(ProblemType.EXPIRED, detail).about(id));
         }
         return id;

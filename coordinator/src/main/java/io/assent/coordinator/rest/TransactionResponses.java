@@ -1,7 +1,7 @@
 package io.assent.coordinator.rest;
 
 import io.assent.coordinator.leader.Group;
-import io.assent.coordinator.leader.LeaderAnswer;
+import io.assent.coordinator.leader.LeaderResponse;
 import io.assent.coordinator.leader.Transaction;
 import io.assent.coordinator.routing.LeaderRouting;
 import io.assent.coordinator.routing.Problem;
@@ -77,20 +77,20 @@ final class TransactionResponses {
      * @return the response, or empty if the leader changed and the request must be retried
      */
     Optional<ResponseEntity<?>> fromResult(
-            LeaderAnswer result,
+            LeaderResponse result,
             @Nullable TransactionId id,
             Group group,
             String path,
-            Function<LeaderAnswer.Shown, ResponseEntity<?>> onSuccess) {
+            Function<LeaderResponse.Shown, ResponseEntity<?>> onSuccess) {
         return switch (result) {
-            case LeaderAnswer.Shown shown -> Optional.of(onSuccess.apply(shown));
-            case LeaderAnswer.Plain plain -> fromPlainResult(plain, id, group, path);
-            case LeaderAnswer.KeyTaken taken -> Optional.of(problem(KEY_TAKEN.about(taken.by()), group, path));
-            case LeaderAnswer.Refused(var refusal, var transaction) ->
-                Optional.of(problem(problemOf(refusal, transaction).about(transaction.id()), group, path));
-            case LeaderAnswer.KeyAtHome home -> Optional.of(redirect(home.group(), path));
-            case LeaderAnswer.Shortage shortage -> Optional.of(problem(problemOf(shortage), group, path));
-            case LeaderAnswer.Barrier barrier -> throw new IllegalStateException("Unexpected barrier result");
+            case LeaderResponse.Shown shown -> Optional.of(onSuccess.apply(shown));
+            case LeaderResponse.Plain plain -> fromPlainResult(plain, id, group, path);
+            case LeaderResponse.KeyTaken taken -> Optional.of(problem(KEY_TAKEN.about(taken.by()), group, path));
+            case LeaderResponse.Rejected(var rejection, var transaction) ->
+                Optional.of(problem(problemOf(rejection, transaction).about(transaction.id()), group, path));
+            case LeaderResponse.KeyAtHome home -> Optional.of(redirect(home.group(), path));
+            case LeaderResponse.Shortage shortage -> Optional.of(problem(problemOf(shortage), group, path));
+            case LeaderResponse.Barrier barrier -> throw new IllegalStateException("Unexpected barrier result");
         };
     }
 
@@ -103,12 +103,12 @@ final class TransactionResponses {
 
     /** Converts a result that contains no transaction. Returns empty if the leader changed. */
     Optional<ResponseEntity<?>> fromPlainResult(
-            LeaderAnswer.Plain result, @Nullable TransactionId id, Group group, String path) {
+            LeaderResponse.Plain result, @Nullable TransactionId id, Group group, String path) {
         return Optional.ofNullable(problemOf(result, id))
                 .map(problem -> problem(id == null ? problem : problem.about(id), group, path));
     }
 
-    private @Nullable Problem problemOf(LeaderAnswer.Plain result, @Nullable TransactionId id) {
+    private @Nullable Problem problemOf(LeaderResponse.Plain result, @Nullable TransactionId id) {
         return switch (result) {
             case LEADER_CHANGED -> null;
             case OVERLOADED ->
@@ -141,7 +141,7 @@ final class TransactionResponses {
         };
     }
 
-    private static Problem problemOf(LeaderAnswer.Shortage shortage) {
+    private static Problem problemOf(LeaderResponse.Shortage shortage) {
         return Problem.of(
                 ProblemType.OVERLOADED,
                 "The coordinator is short of " + shortage.resource() + ": " + shortage.cause()
@@ -158,8 +158,8 @@ final class TransactionResponses {
                         + " outcome is unknown. Do not assume an outcome. Contact an operator.");
     }
 
-    private static Problem problemOf(RequestRefusal refusal, Transaction transaction) {
-        return switch (refusal) {
+    private static Problem problemOf(RequestRefusal rejection, Transaction transaction) {
+        return switch (rejection) {
             case ADOPTING ->
                 Problem.of(
                         ProblemType.NOT_READY,

@@ -2,7 +2,7 @@ package io.assent.coordinator.rest;
 
 import io.assent.coordinator.routing.IncomingRequest;
 import io.assent.coordinator.routing.Problem;
-import io.assent.coordinator.routing.RefusedRequestException;
+import io.assent.coordinator.routing.RejectedRequestException;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.api.ProblemView;
 import jakarta.servlet.http.HttpServletRequest;
@@ -53,7 +53,7 @@ final class UnknownInputGuard implements HandlerInterceptor, WebMvcConfigurer {
                 String detail =
                         "The parameter \"" + name + "\" is unknown, so nothing was changed. Correct the request."
                                 + " To preview a change of the cluster, use POST /v1/cluster/plan.";
-                throw new RefusedRequestException(Problem.of(ProblemType.INVALID_REQUEST, detail)
+                throw new RejectedRequestException(Problem.of(ProblemType.INVALID_REQUEST, detail)
                         .with(List.of(new ProblemView.FieldError(name, "is unknown"))));
             }
         }
@@ -72,7 +72,7 @@ final class UnknownInputGuard implements HandlerInterceptor, WebMvcConfigurer {
         }
         String body = new String(IncomingRequest.of(request).content().get(), StandardCharsets.UTF_8);
         if (!EMPTY_BODY.matcher(body).matches()) {
-            throw RefusedRequestException.of(
+            throw RejectedRequestException.of(
                     ProblemType.INVALID_REQUEST,
                     "This request accepts no fields in its body, so nothing was changed. Send it without a body.");
         }

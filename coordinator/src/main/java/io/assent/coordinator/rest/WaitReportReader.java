@@ -1,6 +1,6 @@
 package io.assent.coordinator.rest;
 
-import io.assent.coordinator.routing.RefusedRequestException;
+import io.assent.coordinator.routing.RejectedRequestException;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.api.WaitReport;
@@ -26,11 +26,11 @@ final class WaitReportReader {
     /**
      * Returns the content of a report.
      *
-     * @throws RefusedRequestException if the report is too large or a field is invalid
+     * @throws RejectedRequestException if the report is too large or a field is invalid
      */
     static Report read(@Nullable WaitReport body) {
         if (body == null) {
-            throw RefusedRequestException.ofField("participant", "is missing because the request has no body");
+            throw RejectedRequestException.ofField("participant", "is missing because the request has no body");
         }
         List<WaitReport.@Nullable Entry> entries = body.branches();
         int size = 0;
@@ -39,7 +39,7 @@ final class WaitReportReader {
             size += entry == null ? 1 : 1 + sizeOf(entry.blockingTransactions()) + sizeOf(entry.blockingSessions());
         }
         if (size > WaitReport.MAX_SIZE) {
-            throw RefusedRequestException.of(
+            throw RejectedRequestException.of(
                     ProblemType.TOO_LARGE,
                     "The report lists " + size + " branches and blockers, but the maximum is " + WaitReport.MAX_SIZE
                             + ". Report only the oldest branches.");

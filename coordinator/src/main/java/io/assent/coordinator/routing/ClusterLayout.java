@@ -189,11 +189,11 @@ public final class ClusterLayout {
     }
 
     /** Returns the group to try after one that does not own the slot of a key. It may be the same group. */
-    public int groupAfter(int refusing, String key) {
+    public int groupAfter(int rejecting, String key) {
         Catalog catalog = catalog();
         int slot = SlotRange.slotOf(key);
         Catalog.SlotMove move = catalog.move();
-        return move != null && move.source() == refusing && move.slots().contains(slot)
+        return move != null && move.source() == rejecting && move.slots().contains(slot)
                 ? move.target()
                 : catalog.slots().ownerOf(slot);
     }
@@ -212,11 +212,12 @@ public final class ClusterLayout {
     /**
      * Returns the group whose number is given in a request.
      *
-     * @throws RefusedRequestException if the cluster has no such group
+     * @throws RejectedRequestException if the cluster has no such group
      */
     public Group namedGroup(String number) {
         return group(number)
-                .orElseThrow(() -> RefusedRequestException.ofField("group", "must be the number of an existing group"));
+                .orElseThrow(
+                        () -> RejectedRequestException.ofField("group", "must be the number of an existing group"));
     }
 
     /** Returns the node with the given ID, or empty if there is none. */

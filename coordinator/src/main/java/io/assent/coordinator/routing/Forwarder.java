@@ -88,7 +88,7 @@ public final class Forwarder implements DisposableBean {
      * @return the response, except that 401 becomes 503, because this node has accepted the caller's credential
      * @throws IOException if no response arrived or it exceeds the size limit, in which case the request may or may
      *     not have taken effect
-     * @throws RefusedRequestException if the limit on concurrent forwarded requests is reached
+     * @throws RejectedRequestException if the limit on concurrent forwarded requests is reached
      */
     public ResponseEntity<byte[]> forward(IncomingRequest request, String url, Duration timeout) throws IOException {
         ResponseEntity<byte[]> response = forwardVerbatim(request, url, timeout);
@@ -98,7 +98,7 @@ public final class Forwarder implements DisposableBean {
     /** Like {@link #forward}, but returns the response whatever its status. */
     ResponseEntity<byte[]> forwardVerbatim(IncomingRequest request, String url, Duration timeout) throws IOException {
         if (!permits.tryAcquire()) {
-            throw RefusedRequestException.of(
+            throw RejectedRequestException.of(
                     ProblemType.OVERLOADED,
                     "This node is already forwarding the maximum of " + limit
                             + " requests. Retry the same request after the Retry-After delay, preferably on the"

@@ -45,7 +45,7 @@ public final class LeaderRouting {
     @FunctionalInterface
     public interface Here {
         /** Returns the response, or empty if this node turns out to be no longer the leader. */
-        Optional<ResponseEntity<?>> answer(Group group);
+        Optional<ResponseEntity<?>> respond(Group group);
     }
 
     LeaderRouting(
@@ -68,7 +68,7 @@ public final class LeaderRouting {
      *
      * @param maxWait how long the request itself may wait at the leader; added to the forwarding timeout
      * @throws NoLeaderException if no leader responded in time
-     * @throws RefusedRequestException if the limit on concurrent forwarded requests is reached
+     * @throws RejectedRequestException if the limit on concurrent forwarded requests is reached
      */
     public ResponseEntity<?> atLeader(int group, IncomingRequest request, Duration maxWait, Here here) {
         Attempt attempt = new Attempt(group, request, maxWait, here);
@@ -181,7 +181,7 @@ public final class LeaderRouting {
         private Optional<ResponseEntity<?>> tryGroup() {
             Optional<Group> led = ledHere(group);
             if (led.isPresent()) {
-                return here.answer(led.get());
+                return here.respond(led.get());
             }
             Optional<Group> hosted = groups.group(group).filter(any -> !layout.isChangingHere(group));
             if (request.forwarded()) {

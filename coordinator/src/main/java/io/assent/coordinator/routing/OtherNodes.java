@@ -41,13 +41,13 @@ public final class OtherNodes implements DisposableBean {
     /**
      * The results from the other nodes, in the order of the cluster layout.
      *
-     * @param answers the responses by node ID
+     * @param byNode the responses by node ID
      * @param missing the nodes that gave no usable response, each with the reason
      */
-    public record Responses<T>(Map<String, T> answers, List<MissingNodeView> missing) {
+    public record Responses<T>(Map<String, T> byNode, List<MissingNodeView> missing) {
         /** Returns this node's own result followed by those of the other nodes. */
         public List<T> after(T own) {
-            return Stream.concat(Stream.of(own), answers.values().stream()).toList();
+            return Stream.concat(Stream.of(own), byNode.values().stream()).toList();
         }
     }
 
@@ -84,7 +84,7 @@ public final class OtherNodes implements DisposableBean {
         Responses<R> results = new Responses<>(new LinkedHashMap<>(), new ArrayList<>());
         pending.forEach((node, response) -> {
             try {
-                results.answers().put(node.id(), response.join());
+                results.byNode().put(node.id(), response.join());
             } catch (CompletionException e) {
                 LOG.debug("Failed to query another node: url={}", node.url(), e);
                 results.missing().add(new MissingNodeView(node.id(), describeFailure(e, node, timeout)));
@@ -124,7 +124,7 @@ public final class OtherNodes implements DisposableBean {
             case IOException e -> "The connection to the node was lost.";
             case JacksonException e ->
                 "The node's response could not be parsed. It may be running a different version.";
-            case RefusedRequestException e ->
+            case RejectedRequestException e ->
                 "The node was not queried because the limit on forwarded requests was reached.";
             case null, default -> throw failure;
         };

@@ -94,7 +94,7 @@ final class CallbackClient implements AutoCloseable {
 
     private Reply send(Saga saga, Participant participant, Callback callback, Relation link) {
         URI url = URI.create(participant.links().url(link));
-        Reply reply = allowed.refuses(url)
+        Reply reply = allowed.findRejection(url)
                 .map(reason -> unknown(false, link, reason))
                 .orElseGet(() -> exchange(request(saga, participant, callback, link, url), link, response -> {
                     String body = bodyOf(response);
@@ -208,7 +208,7 @@ final class CallbackClient implements AutoCloseable {
             String text = url.toASCIIString();
             boolean usable = text.length() <= SagaLimits.LINK
                     && !text.contains(Links.SDK_PATH)
-                    && allowed.refuses(url).isEmpty();
+                    && allowed.findRejection(url).isEmpty();
             return usable ? text : null;
         } catch (IllegalArgumentException e) {
             return null; // The request is repeated instead.

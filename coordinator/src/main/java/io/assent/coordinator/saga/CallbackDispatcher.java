@@ -1,7 +1,7 @@
 package io.assent.coordinator.saga;
 
 import io.assent.coordinator.leader.SteadyClock;
-import io.assent.coordinator.routing.RefusedRequestException;
+import io.assent.coordinator.routing.RejectedRequestException;
 import io.assent.protocol.saga.Callback;
 import io.assent.protocol.saga.CallbackResult;
 import io.assent.protocol.saga.Callbacks;
@@ -214,7 +214,7 @@ final class CallbackDispatcher {
         threads.execute(() -> {
             try {
                 send(recipient, attempt);
-            } catch (NotLeaderException | RefusedRequestException | RetainedFacts.UnavailableException e) {
+            } catch (NotLeaderException | RejectedRequestException | RetainedFacts.UnavailableException e) {
                 LOG.debug("Failed to record a callback, which will be repeated: saga={}", recipient.id(), e);
             } finally {
                 attempt.count().decrementAndGet();

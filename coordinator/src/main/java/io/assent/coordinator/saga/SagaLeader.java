@@ -2,7 +2,7 @@ package io.assent.coordinator.saga;
 
 import io.assent.coordinator.leader.Group;
 import io.assent.coordinator.leader.SteadyClock;
-import io.assent.coordinator.routing.RefusedRequestException;
+import io.assent.coordinator.routing.RejectedRequestException;
 import io.assent.protocol.saga.Callback;
 import io.assent.protocol.saga.Saga;
 import io.assent.protocol.saga.SagaChange;
@@ -163,7 +163,7 @@ public final class SagaLeader {
         try {
             timers.run();
         } catch (NotLeaderException
-                | RefusedRequestException
+                | RejectedRequestException
                 | RetainedFacts.UnavailableException
                 | CompletionException e) {
             LOG.debug("Failed to run the timers of sagas, will retry: group={}", group, e);

@@ -1,10 +1,10 @@
 package io.assent.coordinator.saga;
 
 import io.assent.coordinator.leader.Group;
-import io.assent.coordinator.leader.LeaderAnswer;
+import io.assent.coordinator.leader.LeaderResponse;
 import io.assent.coordinator.leader.Log;
 import io.assent.coordinator.leader.SteadyClock;
-import io.assent.coordinator.routing.RefusedRequestException;
+import io.assent.coordinator.routing.RejectedRequestException;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.saga.Saga;
 import io.assent.protocol.saga.SagaChange;
@@ -173,22 +173,22 @@ final class SagaLog {
     }
 
     /** Waits for as long as the term lasts, because a record that is given up could still apply unnoticed. */
-    private void await(CompletableFuture<LeaderAnswer> response) {
+    private void await(CompletableFuture<LeaderResponse> response) {
         while (!response.isDone() && isCurrent()) {
-            var unused = LeaderAnswer.await(response.copy(), CHECK_INTERVAL);
+            var unused = LeaderResponse.await(response.copy(), CHECK_INTERVAL);
         }
-        switch (response.getNow(LeaderAnswer.Plain.LEADER_CHANGED)) {
-            case LeaderAnswer.Barrier applied when applied.term() == term -> {}
-            case LeaderAnswer.Shortage shortage ->
+        switch (response.getNow(LeaderResponse.Plain.LEADER_CHANGED)) {
+            case LeaderResponse.Barrier applied when applied.term() == term -> {}
+            case LeaderResponse.Shortage shortage ->
                 throw overloaded("is short of " + shortage.resource() + ": " + shortage.cause());
-            case LeaderAnswer.Plain plain
-            when plain == LeaderAnswer.Plain.OVERLOADED -> throw overloaded("has too many requests");
+            case LeaderResponse.Plain plain
+            when plain == LeaderResponse.Plain.OVERLOADED -> throw overloaded("has too many requests");
             default -> throw new NotLeaderException();
         }
     }
 
-    private RefusedRequestException overloaded(String cause) {
-        return RefusedRequestException.of(
+    private RejectedRequestException overloaded(String cause) {
+        return RejectedRequestException.of(
                 ProblemType.OVERLOADED,
                 "Group " + group.number() + " " + cause + ". Retry the same request after the Retry-After delay.");
     }

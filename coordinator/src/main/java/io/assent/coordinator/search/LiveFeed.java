@@ -5,7 +5,7 @@ import io.assent.coordinator.leader.Timeline;
 import io.assent.coordinator.leader.Transaction;
 import io.assent.coordinator.rest.Views;
 import io.assent.coordinator.routing.ClusterLayout;
-import io.assent.coordinator.routing.RefusedRequestException;
+import io.assent.coordinator.routing.RejectedRequestException;
 import io.assent.protocol.api.EventView;
 import io.assent.protocol.api.LiveEventView;
 import io.assent.protocol.api.ProblemType;
@@ -64,11 +64,11 @@ final class LiveFeed implements LiveEvents {
     /**
      * Opens a subscription, which the caller must close.
      *
-     * @throws RefusedRequestException if the maximum number of subscribers has been reached
+     * @throws RejectedRequestException if the maximum number of subscribers has been reached
      */
     synchronized Watcher watch(SearchCriteria criteria) {
         if (watchers.size() >= MAX_WATCHERS) {
-            throw RefusedRequestException.of(
+            throw RejectedRequestException.of(
                     ProblemType.OVERLOADED,
                     "This node already serves the maximum of " + MAX_WATCHERS
                             + " event streams. Retry after the Retry-After delay, or use another node.");

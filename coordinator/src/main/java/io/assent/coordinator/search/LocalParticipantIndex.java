@@ -64,7 +64,7 @@ final class LocalParticipantIndex {
     /**
      * Returns all endpoints known to this node, in no guaranteed order.
      *
-     * @throws io.assent.coordinator.routing.RefusedRequestException if too many searches are running
+     * @throws io.assent.coordinator.routing.RejectedRequestException if too many searches are running
      */
     List<ParticipantsView.Endpoint> list() {
         return limiter.run(this::scan);

@@ -52,7 +52,7 @@ final class NodeSearch {
      * Returns this node's search results.
      *
      * @param unreachableNodes the nodes that have just failed to respond to this node
-     * @throws io.assent.coordinator.routing.RefusedRequestException if too many searches are running
+     * @throws io.assent.coordinator.routing.RejectedRequestException if too many searches are running
      */
     NodeSearchResult find(SearchCriteria criteria, Set<String> unreachableNodes) {
         return limiter.run(() -> new NodeSearchResult(

@@ -38,7 +38,7 @@ final class ParticipantsController {
     ParticipantsView participants(HttpServletRequest request) {
         List<Endpoint> seen = new ArrayList<>(localIndex.list());
         var responses = others.query(IncomingRequest.of(request), ParticipantsView.class, NODE_TIMEOUT);
-        responses.answers().values().forEach(view -> seen.addAll(view.participants()));
+        responses.byNode().values().forEach(view -> seen.addAll(view.participants()));
         return new ParticipantsView(merge(seen), responses.missing());
     }
 

@@ -64,7 +64,7 @@ final class SearchController {
         Set<String> unreachableNodes =
                 missing.stream().map(MissingNodeView::node).collect(Collectors.toSet());
         List<NodeSearchResult> results = responses.after(localSearch.find(criteria, unreachableNodes));
-        responses.answers().forEach((node, result) -> reportIncompleteHistory(node, result, missing));
+        responses.byNode().forEach((node, result) -> reportIncompleteHistory(node, result, missing));
         reportIncompleteHistory(layout.self().id(), results.getFirst(), missing);
         Set<Integer> led = results.stream()
                 .flatMap(result -> result.leads().stream())

@@ -1,6 +1,6 @@
 package io.assent.coordinator.search;
 
-import io.assent.coordinator.routing.RefusedRequestException;
+import io.assent.coordinator.routing.RejectedRequestException;
 import io.assent.protocol.api.ProblemType;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -19,7 +19,7 @@ final class SearchLimiter {
     /**
      * Runs a scan once a permit is available.
      *
-     * @throws RefusedRequestException if no permit becomes available within one second
+     * @throws RejectedRequestException if no permit becomes available within one second
      */
     <T> T run(Supplier<T> scan) {
         try {
@@ -33,7 +33,7 @@ final class SearchLimiter {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        throw RefusedRequestException.of(
+        throw RejectedRequestException.of(
                 ProblemType.OVERLOADED,
                 "This node is already running the maximum of " + MAX_CONCURRENT
                         + " searches. Retry after the Retry-After delay.");

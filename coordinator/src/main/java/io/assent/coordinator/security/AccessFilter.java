@@ -63,7 +63,7 @@ final class AccessFilter extends OncePerRequestFilter {
                         isAuthenticatedByCertificate(request) ? withNodeCredentials(request, caller.name()) : request;
             }
         } catch (RuntimeException rejection) {
-            if (rejection instanceof AccessRefusedException e && e.type() == ProblemType.UNAUTHENTICATED) {
+            if (rejection instanceof AccessRejectedException e && e.type() == ProblemType.UNAUTHENTICATED) {
                 response.setHeader(HttpHeaders.WWW_AUTHENTICATE, "Bearer");
             }
             exceptionResolver.resolveException(request, response, null, rejection);
@@ -124,7 +124,7 @@ final class AccessFilter extends OncePerRequestFilter {
             return Caller.ANONYMOUS;
         }
         if (caller == null && !AccessRules.isPublic(request.getMethod(), path)) {
-            throw AccessRefusedException.unauthenticated(
+            throw AccessRejectedException.unauthenticated(
                     "This coordinator requires authentication. Send \"Authorization: Bearer <secret>\" with the"
                             + " coordinators' assent.security.secret or the secret of a client in"
                             + " assent.security.clients.");

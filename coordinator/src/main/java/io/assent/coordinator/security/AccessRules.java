@@ -178,7 +178,7 @@ public final class AccessRules {
      * Checks that the caller may access a route.
      *
      * @param path the request path or its template
-     * @throws AccessRefusedException if the caller has none of the required roles
+     * @throws AccessRejectedException if the caller has none of the required roles
      * @throws ResponseStatusException with status 404 or 405 if no rule matches; routes without a rule are closed to
      *     clients
      */
@@ -192,7 +192,7 @@ public final class AccessRules {
         }
         Set<Role> allowedRoles = match.roles();
         if (allowedRoles != null && allowedRoles.stream().noneMatch(caller.roles()::contains)) {
-            throw AccessRefusedException.ofRoles(caller, method + " " + match.path(), allowedRoles);
+            throw AccessRejectedException.ofRoles(caller, method + " " + match.path(), allowedRoles);
         }
     }
 

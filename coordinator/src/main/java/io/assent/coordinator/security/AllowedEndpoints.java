@@ -33,7 +33,7 @@ public class AllowedEndpoints {
     private final Set<String> allowedUrls = ConcurrentHashMap.newKeySet();
 
     /** The reason for rejecting a URL. */
-    public enum Refusal {
+    public enum Reason {
         /** The value is not an absolute URL with a host. */
         NOT_A_URL,
         /** The value is a URL that this node may not call. */
@@ -45,7 +45,7 @@ public class AllowedEndpoints {
      *
      * @param sentence the error message, worded to follow the name of the field
      */
-    public record Refused(Refusal kind, String sentence) {}
+    public record Rejection(Reason kind, String sentence) {}
 
     /**
      * Creates an allowlist from host rules.
@@ -75,11 +75,11 @@ public class AllowedEndpoints {
      *
      * @return the reason for rejecting the URL, or empty if it may be called
      */
-    public Optional<Refused> refuses(String url) {
+    public Optional<Rejection> findRejection(String url) {
         if (allowedUrls.contains(url)) {
             return Optional.empty();
         }
-        Optional<Refused> rejection = evaluate(url);
+        Optional<Rejection> rejection = evaluate(url);
         if (rejection.isEmpty() && url.length() <= MAX_CACHED_URL_LENGTH) {
             if (allowedUrls.size() >= MAX_CACHED_URLS) {
                 allowedUrls.clear();
@@ -89,36 +89,36 @@ public class AllowedEndpoints {
         return rejection;
     }
 
-    private Optional<Refused> evaluate(String url) {
+    private Optional<Rejection> evaluate(String url) {
         URI uri;
         try {
             uri = new URI(url);
         } catch (URISyntaxException e) {
-            return reject(Refusal.NOT_A_URL, "is not a URL");
+            return reject(Reason.NOT_A_URL, "is not a URL");
         }
         String host = uri.getHost();
         if (uri.getScheme() == null || host == null || uri.getPort() > 65_535) {
             return reject(
-                    Refusal.NOT_A_URL,
+                    Reason.NOT_A_URL,
                     HostNames.underscoreIn(url)
                             .orElse("must be an absolute URL with a host, such as http://127.0.0.1:8091/path"));
         }
         String scheme = uri.getScheme().toLowerCase(Locale.ROOT);
         if (!scheme.equals("http") && !scheme.equals("https")) {
-            return reject(Refusal.NOT_ALLOWED, "must begin with http:// or https://");
+            return reject(Reason.NOT_ALLOWED, "must begin with http:// or https://");
         }
         if (uri.getRawUserInfo() != null || uri.getRawFragment() != null) {
-            return reject(Refusal.NOT_ALLOWED, "must not contain user info or a fragment");
+            return reject(Reason.NOT_ALLOWED, "must not contain user info or a fragment");
         }
         return hosts.contains(uri)
                 ? Optional.empty()
                 : reject(
-                        Refusal.NOT_ALLOWED,
+                        Reason.NOT_ALLOWED,
                         "names a host that this coordinator may not call; an operator can add it to"
                                 + " assent.delivery.allowed-hosts");
     }
 
-    private static Optional<Refused> reject(Refusal kind, String sentence) {
-        return Optional.of(new Refused(kind, sentence));
+    private static Optional<Rejection> reject(Reason kind, String sentence) {
+        return Optional.of(new Rejection(kind, sentence));
     }
 }

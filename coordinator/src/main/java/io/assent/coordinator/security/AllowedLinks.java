@@ -61,7 +61,7 @@ public final class AllowedLinks {
         boolean allows(URI url) {
             return (scheme == null || scheme.equalsIgnoreCase(url.getScheme()))
                     && (url.getRawPath() + "/").startsWith(path)
-                    && hosts.refuses(originOf(url)).isEmpty();
+                    && hosts.findRejection(originOf(url)).isEmpty();
         }
     }
 
@@ -108,11 +108,11 @@ public final class AllowedLinks {
     }
 
     /** Returns why a link may not be called, worded to follow its name, or empty if it may. */
-    public Optional<String> refuses(URI url) {
+    public Optional<String> findRejection(URI url) {
         if (url.getHost() == null || url.getScheme() == null) {
             return Optional.of(HostNames.underscoreIn(url.toString()).orElse("must be an absolute URL with a host"));
         }
-        Optional<String> malformed = ANY_HOST.refuses(originOf(url)).map(AllowedEndpoints.Refused::sentence);
+        Optional<String> malformed = ANY_HOST.findRejection(originOf(url)).map(AllowedEndpoints.Rejection::sentence);
         if (malformed.isPresent()) {
             return malformed;
         }
@@ -123,7 +123,7 @@ public final class AllowedLinks {
         }
         Optional<Service> service = Service.of(url);
         if (service.isPresent()) {
-            return refuses(service.get());
+            return findRejection(service.get());
         }
         return prefixes.stream().anyMatch(prefix -> prefix.allows(url))
                 ? Optional.empty()
@@ -131,20 +131,20 @@ public final class AllowedLinks {
                         "is not a URL that this coordinator may call; an operator can add its prefix to " + PROPERTY);
     }
 
-    private Optional<String> refuses(Service service) {
+    private Optional<String> findRejection(Service service) {
         if (!Member.isParticipantId(service.participant())) {
             return Optional.of("must have a participant ID after /assent/v1/sagas/");
         }
         if (!credentials.participantHosts().permits(service.participant(), service.endpoint())) {
             return Optional.of("has a host that assent.security.participant-hosts does not allow for this participant");
         }
-        return endpoints.refuses(service.endpoint()).map(AllowedEndpoints.Refused::sentence);
+        return endpoints.findRejection(service.endpoint()).map(AllowedEndpoints.Rejection::sentence);
     }
 
     /**
      * Checks that a caller may register an allowed link. Only an initiator may name another participant's ID.
      *
-     * @throws AccessRefusedException if it may not
+     * @throws AccessRejectedException if it may not
      */
     public void requireToRegister(Caller caller, URI url) {
         if (!caller.is(Role.INITIATOR)) {

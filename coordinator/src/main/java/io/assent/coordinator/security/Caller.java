@@ -61,11 +61,11 @@ public record Caller(
      * Checks that this caller of the LRA routes may start a top-level saga. A caller without credentials reaches those
      * routes only under {@code assent.lra.anonymous}.
      *
-     * @throws AccessRefusedException if it may not
+     * @throws AccessRejectedException if it may not
      */
     public void requireToStartSagas() {
         if (!is(Role.INITIATOR) && !equals(ANONYMOUS)) {
-            throw AccessRefusedException.ofRoles(this, "start a top-level saga", Set.of(Role.INITIATOR));
+            throw AccessRejectedException.ofRoles(this, "start a top-level saga", Set.of(Role.INITIATOR));
         }
     }
 
@@ -80,11 +80,11 @@ public record Caller(
     /**
      * Checks that this caller may act for the given participant.
      *
-     * @throws AccessRefusedException if it may not
+     * @throws AccessRejectedException if it may not
      */
     public void requireToSpeakFor(String participant) {
         if (participants != null && !participants.contains(participant)) {
-            throw AccessRefusedException.ofParticipant(this, participant);
+            throw AccessRejectedException.ofParticipant(this, participant);
         }
     }
 }

@@ -106,7 +106,7 @@ public final class CallerAuthenticator {
      *
      * @param authorization the value of the {@code Authorization} header, or {@code null} if it is absent
      * @return the caller, or {@code null} if the secret is missing, unknown or ambiguous
-     * @throws AccessRefusedException if the header contains a JSON Web Token that is not valid
+     * @throws AccessRejectedException if the header contains a JSON Web Token that is not valid
      */
     @Nullable
     Caller identify(@Nullable String authorization) {

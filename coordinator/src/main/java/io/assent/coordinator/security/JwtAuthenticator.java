@@ -91,7 +91,7 @@ final class JwtAuthenticator {
     /**
      * Verifies a token and returns the caller that it identifies.
      *
-     * @throws AccessRefusedException if the token is not valid
+     * @throws AccessRejectedException if the token is not valid
      * @throws ResponseStatusException with status 503 if the issuer's keys are unavailable
      */
     Caller identify(String token) {
@@ -99,7 +99,7 @@ final class JwtAuthenticator {
         try {
             jwt = decoder.decode(token);
         } catch (BadJwtException e) {
-            throw AccessRefusedException.unauthenticated(
+            throw AccessRejectedException.unauthenticated(
                     "The JSON Web Token was rejected: " + e.getMessage() + ". Obtain a new token from the issuer.");
         } catch (JwtException e) {
             throw new ResponseStatusException(
@@ -111,7 +111,7 @@ final class JwtAuthenticator {
         Object nameValue = claim(jwt.getClaims(), properties.nameClaim());
         String name = nameValue instanceof String text ? text : "";
         if (!NAME.matcher(name).matches()) {
-            throw AccessRefusedException.unauthenticated("The claim " + properties.nameClaim()
+            throw AccessRejectedException.unauthenticated("The claim " + properties.nameClaim()
                     + " of the JSON Web Token is missing or invalid. It must consist of 1 to 128 visible"
                     + " ASCII characters other than quotation marks.");
         }

@@ -28,16 +28,16 @@ public final class LocalHosts {
         this.names = names.stream().map(HostList::normalize).collect(Collectors.toUnmodifiableSet());
     }
 
-    /** Throws {@link AccessRefusedException} if the request is addressed to a foreign host or has a foreign origin. */
+    /** Throws {@link AccessRejectedException} if the request is addressed to a foreign host or has a foreign origin. */
     void require(HttpServletRequest request) {
         if (!contains(request.getServerName())) {
-            throw AccessRefusedException.forbidden("A coordinator without a secret serves only localhost, loopback"
+            throw AccessRejectedException.forbidden("A coordinator without a secret serves only localhost, loopback"
                     + " addresses and the hosts in assent.cluster.nodes, assent.cluster.join and assent.node.url. The Host header names another host."
                     + REMEDY);
         }
         String origin = request.getHeader(HttpHeaders.ORIGIN);
         if (origin != null && !contains(hostOf(origin))) {
-            throw AccessRefusedException.forbidden("A coordinator without a secret rejects requests from web pages on"
+            throw AccessRejectedException.forbidden("A coordinator without a secret rejects requests from web pages on"
                     + " other hosts. The Origin header names another host." + REMEDY);
         }
     }

@@ -42,6 +42,6 @@ public final class ParticipantHosts {
         AllowedEndpoints exact = byId.get(participant);
         List<AllowedEndpoints> pins =
                 exact == null ? byRelaxedId.getOrDefault(relaxed(participant), List.of()) : List.of(exact);
-        return pins.stream().allMatch(pin -> pin.refuses(endpoint).isEmpty());
+        return pins.stream().allMatch(pin -> pin.findRejection(endpoint).isEmpty());
     }
 }

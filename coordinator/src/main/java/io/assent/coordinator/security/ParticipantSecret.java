@@ -72,7 +72,7 @@ final class ParticipantSecret {
         BearerToken token = secret.primary();
         boolean permitted = hosts == null
                 ? !(limitedCallersCanNameEndpoints && callers.accepts(token))
-                : hosts.refuses(endpoint).isEmpty();
+                : hosts.findRejection(endpoint).isEmpty();
         return permitted ? token : null;
     }
 }

@@ -45,9 +45,9 @@ public class CrashPointsAutoConfiguration {
     }
 
     @Bean
-    FilterRegistrationBean<CrashingAnswers> crashingAnswers(CrashPoints points) {
-        FilterRegistrationBean<CrashingAnswers> registration =
-                new FilterRegistrationBean<>(new CrashingAnswers(points));
+    FilterRegistrationBean<CrashingResponses> crashingAnswers(CrashPoints points) {
+        FilterRegistrationBean<CrashingResponses> registration =
+                new FilterRegistrationBean<>(new CrashingResponses(points));
         registration.setOrder(Ordered.HIGHEST_PRECEDENCE);
         return registration;
     }

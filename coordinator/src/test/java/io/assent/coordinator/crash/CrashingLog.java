@@ -45,9 +45,9 @@ final class CrashingLog implements Log {
             }
 
             @Override
-            public void refused(BatchId id) {
+            public void rejected(BatchId id) {
                 inFlight.remove(id);
-                listener.refused(id);
+                listener.rejected(id);
             }
 
             @Override

@@ -149,9 +149,9 @@ final class DeliveryFixture implements AutoCloseable {
         }
 
         @Override
-        public Optional<Refused> refuses(String url) {
+        public Optional<Rejection> findRejection(String url) {
             return forbidden.contains(url)
-                    ? Optional.of(new Refused(Refusal.NOT_ALLOWED, "must not be called"))
+                    ? Optional.of(new Rejection(Reason.NOT_ALLOWED, "must not be called"))
                     : Optional.empty();
         }
     }

@@ -68,14 +68,14 @@ class HandoverTest {
     }
 
     private TransactionId begin(Protocol protocol) {
-        CompletableFuture<LeaderAnswer> response =
+        CompletableFuture<LeaderResponse> response =
                 fixture.requestBegin(new Group.Begin(protocol, 30_000, Transaction.Description.NONE, null, null));
         settle(MOMENT);
         return transactionOf(response).id();
     }
 
     private Outcome commitWithoutBranches(TransactionId id) {
-        CompletableFuture<LeaderAnswer> response = fixture.commit(id);
+        CompletableFuture<LeaderResponse> response = fixture.commit(id);
         settle(MOMENT);
         return transactionOf(response).outcome();
     }
@@ -94,7 +94,7 @@ class HandoverTest {
         TransactionId open = begin(protocol);
 
         transfer();
-        CompletableFuture<LeaderAnswer> held = fixture.requestBegin();
+        CompletableFuture<LeaderResponse> held = fixture.requestBegin();
         settle(MOMENT);
 
         assertThat(fixture.log.transferCount).isZero();
@@ -158,7 +158,7 @@ class HandoverTest {
     void aSlowTransactionPostponesTheTransferWithoutBlockingNewTransactions() {
         TransactionId slow = begin(Protocol.PAXOS_COMMIT);
         transfer();
-        CompletableFuture<LeaderAnswer> held = fixture.requestBegin();
+        CompletableFuture<LeaderResponse> held = fixture.requestBegin();
 
         settle(Duration.ofMillis(400));
         assertThat(commitWithoutBranches(transactionOf(held).id())).isEqualTo(Outcome.COMMITTED);
@@ -178,7 +178,7 @@ class HandoverTest {
         TransactionId second = begin(Protocol.PAXOS_COMMIT);
         settle(GRACE);
 
-        CompletableFuture<LeaderAnswer> held = fixture.requestBegin();
+        CompletableFuture<LeaderResponse> held = fixture.requestBegin();
         settle(GRACE);
         assertThat(held).isNotDone();
         assertThat(commitWithoutBranches(first)).isEqualTo(Outcome.COMMITTED);
@@ -195,7 +195,7 @@ class HandoverTest {
         settle(GRACE);
 
         fixture.leader.handover().stop();
-        CompletableFuture<LeaderAnswer> held = fixture.requestBegin();
+        CompletableFuture<LeaderResponse> held = fixture.requestBegin();
         settle(GRACE);
 
         assertThat(held).isNotDone();
@@ -213,7 +213,7 @@ class HandoverTest {
         settle(GRACE);
         elect(2);
 
-        CompletableFuture<LeaderAnswer> response = fixture.commit(id, prepared("bank-b"));
+        CompletableFuture<LeaderResponse> response = fixture.commit(id, prepared("bank-b"));
         settle(MOMENT);
         assertThat(transactionOf(response).outcome()).isEqualTo(Outcome.ABORTED);
     }
@@ -233,7 +233,7 @@ class HandoverTest {
     void afterAFailedTransferTheLeaderServesTheHeldRequests() {
         TransactionId passedOn = fixture.begin();
         transfer();
-        CompletableFuture<LeaderAnswer> held = fixture.requestBegin();
+        CompletableFuture<LeaderResponse> held = fixture.requestBegin();
         fixture.requestBegin().cancel(false);
         settle(GRACE);
 
@@ -251,7 +251,7 @@ class HandoverTest {
         transfer();
         settle(GRACE);
 
-        CompletableFuture<LeaderAnswer> aborted = fixture.abort(id);
+        CompletableFuture<LeaderResponse> aborted = fixture.abort(id);
 
         assertThat(aborted).isNotDone();
         settle(MOMENT);
@@ -285,7 +285,7 @@ class HandoverTest {
     void aStoppingLeaderWithoutASuccessorBeginsNothingAndKeepsItsTransactionsForTheRestart() {
         TransactionId id = fixture.begin();
         fixture.leader.handover().stop();
-        CompletableFuture<LeaderAnswer> held = fixture.requestBegin();
+        CompletableFuture<LeaderResponse> held = fixture.requestBegin();
         settle(GRACE);
         assertThat(fixture.log.transferTargets).accepts("n2").rejects("n1");
 
@@ -305,7 +305,7 @@ class HandoverTest {
         assertThat(fixture.log.transferCount).isZero();
 
         TransactionId last = fixture.begin();
-        CompletableFuture<LeaderAnswer> held = fixture.requestBegin();
+        CompletableFuture<LeaderResponse> held = fixture.requestBegin();
 
         assertThat(last.sequence()).isEqualTo(1L << 31);
         assertThat(commitWithoutBranches(last)).isEqualTo(Outcome.COMMITTED);

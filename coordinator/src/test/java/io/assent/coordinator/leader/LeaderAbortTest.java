@@ -30,7 +30,7 @@ class LeaderAbortTest {
     }
 
     private TransactionId begin(Protocol protocol) {
-        CompletableFuture<LeaderAnswer> response =
+        CompletableFuture<LeaderResponse> response =
                 fixture.requestBegin(new Group.Begin(protocol, 30_000, Transaction.Description.NONE, null, null));
         fixture.runIteration();
         fixture.applyAll();
@@ -95,7 +95,7 @@ class LeaderAbortTest {
         TransactionId id = begin(protocol);
         fixture.electNewLeader(2);
 
-        CompletableFuture<LeaderAnswer> aborted = fixture.abort(id, member("a"));
+        CompletableFuture<LeaderResponse> aborted = fixture.abort(id, member("a"));
         settle();
 
         assertThat(transactionOf(aborted).reason())
@@ -122,9 +122,9 @@ class LeaderAbortTest {
     @Test
     void sendsNoAbortWhileACommitDecisionIsBeingLogged() {
         TransactionId id = fixture.begin();
-        CompletableFuture<LeaderAnswer> commit = fixture.commit(id, prepared("a"));
+        CompletableFuture<LeaderResponse> commit = fixture.commit(id, prepared("a"));
 
-        CompletableFuture<LeaderAnswer> abort = fixture.abort(id, member("a"), member("b"));
+        CompletableFuture<LeaderResponse> abort = fixture.abort(id, member("a"), member("b"));
         assertThat(fixture.takeSentMessages()).isEmpty();
         fixture.applyAll();
 
@@ -139,7 +139,7 @@ class LeaderAbortTest {
         var unused = fixture.commit(id, member("a"));
         assertThat(takeMessageSummaries()).containsExactly("Prepare a");
 
-        CompletableFuture<LeaderAnswer> abort = fixture.abort(id, member("a"), member("b"));
+        CompletableFuture<LeaderResponse> abort = fixture.abort(id, member("a"), member("b"));
         settle();
 
         assertThat(transactionOf(abort).outcome()).isEqualTo(Outcome.ABORTED);

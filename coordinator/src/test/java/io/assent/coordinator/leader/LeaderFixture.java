@@ -144,17 +144,17 @@ final class LeaderFixture {
 
     // Requests
 
-    private CompletableFuture<LeaderAnswer> submit(Request request) {
+    private CompletableFuture<LeaderResponse> submit(Request request) {
         leader.handle(request);
         runIteration();
         return request.response();
     }
 
-    CompletableFuture<LeaderAnswer> requestBegin(Group.Begin begin) {
+    CompletableFuture<LeaderResponse> requestBegin(Group.Begin begin) {
         return submit(new Request.Begin(begin, new CompletableFuture<>()));
     }
 
-    CompletableFuture<LeaderAnswer> requestBegin() {
+    CompletableFuture<LeaderResponse> requestBegin() {
         return requestBegin(new Group.Begin(Protocol.TWO_PHASE, 30_000, Transaction.Description.NONE, null, null));
     }
 
@@ -167,31 +167,31 @@ final class LeaderFixture {
                 .id();
     }
 
-    CompletableFuture<LeaderAnswer> enlist(TransactionId id, Member member) {
+    CompletableFuture<LeaderResponse> enlist(TransactionId id, Member member) {
         return submit(new Request.Enlist(id, member, MAX_BRANCHES, new CompletableFuture<>()));
     }
 
-    CompletableFuture<LeaderAnswer> commit(TransactionId id, CommitMember... branches) {
+    CompletableFuture<LeaderResponse> commit(TransactionId id, CommitMember... branches) {
         return commit(id, Group.Await.COMPLETION, branches);
     }
 
-    CompletableFuture<LeaderAnswer> commit(TransactionId id, Group.Await await, CommitMember... branches) {
+    CompletableFuture<LeaderResponse> commit(TransactionId id, Group.Await await, CommitMember... branches) {
         return submit(new Request.Commit(id, List.of(branches), await, new CompletableFuture<>()));
     }
 
-    CompletableFuture<LeaderAnswer> abort(TransactionId id, CommitMember... seen) {
+    CompletableFuture<LeaderResponse> abort(TransactionId id, CommitMember... seen) {
         return submit(new Request.Abort(
                 id, AbortReason.of(AbortReason.Code.INITIATOR), List.of(seen), new CompletableFuture<>()));
     }
 
-    CompletableFuture<LeaderAnswer> resolve(TransactionId id, String participant, Outcome outcome) {
+    CompletableFuture<LeaderResponse> resolve(TransactionId id, String participant, Outcome outcome) {
         return submit(new Request.Resolve(
                 id,
                 new Group.Resolution(participant, outcome, "anna", "seen\nin \"db\"", "anna"),
                 new CompletableFuture<>()));
     }
 
-    CompletableFuture<LeaderAnswer> barrier() {
+    CompletableFuture<LeaderResponse> barrier() {
         return submit(new Request.Barrier(new CompletableFuture<>()));
     }
 
@@ -204,18 +204,18 @@ final class LeaderFixture {
         return CommitMember.of(Member.of(participant, ENDPOINT).withVote(Vote.YES));
     }
 
-    static Transaction transactionOf(CompletableFuture<LeaderAnswer> response) {
+    static Transaction transactionOf(CompletableFuture<LeaderResponse> response) {
         assertThat(response).isCompleted();
-        assertThat(response.join()).isInstanceOf(LeaderAnswer.Shown.class);
-        return ((LeaderAnswer.Shown) response.join()).transaction();
+        assertThat(response.join()).isInstanceOf(LeaderResponse.Shown.class);
+        return ((LeaderResponse.Shown) response.join()).transaction();
     }
 
-    static void assertOverloaded(CompletableFuture<LeaderAnswer> response) {
-        assertThat(response).isCompletedWithValue(LeaderAnswer.Plain.OVERLOADED);
+    static void assertOverloaded(CompletableFuture<LeaderResponse> response) {
+        assertThat(response).isCompletedWithValue(LeaderResponse.Plain.OVERLOADED);
     }
 
-    static void assertLeaderChanged(CompletableFuture<LeaderAnswer> response) {
-        assertThat(response).isCompletedWithValue(LeaderAnswer.Plain.LEADER_CHANGED);
+    static void assertLeaderChanged(CompletableFuture<LeaderResponse> response) {
+        assertThat(response).isCompletedWithValue(LeaderResponse.Plain.LEADER_CHANGED);
     }
 
     // Actions of the log and the participants
@@ -239,7 +239,7 @@ final class LeaderFixture {
     }
 
     void rejectNextAppend() {
-        leader.handle(new Notification.Refused(log.pending.remove().id()));
+        leader.handle(new Notification.Rejected(log.pending.remove().id()));
         runIteration();
     }
 

@@ -44,20 +44,20 @@ class LeaderPaxosCommitTest {
 
     private final LeaderFixture fixture = LeaderFixture.founded();
 
-    private CompletableFuture<LeaderAnswer> requestBegin() {
+    private CompletableFuture<LeaderResponse> requestBegin() {
         return fixture.requestBegin(
                 new Group.Begin(Protocol.PAXOS_COMMIT, 30_000, Transaction.Description.NONE, null, null));
     }
 
     private TransactionId begin() {
-        CompletableFuture<LeaderAnswer> response = requestBegin();
+        CompletableFuture<LeaderResponse> response = requestBegin();
         fixture.runIteration();
         fixture.applyAll();
         return LeaderFixture.transactionOf(response).id();
     }
 
     /** Requests a commit, which sends PREPARE to both members. */
-    private CompletableFuture<LeaderAnswer> commit(TransactionId id) {
+    private CompletableFuture<LeaderResponse> commit(TransactionId id) {
         return fixture.commit(id, Group.Await.DECISION, LeaderFixture.member("bank-a"), LeaderFixture.member("bank-b"));
     }
 
@@ -79,7 +79,7 @@ class LeaderPaxosCommitTest {
 
     @Test
     void logsTheAcceptorListBeforeTheFirstTransactionBegins_Q2() {
-        CompletableFuture<LeaderAnswer> response = requestBegin();
+        CompletableFuture<LeaderResponse> response = requestBegin();
         fixture.runIteration();
         assertThat(response).isNotDone();
         assertThat(records()).last().isEqualTo(new LogRecord.Acceptors(ScriptedAcceptors.THREE));
@@ -91,9 +91,9 @@ class LeaderPaxosCommitTest {
     @Test
     void rejectsBeginUntilAllAcceptorsAreDiscovered_Q2() {
         fixture.acceptors.discovered = Optional.empty();
-        CompletableFuture<LeaderAnswer> response = requestBegin();
+        CompletableFuture<LeaderResponse> response = requestBegin();
         fixture.runIteration();
-        assertThat(response).isCompletedWithValue(LeaderAnswer.Plain.ACCEPTORS_UNKNOWN);
+        assertThat(response).isCompletedWithValue(LeaderResponse.Plain.ACCEPTORS_UNKNOWN);
         fixture.acceptors.discovered = Optional.of(ScriptedAcceptors.THREE);
         assertThat(begin()).isNotNull();
     }
@@ -170,7 +170,7 @@ class LeaderPaxosCommitTest {
     @Test
     void relaysVotesAndCommitsOnceAMajorityOfAcceptorsHasAcceptedThem() {
         TransactionId id = begin();
-        CompletableFuture<LeaderAnswer> response = commit(id);
+        CompletableFuture<LeaderResponse> response = commit(id);
         List<Message> prepares = fixture.takeSentMessages();
         assertThat(prepares)
                 .hasSize(2)
@@ -195,7 +195,7 @@ class LeaderPaxosCommitTest {
     @Test
     void doesNotRelayVotesThatParticipantsDeliveredDirectlyToTheAcceptors() {
         TransactionId id = begin();
-        CompletableFuture<LeaderAnswer> response = commit(id);
+        CompletableFuture<LeaderResponse> response = commit(id);
         List<Message> prepares = fixture.takeSentMessages();
         fixture.acceptors.requests.clear();
         for (Message prepare : prepares) {
@@ -212,7 +212,7 @@ class LeaderPaxosCommitTest {
     @Test
     void relaysADirectVoteThatTheAcceptorsDoNotReportInTime() {
         TransactionId id = begin();
-        CompletableFuture<LeaderAnswer> response = commit(id);
+        CompletableFuture<LeaderResponse> response = commit(id);
         for (Message prepare : fixture.takeSentMessages()) {
             vote(prepare, Vote.YES, true);
         }
@@ -225,7 +225,7 @@ class LeaderPaxosCommitTest {
     @Test
     void aNoVoteAbortsOnlyAfterAMajorityOfAcceptorsAcceptsTheAbort_Q8() {
         TransactionId id = begin();
-        CompletableFuture<LeaderAnswer> response = commit(id);
+        CompletableFuture<LeaderResponse> response = commit(id);
         List<Message> prepares = fixture.takeSentMessages();
         fixture.acceptors.unresponsive.addAll(List.of(ScriptedAcceptors.id(2), ScriptedAcceptors.id(3)));
         vote(prepares.get(0), Vote.NO, false);
@@ -285,7 +285,7 @@ class LeaderPaxosCommitTest {
     @Test
     void retryingAnIdempotencyKeyAtANewLeaderRecoversTheOriginalTransaction_D2() {
         Group.Begin keyed = new Group.Begin(Protocol.PAXOS_COMMIT, 30_000, Transaction.Description.NONE, "k", "d");
-        CompletableFuture<LeaderAnswer> first = fixture.requestBegin(keyed);
+        CompletableFuture<LeaderResponse> first = fixture.requestBegin(keyed);
         fixture.runIteration();
         fixture.applyAll();
         fixture.runIteration();
@@ -294,7 +294,7 @@ class LeaderPaxosCommitTest {
         fixture.electNewLeader(2);
         fixture.runIteration();
         fixture.applyAll();
-        assertThat(fixture.requestBegin(keyed)).isCompletedWithValue(LeaderAnswer.Plain.LEADER_CHANGED);
+        assertThat(fixture.requestBegin(keyed)).isCompletedWithValue(LeaderResponse.Plain.LEADER_CHANGED);
         fixture.runIteration();
         fixture.applyAll();
         fixture.runIteration();
@@ -325,7 +325,7 @@ class LeaderPaxosCommitTest {
                 Duration.ZERO);
         young.runIteration();
         young.applyAll();
-        CompletableFuture<LeaderAnswer> begun = young.requestBegin(
+        CompletableFuture<LeaderResponse> begun = young.requestBegin(
                 new Group.Begin(Protocol.PAXOS_COMMIT, 30_000, Transaction.Description.NONE, null, null));
         young.runIteration();
         young.applyAll();
@@ -397,7 +397,7 @@ class LeaderPaxosCommitTest {
     @Test
     void aStaleLeaderStepsDownWithoutAnOutcomeWhenAcceptorsHaveDeletedItsTransaction_U2() {
         TransactionId id = begin();
-        CompletableFuture<LeaderAnswer> response = commit(id);
+        CompletableFuture<LeaderResponse> response = commit(id);
         // A later leader has committed and expired the transaction, but its records have not reached this replica.
         for (int acceptor = 2; acceptor <= 3; acceptor++) {
             fixture.acceptors.send(

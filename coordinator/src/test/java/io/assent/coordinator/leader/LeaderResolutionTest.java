@@ -63,7 +63,7 @@ class LeaderResolutionTest {
         fixture.applyAll();
         assertThat(fixture.log.state.horizon().covers(id)).isFalse();
 
-        CompletableFuture<LeaderAnswer> response = fixture.resolve(id, "a", Outcome.COMMITTED);
+        CompletableFuture<LeaderResponse> response = fixture.resolve(id, "a", Outcome.COMMITTED);
         assertThat(response).isNotDone();
         fixture.applyAll();
 
@@ -94,7 +94,7 @@ class LeaderResolutionTest {
         fixture.electNewLeader(2);
         fixture.applyAll();
 
-        CompletableFuture<LeaderAnswer> response = fixture.resolve(id, "a", Outcome.ABORTED);
+        CompletableFuture<LeaderResponse> response = fixture.resolve(id, "a", Outcome.ABORTED);
         fixture.applyAll();
 
         assertThat(transactionOf(response).outcome()).isEqualTo(Outcome.COMMITTED);
@@ -107,7 +107,7 @@ class LeaderResolutionTest {
                 LeaderFixture.founded(new RuntimeLimits(1_000, 100, 100, 10, 0, 0, Duration.ofHours(1), Duration.ZERO));
         TransactionId id = withHeuristic();
 
-        CompletableFuture<LeaderAnswer> response = fixture.resolve(id, "a", Outcome.ABORTED);
+        CompletableFuture<LeaderResponse> response = fixture.resolve(id, "a", Outcome.ABORTED);
         fixture.applyAll();
 
         assertThat(transactionOf(response).outcome()).isEqualTo(Outcome.COMMITTED);
@@ -122,7 +122,7 @@ class LeaderResolutionTest {
         fixture.reply(abort, new Reply.Heuristic(id, "a", HeuristicKind.COMMIT));
         fixture.applyAll();
 
-        CompletableFuture<LeaderAnswer> response = fixture.resolve(id, "a", Outcome.ABORTED);
+        CompletableFuture<LeaderResponse> response = fixture.resolve(id, "a", Outcome.ABORTED);
         fixture.applyAll();
 
         assertThat(transactionOf(response).reason()).isEqualTo(AbortReason.of(AbortReason.Code.INITIATOR));
@@ -132,14 +132,14 @@ class LeaderResolutionTest {
     @Test
     void resolvingAnUnresponsiveBranchStopsRetriesAndFinishesTheTransaction() {
         TransactionId id = fixture.begin();
-        CompletableFuture<LeaderAnswer> committed = fixture.commit(id, prepared("a"), prepared("b"));
+        CompletableFuture<LeaderResponse> committed = fixture.commit(id, prepared("a"), prepared("b"));
         fixture.applyAll();
         fixture.takeSentMessages().stream()
                 .filter(message -> message.branch().equals("b"))
                 .forEach(fixture::acknowledge);
         assertThat(committed).isNotDone();
 
-        CompletableFuture<LeaderAnswer> response = fixture.resolve(id, "a", Outcome.COMMITTED);
+        CompletableFuture<LeaderResponse> response = fixture.resolve(id, "a", Outcome.COMMITTED);
         fixture.applyAll();
 
         assertThat(transactionOf(response).state()).isEqualTo(Transaction.State.COMMITTED);
@@ -155,7 +155,7 @@ class LeaderResolutionTest {
         TransactionId id = fixture.begin();
         var unused = fixture.commit(id, prepared("a"), prepared("b"));
         fixture.applyAll();
-        CompletableFuture<LeaderAnswer> response = fixture.resolve(id, "a", Outcome.COMMITTED);
+        CompletableFuture<LeaderResponse> response = fixture.resolve(id, "a", Outcome.COMMITTED);
         fixture.applyAll();
         assertThat(response).isDone();
 
@@ -170,7 +170,7 @@ class LeaderResolutionTest {
         var unused = fixture.commit(id, prepared("a"));
         fixture.applyAll();
 
-        CompletableFuture<LeaderAnswer> response = fixture.resolve(id, "a", Outcome.ABORTED);
+        CompletableFuture<LeaderResponse> response = fixture.resolve(id, "a", Outcome.ABORTED);
         fixture.applyAll();
 
         assertThat(transactionOf(response).heuristics())
@@ -194,18 +194,18 @@ class LeaderResolutionTest {
                 .isEqualTo(Outcome.COMMITTED);
     }
 
-    private static void assertRefused(CompletableFuture<LeaderAnswer> response) {
+    private static void assertRefused(CompletableFuture<LeaderResponse> response) {
         assertThat(response).isCompleted();
         assertThat(response.join())
                 .isInstanceOfSatisfying(
-                        LeaderAnswer.Refused.class,
+                        LeaderResponse.Rejected.class,
                         refused -> assertThat(refused.reason()).isEqualTo(RequestRefusal.NOTHING_TO_RESOLVE));
     }
 
     @Test
     void aPendingResolutionFailsWhenTheLeaderChanges() {
         TransactionId id = withHeuristic();
-        CompletableFuture<LeaderAnswer> response = fixture.resolve(id, "a", Outcome.COMMITTED);
+        CompletableFuture<LeaderResponse> response = fixture.resolve(id, "a", Outcome.COMMITTED);
 
         fixture.electNewLeader(2);
 

@@ -62,21 +62,21 @@ class LeaderSettlementTest {
     }
 
     private TransactionId begin(Protocol protocol) {
-        CompletableFuture<LeaderAnswer> response = fixture.requestBegin(
+        CompletableFuture<LeaderResponse> response = fixture.requestBegin(
                 new Group.Begin(protocol, Duration.ofHours(1).toMillis(), Transaction.Description.NONE, null, null));
         fixture.runIteration();
         fixture.applyAll();
         return LeaderFixture.transactionOf(response).id();
     }
 
-    private CompletableFuture<LeaderAnswer> requestCommit(TransactionId id) {
+    private CompletableFuture<LeaderResponse> requestCommit(TransactionId id) {
         return fixture.commit(id, Group.Await.DECISION, LeaderFixture.member("bank-a"), LeaderFixture.member("bank-b"));
     }
 
     /** The acceptors choose commit. LEARNED is submitted, but not applied. */
     private TransactionId choose(TransactionId id) {
         fixture.takeSentMessages();
-        CompletableFuture<LeaderAnswer> response = requestCommit(id);
+        CompletableFuture<LeaderResponse> response = requestCommit(id);
         fixture.takeSentMessages().forEach(prepare -> fixture.vote(prepare, Vote.YES));
         assertThat(response).isDone();
         return id;
@@ -261,7 +261,7 @@ class LeaderSettlementTest {
         TransactionId id = begin(Protocol.PAXOS_COMMIT);
         fixture.electNewLeader(2);
         dropElsewhere(id);
-        CompletableFuture<LeaderAnswer> response = fixture.abort(id);
+        CompletableFuture<LeaderResponse> response = fixture.abort(id);
         tick();
         LeaderFixture.assertLeaderChanged(response);
     }

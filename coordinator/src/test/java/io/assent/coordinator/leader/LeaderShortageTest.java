@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 /** Tests how a leader sheds load and bounds its memory when its node is short of heap or disk space. */
 class LeaderShortageTest {
 
-    private static final LeaderAnswer.Shortage SHORTAGE = new LeaderAnswer.Shortage("disk space", "n1 has none");
+    private static final LeaderResponse.Shortage SHORTAGE = new LeaderResponse.Shortage("disk space", "n1 has none");
 
     private final LeaderFixture fixture = LeaderFixture.founded();
 
@@ -26,7 +26,7 @@ class LeaderShortageTest {
     }
 
     private static TransactionId beginWithKey(LeaderFixture fixture) {
-        CompletableFuture<LeaderAnswer> response = fixture.requestBegin(keyed("known"));
+        CompletableFuture<LeaderResponse> response = fixture.requestBegin(keyed("known"));
         fixture.applyAll();
         return transactionOf(response).id();
     }
@@ -39,7 +39,7 @@ class LeaderShortageTest {
         assertThat(fixture.requestBegin()).isCompletedWithValue(SHORTAGE);
         assertThat(fixture.requestBegin(keyed("new"))).isCompletedWithValue(SHORTAGE);
         assertThat(transactionOf(fixture.requestBegin(keyed("known"))).id()).isEqualTo(known);
-        CompletableFuture<LeaderAnswer> commit =
+        CompletableFuture<LeaderResponse> commit =
                 fixture.commit(known, Group.Await.DECISION, LeaderFixture.prepared("a"));
         fixture.applyAll();
         assertThat(transactionOf(commit).outcome()).isEqualTo(Outcome.COMMITTED);

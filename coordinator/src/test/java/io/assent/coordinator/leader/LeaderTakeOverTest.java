@@ -196,7 +196,7 @@ class LeaderTakeOverTest {
         TransactionId id = enrolled();
         fixture.electNewLeader(2);
 
-        CompletableFuture<LeaderAnswer> commit = fixture.commit(id, member("a"));
+        CompletableFuture<LeaderResponse> commit = fixture.commit(id, member("a"));
         assertThat(commit).isNotDone();
         fixture.applyAll();
         fixture.vote(fixture.takeSentMessages().getFirst(), Vote.YES);
@@ -208,18 +208,18 @@ class LeaderTakeOverTest {
 
     @Test
     void aNewLeaderAbortsACommitThatOmitsAPreviouslyEnlistedBranch() {
-        CompletableFuture<LeaderAnswer> begun = fixture.requestBegin(
+        CompletableFuture<LeaderResponse> begun = fixture.requestBegin(
                 new Group.Begin(Protocol.TWO_PHASE, 30_000, Transaction.Description.NONE, "key", "digest"));
         fixture.applyAll();
         TransactionId id = transactionOf(begun).id();
-        CompletableFuture<LeaderAnswer> enlisted =
+        CompletableFuture<LeaderResponse> enlisted =
                 fixture.enlist(id, Member.of("a", LeaderFixture.ENDPOINT).withWork("token", 0));
         assertThat(enlisted).as("the enlistment is not persisted yet").isNotDone();
         fixture.applyAll();
         assertThat(transactionOf(enlisted).branches()).hasSize(1);
 
         fixture.electNewLeader(2);
-        CompletableFuture<LeaderAnswer> commit = fixture.commit(id, prepared("b"));
+        CompletableFuture<LeaderResponse> commit = fixture.commit(id, prepared("b"));
         fixture.applyAll();
 
         assertThat(transactionOf(commit).outcome()).isEqualTo(Outcome.ABORTED);
@@ -227,10 +227,10 @@ class LeaderTakeOverTest {
 
     @Test
     void aPendingEnlistmentFailsWithLeaderChangedWhenTheLeaderStepsDown() {
-        CompletableFuture<LeaderAnswer> begun = fixture.requestBegin(
+        CompletableFuture<LeaderResponse> begun = fixture.requestBegin(
                 new Group.Begin(Protocol.TWO_PHASE, 30_000, Transaction.Description.NONE, "key", "digest"));
         fixture.applyAll();
-        CompletableFuture<LeaderAnswer> enlisted = fixture.enlist(
+        CompletableFuture<LeaderResponse> enlisted = fixture.enlist(
                 transactionOf(begun).id(),
                 Member.of("a", LeaderFixture.ENDPOINT).withWork("token", 0));
 
@@ -273,7 +273,7 @@ class LeaderTakeOverTest {
     @Test
     void aLeaderIsDeposedWhenALaterTermHasAdoptedOneOfItsTransactions_G5() {
         TransactionId id = enrolled();
-        CompletableFuture<LeaderAnswer> commit = fixture.commit(id, member("a"));
+        CompletableFuture<LeaderResponse> commit = fixture.commit(id, member("a"));
         List<Message> prepares = fixture.takeSentMessages();
         // Another leader's adoption record comes first in the log.
         fixture.log.state.apply(new LogRecord.Adopted(id), 2);

@@ -64,7 +64,7 @@ class LeaderTest {
     @Test
     void sendsNoCommitOrResponseBeforeTheDecisionIsPersisted_L6() {
         TransactionId id = fixture.begin();
-        CompletableFuture<LeaderAnswer> response = fixture.commit(id, prepared("a"));
+        CompletableFuture<LeaderResponse> response = fixture.commit(id, prepared("a"));
 
         assertThat(fixture.log.submitted).last().isInstanceOf(LogRecord.Decided.class);
         assertThat(response).isNotDone();
@@ -107,7 +107,7 @@ class LeaderTest {
     @Test
     void logsNoCommitDecisionUnlessEveryBranchVotesYes_L3() {
         TransactionId id = fixture.begin();
-        CompletableFuture<LeaderAnswer> response = fixture.commit(id, member("a"), member("b"));
+        CompletableFuture<LeaderResponse> response = fixture.commit(id, member("a"), member("b"));
         List<Message> prepares = fixture.takeSentMessages();
         assertThat(prepares).hasOnlyElementsOfType(Message.Prepare.class).hasSize(2);
 
@@ -124,7 +124,7 @@ class LeaderTest {
 
     @Test
     void retriesAnAppendThatTheLogRejected() {
-        CompletableFuture<LeaderAnswer> response = fixture.commit(fixture.begin(), prepared("a"));
+        CompletableFuture<LeaderResponse> response = fixture.commit(fixture.begin(), prepared("a"));
 
         fixture.rejectNextAppend();
         assertThat(fixture.log.pending).isEmpty();
@@ -140,7 +140,7 @@ class LeaderTest {
     @Test
     void retriesAnAppendWithAnUnknownResultAndSendsCommitOnce_G3() {
         TransactionId id = fixture.begin();
-        CompletableFuture<LeaderAnswer> response = fixture.commit(id, prepared("a"));
+        CompletableFuture<LeaderResponse> response = fixture.commit(id, prepared("a"));
 
         fixture.loseNextAppendResult(true);
         assertThat(response).as("the response waits for an applied entry").isNotDone();
@@ -160,8 +160,8 @@ class LeaderTest {
     @Test
     void neitherAnAbortNorTheDeadlineOverridesADecisionSubmittedToTheLog_L4() {
         TransactionId id = fixture.begin();
-        CompletableFuture<LeaderAnswer> commit = fixture.commit(id, prepared("a"));
-        CompletableFuture<LeaderAnswer> abort = fixture.abort(id);
+        CompletableFuture<LeaderResponse> commit = fixture.commit(id, prepared("a"));
+        CompletableFuture<LeaderResponse> abort = fixture.abort(id);
         fixture.advanceTime(Duration.ofHours(1));
         assertThat(commit).isNotDone();
         assertThat(abort).isNotDone();
@@ -172,7 +172,7 @@ class LeaderTest {
         assertThat(transactionOf(abort).outcome()).isEqualTo(Outcome.COMMITTED);
         assertThat(fixture.abort(id).join())
                 .isInstanceOfSatisfying(
-                        LeaderAnswer.Refused.class,
+                        LeaderResponse.Rejected.class,
                         refused -> assertThat(refused.reason()).isEqualTo(RequestRefusal.ALREADY_COMMITTED));
     }
 
@@ -193,7 +193,7 @@ class LeaderTest {
         var unused = fixture.commit(id, member("a"));
         fixture.takeSentMessages();
 
-        CompletableFuture<LeaderAnswer> abort = fixture.abort(id);
+        CompletableFuture<LeaderResponse> abort = fixture.abort(id);
         assertThat(abort).isNotDone();
         assertThat(fixture.takeSentMessages()).isEmpty();
         fixture.applyAll();
@@ -223,7 +223,7 @@ class LeaderTest {
         TransactionId second = small.begin();
         assertOverloaded(small.requestBegin());
 
-        CompletableFuture<LeaderAnswer> committed = small.commit(first, prepared("a"));
+        CompletableFuture<LeaderResponse> committed = small.commit(first, prepared("a"));
         small.applyAll();
         small.acknowledge(small.takeSentMessages().getFirst());
         small.applyAll();
@@ -239,7 +239,7 @@ class LeaderTest {
                 LeaderFixture.founded(new RuntimeLimits(1_000, 1, 100, 10, 10, 10, Duration.ofHours(1), Duration.ZERO));
         List<TransactionId> ids =
                 IntStream.range(0, 12).mapToObj(i -> small.begin()).toList();
-        List<CompletableFuture<LeaderAnswer>> responses = ids.subList(0, 10).stream()
+        List<CompletableFuture<LeaderResponse>> responses = ids.subList(0, 10).stream()
                 .map(id -> small.commit(id, prepared("a")))
                 .toList();
 
@@ -265,7 +265,7 @@ class LeaderTest {
         }
 
         assertThat(fixture.enlist(id, Member.of("one-more", LeaderFixture.ENDPOINT)))
-                .isCompletedWithValue(LeaderAnswer.Plain.TOO_MANY_BRANCHES);
+                .isCompletedWithValue(LeaderResponse.Plain.TOO_MANY_BRANCHES);
         assertThat(transactionOf(fixture.enlist(id, Member.of("p0", LeaderFixture.ENDPOINT)))
                         .branches())
                 .hasSize(LeaderFixture.MAX_BRANCHES);
@@ -273,9 +273,9 @@ class LeaderTest {
 
     @Test
     void beginsWithTheSameIdempotencyKeyReturnOneTransactionOnceItIsPersisted() {
-        CompletableFuture<LeaderAnswer> first = fixture.requestBegin(keyed("k", "d"));
-        CompletableFuture<LeaderAnswer> twin = fixture.requestBegin(keyed("k", "d"));
-        CompletableFuture<LeaderAnswer> other = fixture.requestBegin(keyed("k", "e"));
+        CompletableFuture<LeaderResponse> first = fixture.requestBegin(keyed("k", "d"));
+        CompletableFuture<LeaderResponse> twin = fixture.requestBegin(keyed("k", "d"));
+        CompletableFuture<LeaderResponse> other = fixture.requestBegin(keyed("k", "e"));
         assertThat(first).isNotDone();
         assertThat(twin).isNotDone();
 
@@ -283,16 +283,16 @@ class LeaderTest {
 
         TransactionId id = transactionOf(first).id();
         assertThat(transactionOf(twin).id()).isEqualTo(id);
-        assertThat(other).isCompletedWithValue(new LeaderAnswer.KeyTaken(id));
+        assertThat(other).isCompletedWithValue(new LeaderResponse.KeyTaken(id));
         assertThat(transactionOf(fixture.requestBegin(keyed("k", "d"))).id()).isEqualTo(id);
         assertThat(fixture.leader.table().size()).isEqualTo(1);
     }
 
     @Test
     void steppingDownFailsPendingRequestsAndWithdrawsQueuedMessages() {
-        CompletableFuture<LeaderAnswer> commit = fixture.commit(fixture.begin(), prepared("a"));
-        CompletableFuture<LeaderAnswer> barrier = fixture.barrier();
-        CompletableFuture<LeaderAnswer> keyed = fixture.requestBegin(keyed("k", "d"));
+        CompletableFuture<LeaderResponse> commit = fixture.commit(fixture.begin(), prepared("a"));
+        CompletableFuture<LeaderResponse> barrier = fixture.barrier();
+        CompletableFuture<LeaderResponse> keyed = fixture.requestBegin(keyed("k", "d"));
 
         fixture.leader.retire();
 
@@ -306,19 +306,19 @@ class LeaderTest {
     @Test
     void aReadBarrierCompletesOnlyWhenALaterLogEntryIsApplied() {
         var unused = fixture.commit(fixture.begin(), prepared("a"));
-        CompletableFuture<LeaderAnswer> barrier = fixture.barrier();
+        CompletableFuture<LeaderResponse> barrier = fixture.barrier();
 
         fixture.applyNext();
         assertThat(barrier).isNotDone();
         fixture.applyNext();
 
-        assertThat(barrier).isCompletedWithValue(new LeaderAnswer.Barrier(fixture.log.index, 1));
+        assertThat(barrier).isCompletedWithValue(new LeaderResponse.Barrier(fixture.log.index, 1));
     }
 
     @Test
     void resendsAMessageThatAFullQueueRejectedOnceSpaceIsFree() {
         fixture.delivery.remainingCapacity.put(LeaderFixture.ENDPOINT, 0);
-        CompletableFuture<LeaderAnswer> response = fixture.commit(fixture.begin(), prepared("a"));
+        CompletableFuture<LeaderResponse> response = fixture.commit(fixture.begin(), prepared("a"));
         fixture.applyAll();
         assertThat(fixture.takeSentMessages()).isEmpty();
 

@@ -38,8 +38,8 @@ class LeaderThreePhaseTest {
     }
 
     /** Requests a commit and lets both members vote YES, so that the leader sends PRE_COMMIT to both. */
-    private CompletableFuture<LeaderAnswer> commit(Group.Await await) {
-        CompletableFuture<LeaderAnswer> response = fixture.commit(id, await, member("a"), member("b"));
+    private CompletableFuture<LeaderResponse> commit(Group.Await await) {
+        CompletableFuture<LeaderResponse> response = fixture.commit(id, await, member("a"), member("b"));
         List<Message> prepares = fixture.takeSentMessages();
         assertThat(prepares)
                 .as("votes before PREPARE do not count")
@@ -52,7 +52,7 @@ class LeaderThreePhaseTest {
 
     @Test
     void returnsTheDecisionOnceAllBranchesHavePreCommitted_V() {
-        CompletableFuture<LeaderAnswer> response = commit(Group.Await.DECISION);
+        CompletableFuture<LeaderResponse> response = commit(Group.Await.DECISION);
         List<Message> preCommits = fixture.takeSentMessages();
         assertThat(preCommits).hasOnlyElementsOfType(Message.PreCommit.class).hasSize(2);
 
@@ -69,7 +69,7 @@ class LeaderThreePhaseTest {
 
     @Test
     void commitsTheOtherBranchesAfterWaitingFiveSecondsForAMissingPreCommit() {
-        CompletableFuture<LeaderAnswer> response = commit(Group.Await.DECISION);
+        CompletableFuture<LeaderResponse> response = commit(Group.Await.DECISION);
         fixture.acknowledge(fixture.takeSentMessages().get(0));
 
         fixture.advanceTime(PRE_COMMIT_TIMEOUT.minusMillis(1));
@@ -99,7 +99,7 @@ class LeaderThreePhaseTest {
 
     @Test
     void reportsCompletionOnceAllBranchesHaveAcknowledgedTheCommit() {
-        CompletableFuture<LeaderAnswer> response = commit(Group.Await.COMPLETION);
+        CompletableFuture<LeaderResponse> response = commit(Group.Await.COMPLETION);
         fixture.takeSentMessages().forEach(fixture::acknowledge);
         List<Message> commits = fixture.takeSentMessages();
         fixture.acknowledge(commits.get(0));

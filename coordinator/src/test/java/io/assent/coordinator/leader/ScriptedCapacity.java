@@ -6,11 +6,11 @@ import org.jspecify.annotations.Nullable;
 /** Reports the shortages that a test sets. */
 final class ScriptedCapacity implements Capacity {
 
-    LeaderAnswer.@Nullable Shortage shortage;
+    LeaderResponse.@Nullable Shortage shortage;
     boolean heapShort;
 
     @Override
-    public Optional<LeaderAnswer.Shortage> admit(int group) {
+    public Optional<LeaderResponse.Shortage> admit(int group) {
         return Optional.ofNullable(shortage);
     }
 

@@ -81,7 +81,7 @@ class DiskFullTest {
 
         await().atMost(MAX_WAIT).until(() -> !node.fatalErrors().isEmpty());
         assertThat(cluster.dataDir(full).resolve("ballast")).doesNotExist();
-        assertThat(append(node, 0)).isInstanceOf(Recorder.Refused.class);
+        assertThat(append(node, 0)).isInstanceOf(Recorder.Rejected.class);
         // Simulates the shutdown. The new term rewrites the vote file, which needs the space that the ballast freed.
         node.raft().handOver();
         await().atMost(MAX_WAIT).until(() -> vote(full).contains("term=" + term(full)));

@@ -159,7 +159,7 @@ class DurabilityTest {
 
             Recorder.Event result = append(cutOff, 0, Records.decided(id));
 
-            assertThat(result).isInstanceOfAny(Recorder.Unknown.class, Recorder.Refused.class);
+            assertThat(result).isInstanceOfAny(Recorder.Unknown.class, Recorder.Rejected.class);
             assertThat(cutOff.log(0).state().read(id)).isNotInstanceOf(TransactionStatus.Open.class);
             await().atMost(MAX_WAIT)
                     .until(() -> cutOff.recorder(0).all().getLast() instanceof Recorder.Lost

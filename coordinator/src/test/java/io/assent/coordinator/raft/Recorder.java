@@ -17,7 +17,7 @@ final class Recorder implements Log.Listener {
 
     record Applied(BatchId id, long index, long term, List<ApplyResult> results) implements Event {}
 
-    record Refused(BatchId id) implements Event {}
+    record Rejected(BatchId id) implements Event {}
 
     record Unknown(BatchId id) implements Event {}
 
@@ -35,8 +35,8 @@ final class Recorder implements Log.Listener {
     }
 
     @Override
-    public void refused(BatchId id) {
-        addResult(id, new Refused(id));
+    public void rejected(BatchId id) {
+        addResult(id, new Rejected(id));
     }
 
     @Override

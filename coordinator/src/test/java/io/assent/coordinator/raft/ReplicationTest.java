@@ -154,7 +154,7 @@ class ReplicationTest {
 
         Recorder.Event result = append(follower, 0, Records.decided(Records.id(0, 1, 5_000)));
 
-        assertThat(result).isInstanceOf(Recorder.Refused.class);
+        assertThat(result).isInstanceOf(Recorder.Rejected.class);
         assertThat(outcomeOf(follower, Records.id(0, 1, 5_000))).isEqualTo(before);
     }
 
@@ -168,7 +168,7 @@ class ReplicationTest {
 
         leader.log(2).append(id, term, many);
 
-        assertThat(awaitResult(leader.recorder(2), id)).isInstanceOf(Recorder.Refused.class);
+        assertThat(awaitResult(leader.recorder(2), id)).isInstanceOf(Recorder.Rejected.class);
         assertThat(append(leader, 2, record)).isInstanceOf(Recorder.Applied.class);
         assertThat(leader.log(2).leadership().term()).isEqualTo(term);
     }

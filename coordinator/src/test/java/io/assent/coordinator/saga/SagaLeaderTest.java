@@ -9,7 +9,7 @@ import static org.mockito.Mockito.mock;
 import static org.mockito.Mockito.when;
 
 import io.assent.coordinator.leader.Group;
-import io.assent.coordinator.leader.LeaderAnswer;
+import io.assent.coordinator.leader.LeaderResponse;
 import io.assent.coordinator.leader.Log;
 import io.assent.coordinator.leader.SteadyClock;
 import io.assent.protocol.IncarnationKey;
@@ -29,7 +29,7 @@ class SagaLeaderTest {
 
     private static final long TERM = 1;
 
-    private LeaderAnswer response = new LeaderAnswer.Barrier(1, TERM);
+    private LeaderResponse response = new LeaderResponse.Barrier(1, TERM);
 
     private Group group() {
         GroupState state = new GroupState(0);
@@ -53,11 +53,11 @@ class SagaLeaderTest {
         SagaLeader leader = new SagaLeader(
                 group(), TERM, new SagaLeader.Context(new SteadyClock(), mock(), counters, Runnable::run, day, day));
         leader.tick();
-        response = LeaderAnswer.Plain.LEADER_CHANGED;
+        response = LeaderResponse.Plain.LEADER_CHANGED;
         assertThatThrownBy(() -> leader.start("http://127.0.0.1/lra-coordinator", "trip", "", 0))
                 .isInstanceOf(NotLeaderException.class);
         assertThat(leader.rows().count(SagaPhase.ACTIVE)).isOne();
-        response = new LeaderAnswer.Barrier(2, TERM);
+        response = new LeaderResponse.Barrier(2, TERM);
 
         leader.tick();
 

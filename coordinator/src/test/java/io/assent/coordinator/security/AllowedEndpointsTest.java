@@ -36,7 +36,8 @@ class AllowedEndpointsTest {
         "10.0.0.0/31, http://10.0.0.1/"
     })
     void allowsAUrlThatMatchesARule(String rule, String url) {
-        assertThat(new AllowedEndpoints(List.of("other", rule)).refuses(url)).isEmpty();
+        assertThat(new AllowedEndpoints(List.of("other", rule)).findRejection(url))
+                .isEmpty();
     }
 
     @ParameterizedTest
@@ -67,31 +68,31 @@ class AllowedEndpointsTest {
         "::/0, http://10.0.0.1/"
     })
     void rejectsAUrlThatMatchesNoRule(String rule, String url) {
-        assertThat(new AllowedEndpoints(List.of(rule)).refuses(url)).isPresent();
+        assertThat(new AllowedEndpoints(List.of(rule)).findRejection(url)).isPresent();
     }
 
     @Test
     void rejectsAHostWithAnUnderscoreAndSuggestsHyphens() {
-        assertThat(new AllowedEndpoints(List.of("*")).refuses("http://user@bank_a:8080/x_y"))
+        assertThat(new AllowedEndpoints(List.of("*")).findRejection("http://user@bank_a:8080/x_y"))
                 .hasValueSatisfying(refused -> {
-                    assertThat(refused.kind()).isEqualTo(AllowedEndpoints.Refusal.NOT_A_URL);
+                    assertThat(refused.kind()).isEqualTo(AllowedEndpoints.Reason.NOT_A_URL);
                     assertThat(refused.sentence())
                             .startsWith("names the host bank_a, ")
                             .contains("a name with hyphens");
                 });
-        assertThat(new AllowedEndpoints(List.of("*")).refuses("http://bank-a:8080/x_y"))
+        assertThat(new AllowedEndpoints(List.of("*")).findRejection("http://bank-a:8080/x_y"))
                 .isEmpty();
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"http://localhost:1/", "http://127.0.0.1/", "http://127.9.9.9/", "http://[::1]/x"})
     void loopbackOnlyAllowsLocalhostAndLoopbackAddresses(String url) {
-        assertThat(AllowedEndpoints.loopbackOnly().refuses(url)).isEmpty();
+        assertThat(AllowedEndpoints.loopbackOnly().findRejection(url)).isEmpty();
     }
 
     @Test
     void loopbackOnlyRejectsARemoteIpv4AddressMappedToIpv6() {
-        assertThat(AllowedEndpoints.loopbackOnly().refuses("http://[::ffff:10.0.0.1]/"))
+        assertThat(AllowedEndpoints.loopbackOnly().findRejection("http://[::ffff:10.0.0.1]/"))
                 .isPresent();
     }
 
@@ -100,7 +101,7 @@ class AllowedEndpointsTest {
             strings = {"http://u@bank/", "http://u:p@bank/", "http://bank/#f", "file:///etc/passwd", "jar:http://bank!/"
             })
     void rejectsAUrlWithUserInfoAFragmentOrANonHttpScheme(String url) {
-        assertThat(new AllowedEndpoints(List.of("*")).refuses(url)).isPresent();
+        assertThat(new AllowedEndpoints(List.of("*")).findRejection(url)).isPresent();
     }
 
     @ParameterizedTest

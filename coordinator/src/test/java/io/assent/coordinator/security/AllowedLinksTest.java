@@ -56,13 +56,14 @@ class AllowedLinksTest {
         AllowedLinks links =
                 links(true, "https://*.shop.test/lra", "http://orders.test:8080", "http://any-port.test:*");
 
-        assertThat(links.refuses(URI.create(url)).isEmpty()).isEqualTo(allowed);
+        assertThat(links.findRejection(URI.create(url)).isEmpty()).isEqualTo(allowed);
     }
 
     @Test
     void nodeOnLoopbackAllowsOnlyLoopbackByDefault() {
-        assertThat(links(true).refuses(URI.create("http://localhost:1/undo"))).isEmpty();
-        assertThat(links(true).refuses(URI.create("http://orders.test/undo")))
+        assertThat(links(true).findRejection(URI.create("http://localhost:1/undo")))
+                .isEmpty();
+        assertThat(links(true).findRejection(URI.create("http://orders.test/undo")))
                 .get()
                 .asString()
                 .contains("assent.lra.allowed-urls");
@@ -76,7 +77,7 @@ class AllowedLinksTest {
         assertThatThrownBy(() -> links(false, "orders.test"))
                 .isInstanceOf(StartupRefusedException.class)
                 .hasMessageContaining("is not a URL prefix");
-        assertThat(links(false, "none").refuses(URI.create("http://localhost:1/undo")))
+        assertThat(links(false, "none").findRejection(URI.create("http://localhost:1/undo")))
                 .isPresent();
     }
 

@@ -117,7 +117,7 @@ class IssuerOutageTest {
         for (int i = 0; i < 40; i++) {
             String forged = token("unknown-" + i);
             assertThatThrownBy(() -> callers.identify(forged))
-                    .isInstanceOfAny(AccessRefusedException.class, ResponseStatusException.class);
+                    .isInstanceOfAny(AccessRejectedException.class, ResponseStatusException.class);
         }
 
         assertThat(keyDownloads()).isLessThan(20);

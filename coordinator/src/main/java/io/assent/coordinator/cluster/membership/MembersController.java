@@ -8,7 +8,7 @@ import io.assent.coordinator.leader.StoredVersion;
 import io.assent.coordinator.routing.ClusterLayout;
 import io.assent.coordinator.routing.IncomingRequest;
 import io.assent.coordinator.routing.LeaderRouting;
-import io.assent.coordinator.routing.RefusedRequestException;
+import io.assent.coordinator.routing.RejectedRequestException;
 import io.assent.coordinator.security.Caller;
 import io.swagger.v3.oas.annotations.Hidden;
 import jakarta.servlet.http.HttpServletRequest;
@@ -137,7 +137,7 @@ final class MembersController {
         ClusterLayout.Group groupLayout = layout.namedGroup(group);
         if (node == null
                 || groupLayout.replicas().stream().noneMatch(host -> host.id().equals(node))) {
-            throw RefusedRequestException.ofField("node", "must be a node that hosts the group");
+            throw RejectedRequestException.ofField("node", "must be a node that hosts the group");
         }
         LeaderRouting.Here action = leader -> logs.of(groupLayout.id()).map(log -> change.apply(log, node));
         return routing.atLeader(groupLayout.id(), IncomingRequest.of(request), Duration.ZERO, action);

@@ -6,7 +6,7 @@ import io.assent.coordinator.cluster.scaling.CatalogForms.SyncForm;
 import io.assent.coordinator.routing.ClusterLayout;
 import io.assent.coordinator.routing.IncomingRequest;
 import io.assent.coordinator.routing.LeaderRouting;
-import io.assent.coordinator.routing.RefusedRequestException;
+import io.assent.coordinator.routing.RejectedRequestException;
 import io.assent.protocol.cluster.NodeReport;
 import io.assent.protocol.state.ClusterCodec;
 import io.assent.protocol.state.LogRecord;
@@ -68,7 +68,7 @@ final class CatalogController {
         try {
             return ClusterCodec.fromText(text, type);
         } catch (IllegalArgumentException e) {
-            throw RefusedRequestException.ofField(field, "cannot be decoded");
+            throw RejectedRequestException.ofField(field, "cannot be decoded");
         }
     }
 }

@@ -2,13 +2,13 @@ package io.assent.coordinator.cluster.scaling;
 
 import io.assent.coordinator.cluster.scaling.CatalogForms.JoinForm;
 import io.assent.coordinator.cluster.scaling.CatalogForms.SyncForm;
-import io.assent.coordinator.leader.LeaderAnswer;
+import io.assent.coordinator.leader.LeaderResponse;
 import io.assent.coordinator.leader.Logs;
 import io.assent.coordinator.routing.IncomingRequest;
 import io.assent.coordinator.routing.LeaderRouting;
 import io.assent.coordinator.routing.NoLeaderException;
 import io.assent.coordinator.routing.NodeProperties;
-import io.assent.coordinator.routing.RefusedRequestException;
+import io.assent.coordinator.routing.RejectedRequestException;
 import io.assent.coordinator.security.Caller;
 import io.assent.protocol.api.PlanRequest;
 import io.assent.protocol.api.ProblemType;
@@ -64,8 +64,8 @@ public final class ChangeRequests {
                     0,
                     incoming,
                     Duration.ZERO,
-                    group -> LeaderAnswer.await(group.barrier(), BARRIER_TIMEOUT)
-                            .filter(LeaderAnswer.Barrier.class::isInstance)
+                    group -> LeaderResponse.await(group.barrier(), BARRIER_TIMEOUT)
+                            .filter(LeaderResponse.Barrier.class::isInstance)
                             .map(any -> ResponseEntity.ok(LayoutViews.of(leader.latest(), leader.obstacle()))));
             if (response.getStatusCode().is2xxSuccessful()) {
                 return response;
@@ -84,7 +84,7 @@ public final class ChangeRequests {
         String id = checkedNodeId(body == null ? null : body.id());
         String url = body == null ? null : body.url();
         if (url == null || !url.matches("(?i)https?://[!-~]{1,247}")) {
-            throw RefusedRequestException.ofField("url", "must be the base URL of the node");
+            throw RejectedRequestException.ofField("url", "must be the base URL of the node");
         }
         return change(request, "A node registers: node=" + id + " url=" + url, (catalog, survey) -> {
             NodeReport report = leader.send(
@@ -133,7 +133,7 @@ public final class ChangeRequests {
             try {
                 return logs.of(0).map(log -> ResponseEntity.ok(leader.plan(log, change)));
             } catch (UnsafeRequestException e) {
-                throw RefusedRequestException.of(ProblemType.CLUSTER_CONFLICT, String.valueOf(e.getMessage()));
+                throw RejectedRequestException.of(ProblemType.CLUSTER_CONFLICT, String.valueOf(e.getMessage()));
             }
         });
     }
@@ -166,7 +166,7 @@ public final class ChangeRequests {
 
     private static void requireBetweenOneAnd(int maximum, @Nullable Integer value, String field) {
         if (value != null && (value < 1 || value > maximum)) {
-            throw RefusedRequestException.ofField(field, "must be between 1 and " + maximum);
+            throw RejectedRequestException.ofField(field, "must be between 1 and " + maximum);
         }
     }
 
@@ -176,7 +176,7 @@ public final class ChangeRequests {
 
     private static String checkedNodeId(@Nullable String id, String field) {
         if (id == null || !NodeProperties.ID.matcher(id).matches()) {
-            throw RefusedRequestException.ofField(
+            throw RejectedRequestException.ofField(
                     field, "must be a node ID of 1 to 64 letters, digits, dots, dashes or underscores");
         }
         return id;
@@ -191,7 +191,7 @@ public final class ChangeRequests {
                 result.ifPresent(catalog -> AUDIT.info("{} epoch={} caller=\"{}\"", action, catalog.epoch(), caller));
                 return result.map(catalog -> ResponseEntity.accepted().body(LayoutViews.of(catalog, null)));
             } catch (UnsafeRequestException e) {
-                throw RefusedRequestException.of(ProblemType.CLUSTER_CONFLICT, String.valueOf(e.getMessage()));
+                throw RejectedRequestException.of(ProblemType.CLUSTER_CONFLICT, String.valueOf(e.getMessage()));
             }
         });
     }

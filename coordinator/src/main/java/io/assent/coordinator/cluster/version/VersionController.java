@@ -1,6 +1,6 @@
 package io.assent.coordinator.cluster.version;
 
-import io.assent.coordinator.routing.RefusedRequestException;
+import io.assent.coordinator.routing.RejectedRequestException;
 import io.assent.coordinator.security.Caller;
 import io.assent.protocol.api.PlanView;
 import io.assent.protocol.api.ProblemType;
@@ -68,8 +68,8 @@ public final class VersionController {
         return new PlanView(version > current ? List.of(step) : List.of(), null, null);
     }
 
-    private static RefusedRequestException conflict(int version, String obstacle) {
-        return RefusedRequestException.of(
+    private static RejectedRequestException conflict(int version, String obstacle) {
+        return RejectedRequestException.of(
                 ProblemType.CLUSTER_CONFLICT,
                 "The cluster version cannot be set to " + version + ": " + obstacle
                         + ". A version can only be raised, and every node must be running a release that supports it.");
@@ -88,15 +88,15 @@ public final class VersionController {
 
     private static int checked(@Nullable Integer version) {
         if (version == null || version < 0) {
-            throw RefusedRequestException.ofField(
+            throw RejectedRequestException.ofField(
                     "version", "must be a cluster version, for example " + ClusterVersion.LATEST);
         }
         return version;
     }
 
-    private static RefusedRequestException notPersisted(IOException cause) {
+    private static RejectedRequestException notPersisted(IOException cause) {
         LOG.debug("Failed to persist the cluster version", cause);
-        return RefusedRequestException.of(
+        return RejectedRequestException.of(
                 ProblemType.NOT_READY,
                 "This node could not persist the cluster version: " + cause + ". Check its data directory and retry.");
     }

@@ -6,7 +6,7 @@ import io.assent.coordinator.routing.BufferedRequest;
 import io.assent.coordinator.routing.ClusterLayout;
 import io.assent.coordinator.routing.NodeClient;
 import io.assent.coordinator.routing.NodeIdentity;
-import io.assent.coordinator.routing.RefusedRequestException;
+import io.assent.coordinator.routing.RejectedRequestException;
 import io.assent.coordinator.security.Caller;
 import io.assent.protocol.AcceptorId;
 import io.assent.protocol.IncarnationKey;
@@ -76,7 +76,7 @@ final class AcceptorController {
     VotesAnswerForm votes(@RequestBody(required = false) @Nullable VotesForm body, HttpServletRequest request) {
         @Nullable BufferedRequest buffered = WebUtils.getNativeRequest(request, BufferedRequest.class);
         if (buffered != null && buffered.body().length > MAX_BODY_BYTES) {
-            throw RefusedRequestException.of(
+            throw RejectedRequestException.of(
                     ProblemType.TOO_LARGE,
                     "The body is longer than " + MAX_BODY_BYTES + " bytes. Send the votes in several requests.");
         }
@@ -105,25 +105,25 @@ final class AcceptorController {
     private CastVote parseVote(VotesForm.@Nullable Item vote, String field) {
         String transaction = vote == null ? null : vote.transaction();
         if (vote == null || transaction == null) {
-            throw RefusedRequestException.ofField(field + ".transaction", "is missing");
+            throw RejectedRequestException.ofField(field + ".transaction", "is missing");
         }
         TransactionId id = TransactionId.parse(transaction);
         if (!id.protocol().asksAcceptors()) {
-            throw RefusedRequestException.ofField(
+            throw RejectedRequestException.ofField(
                     field + ".transaction", "identifies a " + id.protocol() + " transaction, which has no acceptors");
         }
         if (isForged(id)) {
-            throw RefusedRequestException.ofId("No coordinator of this cluster issued the transaction ID in " + field);
+            throw RejectedRequestException.ofId("No coordinator of this cluster issued the transaction ID in " + field);
         }
         Registered registered;
         try {
             registered = AcceptorJson.participants(vote.participants());
         } catch (IllegalArgumentException e) {
-            throw RefusedRequestException.ofField(field + ".participants", String.valueOf(e.getMessage()));
+            throw RejectedRequestException.ofField(field + ".participants", String.valueOf(e.getMessage()));
         }
         String branch = vote.branch();
         if (branch == null || !registered.contains(branch)) {
-            throw RefusedRequestException.ofField(field + ".branch", "must be one of the participants");
+            throw RejectedRequestException.ofField(field + ".branch", "must be one of the participants");
         }
         return new CastVote(new Bundle(id, registered), branch);
     }
@@ -206,7 +206,7 @@ final class AcceptorController {
         Integer group = calls.group();
         OwnAcceptor acceptor = group == null ? null : localAcceptors.of(group);
         if (acceptor == null) {
-            throw RefusedRequestException.ofField("group", "must be a group that this node hosts");
+            throw RejectedRequestException.ofField("group", "must be a group that this node hosts");
         }
         String path = String.valueOf(request.getAttribute(HandlerMapping.BEST_MATCHING_PATTERN_ATTRIBUTE));
         List<CompletableFuture<AcceptorReply>> futures = read(path, calls).stream()
@@ -240,15 +240,15 @@ final class AcceptorController {
 
     private static AcceptorId parseAcceptorId(@Nullable String acceptor, @Nullable String incarnation) {
         if (acceptor == null || acceptor.isEmpty()) {
-            throw RefusedRequestException.ofField("acceptor", "is missing");
+            throw RejectedRequestException.ofField("acceptor", "is missing");
         }
         if (incarnation == null) {
-            throw RefusedRequestException.ofField("incarnation", "is missing");
+            throw RejectedRequestException.ofField("incarnation", "is missing");
         }
         try {
             return AcceptorId.of(acceptor, incarnation);
         } catch (IllegalArgumentException e) {
-            throw RefusedRequestException.ofField("incarnation", "must be 16 hexadecimal digits and not zero");
+            throw RejectedRequestException.ofField("incarnation", "must be 16 hexadecimal digits and not zero");
         }
     }
 
@@ -257,10 +257,10 @@ final class AcceptorController {
      */
     private static <F, T> List<T> read(String name, @Nullable List<F> items, BiFunction<F, String, T> reader) {
         if (items == null) {
-            throw RefusedRequestException.ofField(name, "is missing");
+            throw RejectedRequestException.ofField(name, "is missing");
         }
         if (items.size() > MAX_ITEMS_PER_REQUEST) {
-            throw RefusedRequestException.of(
+            throw RejectedRequestException.of(
                     ProblemType.TOO_LARGE,
                     "The request contains " + items.size() + " " + name + ", but the limit is " + MAX_ITEMS_PER_REQUEST
                             + ". Send them in several requests.");
@@ -271,9 +271,9 @@ final class AcceptorController {
             try {
                 read.add(reader.apply(item, field));
             } catch (MalformedTransactionIdException e) {
-                throw RefusedRequestException.ofId(e.getMessage());
+                throw RejectedRequestException.ofId(e.getMessage());
             } catch (IllegalArgumentException | JacksonException e) {
-                throw RefusedRequestException.ofField(
+                throw RejectedRequestException.ofField(
                         field, "is not a valid acceptor request (" + e.getMessage() + ")");
             }
         }
@@ -298,7 +298,7 @@ final class AcceptorController {
                 case TimeoutException cause -> "The acceptor's disk write timed out";
                 case null, default -> "The acceptor has stopped and its node is shutting down";
             };
-            throw RefusedRequestException.of(
+            throw RejectedRequestException.of(
                     overloaded ? ProblemType.OVERLOADED : ProblemType.NOT_READY,
                     problem
                             + ". Retry the same request after the Retry-After delay, or send it to the other"

@@ -2,7 +2,7 @@ package io.assent.coordinator.saga.api;
 
 import io.assent.coordinator.rest.FieldErrors;
 import io.assent.coordinator.rest.InputFormats;
-import io.assent.coordinator.routing.RefusedRequestException;
+import io.assent.coordinator.routing.RejectedRequestException;
 import io.assent.coordinator.security.AllowedLinks;
 import io.assent.coordinator.security.Caller;
 import io.assent.protocol.api.LraHeaders;
@@ -48,12 +48,12 @@ final class LinkReader {
     /**
      * Parses links in the syntax of the {@code Link} header, and checks that the caller may register them.
      *
-     * @throws RefusedRequestException if they are invalid or not allowed
+     * @throws RejectedRequestException if they are invalid or not allowed
      */
     Links read(String text, Caller caller) {
         Links links = parse(text)
                 .orElseThrow(
-                        () -> RefusedRequestException.ofField(
+                        () -> RejectedRequestException.ofField(
                                 FIELD,
                                 "must have a compensate link or an after link, such as <https://host/undo>; rel=\"compensate\""));
         links.urls().forEach((relation, url) -> check(relation, url, caller));
@@ -63,21 +63,21 @@ final class LinkReader {
     private void check(Relation relation, String url, Caller caller) {
         String field = FIELD + "." + relation.wireName();
         if (url.length() > SagaLimits.LINK) {
-            throw RefusedRequestException.ofField(
+            throw RejectedRequestException.ofField(
                     field, "has " + url.length() + " characters, but the maximum is " + SagaLimits.LINK);
         }
         URI uri;
         try {
             uri = new URI(url);
         } catch (URISyntaxException e) {
-            throw RefusedRequestException.ofField(
+            throw RejectedRequestException.ofField(
                     field, "is not a URL: " + e.getReason() + " at index " + e.getIndex());
         }
         if (!PRINTABLE.matcher(url).matches()) {
-            throw RefusedRequestException.ofField(field, "must percent-encode characters other than ASCII");
+            throw RejectedRequestException.ofField(field, "must percent-encode characters other than ASCII");
         }
-        allowed.refuses(uri).ifPresent(reason -> {
-            throw RefusedRequestException.ofFields(
+        allowed.findRejection(uri).ifPresent(reason -> {
+            throw RejectedRequestException.ofFields(
                     ProblemType.ENDPOINT_NOT_ALLOWED, List.of(new ProblemView.FieldError(field, reason)));
         });
         allowed.requireToRegister(caller, uri);
@@ -86,7 +86,7 @@ final class LinkReader {
     /** Parses links without checking them. Returns empty if they do not identify a participant. */
     static Optional<Links> parse(String text) {
         if (text.length() > MAX_HEADER_LENGTH) {
-            throw RefusedRequestException.ofField(
+            throw RejectedRequestException.ofField(
                     FIELD, "has " + text.length() + " characters, but the maximum is " + MAX_HEADER_LENGTH);
         }
         Map<Relation, String> urls = new EnumMap<>(Relation.class);
@@ -100,7 +100,7 @@ final class LinkReader {
                 for (String name : relation.group(1).toLowerCase(Locale.ROOT).split(" ", -1)) {
                     String earlier = named.put(name, url);
                     if (add(urls, name, url) && earlier != null && !earlier.equals(url)) {
-                        throw RefusedRequestException.ofField(
+                        throw RejectedRequestException.ofField(
                                 FIELD + "." + name, "has two URLs; join once for each participant");
                     }
                 }

@@ -3,7 +3,7 @@ package io.assent.coordinator.saga.api;
 import io.assent.coordinator.rest.Admission;
 import io.assent.coordinator.rest.FieldErrors;
 import io.assent.coordinator.routing.OwnUrl;
-import io.assent.coordinator.routing.RefusedRequestException;
+import io.assent.coordinator.routing.RejectedRequestException;
 import io.assent.coordinator.saga.SagaUrls;
 import io.assent.coordinator.security.Caller;
 import io.assent.coordinator.security.LraProperties;
@@ -173,7 +173,7 @@ final class LraController {
         String body = LraRequests.bodyOf(request);
         String named = LinkReader.parse(body).map(Links::identity).orElse(body);
         if (!named.regionMatches(true, 0, "http", 0, 4)) {
-            throw RefusedRequestException.ofField("body", "must be the links or the recovery URL of a participant");
+            throw RejectedRequestException.ofField("body", "must be the links or the recovery URL of a participant");
         }
         return requests.execute(
                 SagaHandle.parse(id),
@@ -291,7 +291,7 @@ final class LraController {
         }
         long max = LraProperties.MAX_TIME_LIMIT.toMillis();
         if (!text.matches("[0-9]{1,18}") || Long.parseLong(text) > max) {
-            throw RefusedRequestException.ofField(TIME_LIMIT, "must be a number of milliseconds from 0 to " + max);
+            throw RejectedRequestException.ofField(TIME_LIMIT, "must be a number of milliseconds from 0 to " + max);
         }
         return Long.parseLong(text);
     }

@@ -1,7 +1,7 @@
 package io.assent.coordinator.saga.api;
 
 import io.assent.coordinator.routing.IncomingRequest;
-import io.assent.coordinator.routing.RefusedRequestException;
+import io.assent.coordinator.routing.RejectedRequestException;
 import io.assent.coordinator.saga.SagaLeader;
 import io.assent.coordinator.security.LraProperties;
 import io.assent.protocol.api.LraHeaders;
@@ -112,7 +112,7 @@ final class LraRequests implements HandlerInterceptor, WebMvcConfigurer {
             Responder responder) {
         String header = request.getHeader(LraHeaders.RECEIPTS);
         if (strict && (header == null || header.isBlank())) {
-            throw RefusedRequestException.ofField(LraHeaders.RECEIPTS, "is required for a strict close");
+            throw RejectedRequestException.ofField(LraHeaders.RECEIPTS, "is required for a strict close");
         }
         if (header == null) {
             return execute(named, request, event, responder);

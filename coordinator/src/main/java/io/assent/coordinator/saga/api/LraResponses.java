@@ -1,6 +1,6 @@
 package io.assent.coordinator.saga.api;
 
-import io.assent.coordinator.routing.RefusedRequestException;
+import io.assent.coordinator.routing.RejectedRequestException;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.saga.Saga;
 import io.assent.protocol.saga.SagaLimits;
@@ -68,9 +68,9 @@ final class LraResponses {
                                 + ". Renew with a TimeLimit that ends by then.");
             case UNKNOWN_PARTICIPANT -> text(HttpStatus.NOT_FOUND, "The saga has no such participant.");
             case DUPLICATE_PARTICIPANT ->
-                throw RefusedRequestException.ofField(HttpHeaders.LINK, "names another participant of the saga");
+                throw RejectedRequestException.ofField(HttpHeaders.LINK, "names another participant of the saga");
             case OTHER_LINK ->
-                throw RefusedRequestException.ofField(
+                throw RejectedRequestException.ofField(
                         HttpHeaders.LINK,
                         "differs from the links with which this participant has joined; give each step its own"
                                 + " compensate URL, or replace the links at the recovery URL");
@@ -83,8 +83,8 @@ final class LraResponses {
         };
     }
 
-    private static RefusedRequestException tooLarge(String limit) {
-        return RefusedRequestException.of(
+    private static RejectedRequestException tooLarge(String limit) {
+        return RejectedRequestException.of(
                 ProblemType.TOO_LARGE,
                 "A top-level saga can have at most " + limit + " in total. The request had no effect. Divide the work"
                         + " among several sagas.");

@@ -1,9 +1,9 @@
 package io.assent.coordinator.saga.api;
 
-import io.assent.coordinator.rest.Confirmations;
 import io.assent.coordinator.rest.FieldErrors;
+import io.assent.coordinator.rest.TwoPersonRule;
 import io.assent.coordinator.routing.IncomingRequest;
-import io.assent.coordinator.routing.RefusedRequestException;
+import io.assent.coordinator.routing.RejectedRequestException;
 import io.assent.coordinator.saga.SagaLeader;
 import io.assent.coordinator.security.Caller;
 import io.assent.protocol.api.ConfirmationView;
@@ -51,7 +51,7 @@ final class SagaController {
     private static final Duration ACTION_WAIT = Duration.ofSeconds(2);
 
     private final SagaRouting routing;
-    private final Confirmations confirmations;
+    private final TwoPersonRule twoPersonRule;
 
     /** An operator's validated request. */
     private record Order(
@@ -62,9 +62,9 @@ final class SagaController {
         }
     }
 
-    SagaController(SagaRouting routing, Confirmations confirmations) {
+    SagaController(SagaRouting routing, TwoPersonRule twoPersonRule) {
         this.routing = routing;
-        this.confirmations = confirmations;
+        this.twoPersonRule = twoPersonRule;
     }
 
     @GetMapping(PATH)
@@ -122,13 +122,13 @@ final class SagaController {
         return atLeader(id, request, (leader, saga) -> {
             boolean cancelled = isCompensated(saga, step, order.result());
             String subject = "saga=" + saga.id() + " step=" + step + " cancelled=" + cancelled;
-            Optional<ConfirmationView> pending = confirmations.findOrRecordPending("Settlement", subject, order.by());
+            Optional<ConfirmationView> pending = twoPersonRule.findOrRecordPending("Settlement", subject, order.by());
             if (pending.isPresent()) {
                 return ResponseEntity.accepted().body(pending.get());
             }
             Saga settled =
                     execute(leader, saga.id(), order, new SagaEvent.Settle(step, cancelled, order.at(leader.now())));
-            confirmations.remove(subject);
+            twoPersonRule.remove(subject);
             return respond(leader, settled);
         });
     }
@@ -139,7 +139,7 @@ final class SagaController {
             return result.equals(COMPENSATED);
         }
         if (saga.participant(step).filter(known -> known.scope() != Scope.ROOT).isPresent()) {
-            throw RefusedRequestException.ofField(
+            throw RejectedRequestException.ofField(
                     "result", "is required for a step of a nested saga, and must be COMPENSATED or COMPLETED");
         }
         return saga.root().isCancelled();
@@ -180,7 +180,7 @@ final class SagaController {
     private ResponseEntity<?> atLeader(
             String text, HttpServletRequest request, BiFunction<SagaLeader, Saga, ResponseEntity<?>> handler) {
         SagaId id = SagaId.parse(text)
-                .orElseThrow(() -> RefusedRequestException.ofField(
+                .orElseThrow(() -> RejectedRequestException.ofField(
                         "id", "must be the 44 hexadecimal digits with which the last segment of a saga's URL starts"));
         if (!routing.hasGroupOf(id)) {
             throw notFound(id);
@@ -249,14 +249,14 @@ final class SagaController {
         return new Order(action, given.step(), result, recorded, reason, caller);
     }
 
-    private static RefusedRequestException notFound(SagaId id) {
-        return RefusedRequestException.of(
+    private static RejectedRequestException notFound(SagaId id) {
+        return RejectedRequestException.of(
                 ProblemType.SAGA_NOT_FOUND,
                 "The cluster has no saga " + id + ". It finished more than assent.log.retention ago, belongs to another"
                         + " cluster, or is missing from a restored backup.");
     }
 
-    private static RefusedRequestException conflict(SagaRejection rejection, Saga saga) {
+    private static RejectedRequestException conflict(SagaRejection rejection, Saga saga) {
         String detail = switch (rejection) {
             case UNKNOWN_PARTICIPANT -> "The saga has no such step. Use the number of one of its steps.";
             case NOT_HELD ->
@@ -271,6 +271,6 @@ final class SagaController {
                         + " cancelled. Read the saga again, and correct the step's data.";
             default -> "The saga is already " + saga.status(Scope.ROOT) + ", and its outcome cannot change.";
         };
-        return RefusedRequestException.of(ProblemType.SAGA_CONFLICT, detail);
+        return RejectedRequestException.of(ProblemType.SAGA_CONFLICT, detail);
     }
 }

@@ -7,7 +7,7 @@ import io.assent.coordinator.routing.ClusterLayout;
 import io.assent.coordinator.routing.IncomingRequest;
 import io.assent.coordinator.routing.LeaderRouting;
 import io.assent.coordinator.routing.NoLeaderException;
-import io.assent.coordinator.routing.RefusedRequestException;
+import io.assent.coordinator.routing.RejectedRequestException;
 import io.assent.coordinator.saga.NotLeaderException;
 import io.assent.coordinator.saga.SagaLeader;
 import io.assent.coordinator.saga.SagaLeaders;
@@ -71,13 +71,13 @@ final class SagaRouting {
     /**
      * Returns whether the cluster has the group that an ID names.
      *
-     * @throws RefusedRequestException if this node cannot tell, for example because it is still joining (E2)
+     * @throws RejectedRequestException if this node cannot tell, for example because it is still joining (E2)
      */
     boolean hasGroupOf(SagaId id) {
         boolean current = layout.isCurrent(); // Read first, because the node may join between the two reads.
         boolean known = layout.group(id.group()).isPresent();
         if (!known && !current) {
-            throw RefusedRequestException.of(
+            throw RejectedRequestException.of(
                     ProblemType.NOT_READY,
                     "This node does not know the saga's group, and its view of the cluster may be outdated. Retry the"
                             + " same request on another node.");
@@ -106,7 +106,7 @@ final class SagaRouting {
             if (version.isOfNewCluster() || version.get() >= ClusterVersion.SAGAS) {
                 return Optional.empty(); // The version is about to be raised.
             }
-            throw RefusedRequestException.of(
+            throw RejectedRequestException.of(
                     ProblemType.CLUSTER_CONFLICT,
                     "The cluster has version " + current + ", but sagas require version " + ClusterVersion.SAGAS
                             + ". Upgrade all nodes, and raise the version with PATCH /v1/cluster.");
@@ -115,7 +115,7 @@ final class SagaRouting {
 
     private ResponseEntity<?> hold(int group, HttpServletRequest servletRequest, LeaderRouting.Here here) {
         IncomingRequest request = IncomingRequest.of(servletRequest).withHeaders(servletRequest, LRA_HEADERS);
-        LeaderRouting.Here named = led -> here.answer(led).map(response -> namingLeader(led, response));
+        LeaderRouting.Here named = led -> here.respond(led).map(response -> namingLeader(led, response));
         for (long remaining = request.forwarded() ? 1 : lraHolds; ; remaining--) {
             try {
                 ResponseEntity<?> response = routing.atLeader(group, request, CALLBACK_WAIT, named);
@@ -176,7 +176,7 @@ final class SagaRouting {
             try {
                 all.results().add(result.join());
             } catch (CompletionException e) {
-                if (!(e.getCause() instanceof NoLeaderException || e.getCause() instanceof RefusedRequestException)) {
+                if (!(e.getCause() instanceof NoLeaderException || e.getCause() instanceof RejectedRequestException)) {
                     throw e;
                 }
                 all.missing().add(group);

@@ -2,7 +2,7 @@ package io.assent.coordinator.saga.api;
 
 import io.assent.coordinator.rest.FieldErrors;
 import io.assent.coordinator.rest.InputFormats;
-import io.assent.coordinator.routing.RefusedRequestException;
+import io.assent.coordinator.routing.RejectedRequestException;
 import io.assent.coordinator.saga.SagaLeader;
 import io.assent.coordinator.security.LraProperties;
 import io.assent.protocol.api.SagaView;
@@ -58,7 +58,7 @@ record SagaSearch(
     /**
      * Parses the parameters of a request.
      *
-     * @throws RefusedRequestException if one is unknown or invalid
+     * @throws RejectedRequestException if one is unknown or invalid
      */
     static SagaSearch of(HttpServletRequest request) {
         FieldErrors errors = new FieldErrors();

@@ -16,12 +16,12 @@ import org.jspecify.annotations.Nullable;
  * The effect of an enlist or commit request on the member list of a transaction, independent of its protocol.
  *
  * @param members the member list after the request
- * @param refusal the reason for rejecting the request, or null
+ * @param rejection the reason for rejecting the request, or null
  * @param obstacle the reason why the transaction must now abort, or null
  */
 public record Participation(
         List<Member> members,
-        @Nullable RequestRefusal refusal,
+        @Nullable RequestRefusal rejection,
         @Nullable AbortReason obstacle) {
 
     /** Enlists a branch. If its participant is already enlisted, the two enlistments are merged. */
@@ -100,7 +100,7 @@ public record Participation(
                 .toList();
     }
 
-    private static Participation reject(CoordinatorRole role, RequestRefusal refusal) {
-        return new Participation(role.members(), refusal, null);
+    private static Participation reject(CoordinatorRole role, RequestRefusal rejection) {
+        return new Participation(role.members(), rejection, null);
     }
 }

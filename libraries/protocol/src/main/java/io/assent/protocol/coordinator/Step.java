@@ -17,22 +17,22 @@ import org.jspecify.annotations.Nullable;
  *     {@link CoordinatorEvent.Applied} events
  * @param send the new messages to deliver, each to the branch that it names
  * @param requests the new requests to send to replicas outside the log
- * @param refusal the reason for rejecting the request that caused the event, or null; a rejected request has no effect
+ * @param rejection the reason for rejecting the request of the event, or null; a rejected request has no effect
  */
 public record Step(
         CoordinatorRole next,
         List<LogRecord.OfTransaction> append,
         List<Message> send,
         List<ReplicaRequest> requests,
-        @Nullable RequestRefusal refusal) {
+        @Nullable RequestRefusal rejection) {
 
     /** Creates a step without replica requests. */
     public Step(
             CoordinatorRole next,
             List<LogRecord.OfTransaction> append,
             List<Message> send,
-            @Nullable RequestRefusal refusal) {
-        this(next, append, send, List.of(), refusal);
+            @Nullable RequestRefusal rejection) {
+        this(next, append, send, List.of(), rejection);
     }
 
     /**
@@ -43,7 +43,7 @@ public record Step(
             CoordinatorRole before,
             CoordinatorRole next,
             List<LogRecord.OfTransaction> append,
-            @Nullable RequestRefusal refusal) {
+            @Nullable RequestRefusal rejection) {
         List<ReplicaRequest> requests = next.pendingRequests();
         if (!requests.isEmpty()) {
             List<ReplicaRequest> previous = before.pendingRequests();
@@ -51,7 +51,7 @@ public record Step(
                     .filter(request -> !previous.contains(request))
                     .toList();
         }
-        return new Step(next, append, newMessages(before, next), requests, refusal);
+        return new Step(next, append, newMessages(before, next), requests, rejection);
     }
 
     private static List<Message> newMessages(CoordinatorRole before, CoordinatorRole next) {

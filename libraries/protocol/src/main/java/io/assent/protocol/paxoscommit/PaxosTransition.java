@@ -7,7 +7,7 @@ import io.assent.protocol.Outcome;
 import io.assent.protocol.RequestRefusal;
 import io.assent.protocol.Vote;
 import io.assent.protocol.coordinator.Acknowledgements;
-import io.assent.protocol.coordinator.Confirmation;
+import io.assent.protocol.coordinator.BranchCompletion;
 import io.assent.protocol.coordinator.CoordinatorEvent;
 import io.assent.protocol.coordinator.Participation;
 import io.assent.protocol.coordinator.Phase;
@@ -44,7 +44,7 @@ final class PaxosTransition {
     private @Nullable AbortReason reason;
     private long decidedAt;
     private Acknowledgements progress;
-    private @Nullable RequestRefusal refusal;
+    private @Nullable RequestRefusal rejection;
 
     PaxosTransition(PaxosCommitCoordinator state, long now) {
         this.before = state;
@@ -73,7 +73,7 @@ final class PaxosTransition {
             }
             case CoordinatorEvent.Applied e -> onApplied(e.record(), e.appliedResult(), e.current());
             case CoordinatorEvent.StatusRead e -> onStatusRead(e.status());
-            case CoordinatorEvent.Resolved e -> applyConfirmation(Confirmation.ofOperator(before, e, learned));
+            case CoordinatorEvent.Resolved e -> applyCompletion(BranchCompletion.ofOperator(before, e, learned));
         }
         return buildStep();
     }
@@ -90,14 +90,14 @@ final class PaxosTransition {
                 reason,
                 decidedAt,
                 progress);
-        return Step.between(before, next, recordsToAppend, refusal);
+        return Step.between(before, next, recordsToAppend, rejection);
     }
 
     // Vote collection.
 
     private void requestCommit(@Nullable List<CommitMember> branches) {
         if (before.isRecoveringMembers()) {
-            refusal = RequestRefusal.ADOPTING;
+            rejection = RequestRefusal.ADOPTING;
             return;
         }
         boolean mismatch = branches != null && !CommitMember.haveSameParticipants(branches, members);
@@ -108,14 +108,14 @@ final class PaxosTransition {
                     abort(AbortReason.of(AbortReason.Code.BRANCH_MISMATCH));
                 }
             }
-            case DECIDING, COMMITTING, COMMITTED -> refusal = mismatch ? RequestRefusal.BRANCH_MISMATCH : null;
+            case DECIDING, COMMITTING, COMMITTED -> rejection = mismatch ? RequestRefusal.BRANCH_MISMATCH : null;
             default -> {}
         }
     }
 
     private void freeze(@Nullable List<CommitMember> branches) {
         applyParticipation(Participation.freeze(before, branches));
-        if (phase != Phase.ACTIVE || refusal != null) {
+        if (phase != Phase.ACTIVE || rejection != null) {
             return;
         }
         if (members.isEmpty()) {
@@ -129,7 +129,7 @@ final class PaxosTransition {
 
     private void applyParticipation(Participation participation) {
         members = participation.members();
-        refusal = participation.refusal();
+        rejection = participation.rejection();
         if (participation.obstacle() != null) {
             abort(participation.obstacle());
         }
@@ -141,7 +141,7 @@ final class PaxosTransition {
             members = phase == Phase.ACTIVE ? CommitMember.membersToNotify(members, request.branches()) : members;
             abort(request.reason());
         } else if (before.outcome() == Outcome.COMMITTED) {
-            refusal = RequestRefusal.ALREADY_COMMITTED;
+            rejection = RequestRefusal.ALREADY_COMMITTED;
         }
     }
 
@@ -166,7 +166,7 @@ final class PaxosTransition {
         if (reply instanceof Reply.Voted voted) {
             onVote(voted);
         } else {
-            applyConfirmation(Confirmation.ofReply(before, sent, reply, learned));
+            applyCompletion(BranchCompletion.ofReply(before, sent, reply, learned));
         }
     }
 
@@ -325,12 +325,12 @@ final class PaxosTransition {
 
     // Acknowledgements after the decision.
 
-    private void applyConfirmation(Confirmation confirmation) {
-        boolean changed = !confirmation.progress().equals(progress)
-                || !confirmation.append().isEmpty();
-        refusal = confirmation.refusal();
-        progress = confirmation.progress();
-        recordsToAppend.addAll(confirmation.append());
+    private void applyCompletion(BranchCompletion completion) {
+        boolean changed =
+                !completion.progress().equals(progress) || !completion.append().isEmpty();
+        rejection = completion.rejection();
+        progress = completion.progress();
+        recordsToAppend.addAll(completion.append());
         if (changed) {
             endWhenAllAcknowledged();
         }

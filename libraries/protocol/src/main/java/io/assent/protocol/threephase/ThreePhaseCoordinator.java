@@ -61,7 +61,7 @@ public record ThreePhaseCoordinator(TwoPhaseCoordinator decision, List<String> p
 
     private static Step wrap(Step first) {
         ThreePhaseCoordinator next = new ThreePhaseCoordinator((TwoPhaseCoordinator) first.next(), List.of(), false);
-        return new Step(next, first.append(), next.pendingMessages(), first.refusal());
+        return new Step(next, first.append(), next.pendingMessages(), first.rejection());
     }
 
     @Override
@@ -77,9 +77,9 @@ public record ThreePhaseCoordinator(TwoPhaseCoordinator decision, List<String> p
         Step decided = decision.on(event, now);
         ThreePhaseCoordinator next =
                 new ThreePhaseCoordinator((TwoPhaseCoordinator) decided.next(), preCommitted, preCommitTimedOut);
-        return decided.refusal() == null
+        return decided.rejection() == null
                 ? step(next, decided.append())
-                : new Step(next, decided.append(), List.of(), decided.refusal());
+                : new Step(next, decided.append(), List.of(), decided.rejection());
     }
 
     @Override

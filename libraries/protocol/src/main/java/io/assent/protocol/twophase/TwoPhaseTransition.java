@@ -7,7 +7,7 @@ import io.assent.protocol.Outcome;
 import io.assent.protocol.RequestRefusal;
 import io.assent.protocol.Vote;
 import io.assent.protocol.coordinator.Acknowledgements;
-import io.assent.protocol.coordinator.Confirmation;
+import io.assent.protocol.coordinator.BranchCompletion;
 import io.assent.protocol.coordinator.CoordinatorEvent;
 import io.assent.protocol.coordinator.IntentLog;
 import io.assent.protocol.coordinator.Origin;
@@ -51,7 +51,7 @@ final class TwoPhaseTransition {
     private @Nullable AbortReason reason;
     private long decidedAt;
     private Acknowledgements progress;
-    private @Nullable RequestRefusal refusal;
+    private @Nullable RequestRefusal rejection;
 
     TwoPhaseTransition(TwoPhaseCoordinator state, long now) {
         this.before = state;
@@ -77,7 +77,7 @@ final class TwoPhaseTransition {
             case CoordinatorEvent.TimerFired e -> onTimer(e);
             case CoordinatorEvent.Applied e -> onApplied(e.record(), e.appliedResult(), e.current());
             case CoordinatorEvent.StatusRead e -> onStatusRead(e.status());
-            case CoordinatorEvent.Resolved e -> applyConfirmation(Confirmation.ofOperator(before, e, true));
+            case CoordinatorEvent.Resolved e -> applyCompletion(BranchCompletion.ofOperator(before, e, true));
             case CoordinatorEvent.ReplicaReplied e -> {} // This protocol sends no replica requests.
         }
         return buildStep();
@@ -96,14 +96,14 @@ final class TwoPhaseTransition {
                 reason,
                 decidedAt,
                 progress);
-        return Step.between(before, next, recordsToAppend, refusal);
+        return Step.between(before, next, recordsToAppend, rejection);
     }
 
     // Enlistment and vote collection.
 
     private void enlist(Member member) {
         applyParticipation(Participation.enlist(before, member));
-        if (refusal == null && dispatched && SELF_ENLISTED_CALLS.equals(member.calls())) {
+        if (rejection == null && dispatched && SELF_ENLISTED_CALLS.equals(member.calls())) {
             // A commit request is checked against enlistments that exist only in this leader's memory. A later leader
             // that finds the transaction in the log must not commit without this branch, which the initiator may not
             // know about. Log a placeholder member that votes NO and whose token matches no branch.
@@ -114,12 +114,12 @@ final class TwoPhaseTransition {
 
     private void requestCommit(@Nullable List<CommitMember> branches) {
         switch (phase) {
-            case ADOPTING -> refusal = RequestRefusal.ADOPTING;
+            case ADOPTING -> rejection = RequestRefusal.ADOPTING;
             case ACTIVE -> freeze(branches);
             case PREPARING -> applyParticipation(Participation.ofRetry(before, branches));
             case DECIDING, DELEGATING, DELEGATED, RECORDING, PRE_COMMITTING, COMMITTING, COMMITTED -> {
                 if (branches != null && !CommitMember.haveSameParticipants(branches, members)) {
-                    refusal = RequestRefusal.BRANCH_MISMATCH;
+                    rejection = RequestRefusal.BRANCH_MISMATCH;
                 }
             }
             case ABORT_DISPATCHED, ABORTING, ABORTED, EXPIRED, DROPPED, DEPOSED -> {}
@@ -133,7 +133,7 @@ final class TwoPhaseTransition {
             return;
         }
         applyParticipation(Participation.freeze(before, branches));
-        if (phase == Phase.ACTIVE && refusal == null) {
+        if (phase == Phase.ACTIVE && rejection == null) {
             requestVotes();
         }
     }
@@ -151,7 +151,7 @@ final class TwoPhaseTransition {
 
     private void applyParticipation(Participation participation) {
         members = participation.members();
-        refusal = participation.refusal();
+        rejection = participation.rejection();
         if (participation.obstacle() != null) {
             abort(participation.obstacle());
         }
@@ -162,7 +162,7 @@ final class TwoPhaseTransition {
             members = CommitMember.membersToNotify(members, request.branches());
             abort(request.reason());
         } else if (before.outcome() == Outcome.COMMITTED) {
-            refusal = RequestRefusal.ALREADY_COMMITTED;
+            rejection = RequestRefusal.ALREADY_COMMITTED;
         } // Otherwise the transaction is already aborting, or only the log can determine the outcome (L4).
     }
 
@@ -185,7 +185,7 @@ final class TwoPhaseTransition {
             case Reply.OutcomeReported r
             when phase == Phase.DELEGATED -> recordOnePhaseOutcome(r.outcome(), r.reason());
             case Reply.StateReported r when phase == Phase.DELEGATED && inquiring -> onInquiryReply(r.state());
-            default -> applyConfirmation(Confirmation.ofReply(before, sent, reply, true));
+            default -> applyCompletion(BranchCompletion.ofReply(before, sent, reply, true));
         }
     }
 
@@ -372,10 +372,10 @@ final class TwoPhaseTransition {
 
     // Acknowledgements after the decision.
 
-    private void applyConfirmation(Confirmation confirmation) {
-        refusal = confirmation.refusal();
-        progress = confirmation.progress();
-        confirmation.append().forEach(this::dispatch);
+    private void applyCompletion(BranchCompletion completion) {
+        rejection = completion.rejection();
+        progress = completion.progress();
+        completion.append().forEach(this::dispatch);
         endWhenAllAcknowledged();
     }
 

@@ -191,7 +191,7 @@ final class CoordinatorScript {
         PaxosCommitCoordinator before = role();
         step = before.on(event, NOW);
         Visits.step(before, event, step);
-        if (step.refusal() != null) {
+        if (step.rejection() != null) {
             assertThat(step.next()).as("a rejected request changes nothing").isEqualTo(before);
         }
         trackActions(step);
@@ -386,7 +386,7 @@ final class CoordinatorScript {
     }
 
     CoordinatorScript expectRejected(RequestRefusal refusal) {
-        assertThat(step.refusal()).isEqualTo(refusal);
+        assertThat(step.rejection()).isEqualTo(refusal);
         return this;
     }
 

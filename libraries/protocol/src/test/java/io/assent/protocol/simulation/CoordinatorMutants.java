@@ -83,7 +83,7 @@ final class CoordinatorMutants {
         send.addAll(more.send());
         List<ReplicaRequest> ask = new ArrayList<>(step.requests());
         ask.addAll(more.requests());
-        return new Step(more.next(), append, send, ask, step.refusal());
+        return new Step(more.next(), append, send, ask, step.rejection());
     }
 
     static final class CommitBeforeApply extends Hooks {

@@ -70,7 +70,7 @@ final class EnlistingMutants {
         @Override
         Step lead(CoordinatorRole role, CoordinatorEvent event, long now) {
             Step step = super.lead(role, event, now);
-            boolean forgets = event instanceof CoordinatorEvent.Enlisted && step.refusal() == null;
+            boolean forgets = event instanceof CoordinatorEvent.Enlisted && step.rejection() == null;
             return forgets ? new Step(role, List.of(), List.of(), null) : step;
         }
     }

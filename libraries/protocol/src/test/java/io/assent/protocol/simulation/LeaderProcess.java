@@ -289,10 +289,11 @@ final class LeaderProcess implements LeaderTable {
         }
         Entry found = entry;
         Step step = world.hooks().lead(entry.role, event, now());
-        if (step.refusal() == RequestRefusal.ADOPTING) {
+        if (step.rejection() == RequestRefusal.ADOPTING) {
             entry.deferred.add(() -> request(id, event, response));
-        } else if (step.refusal() != null) {
-            response.accept(step.refusal() == RequestRefusal.ALREADY_COMMITTED ? Response.COMMITTED : Response.REFUSED);
+        } else if (step.rejection() != null) {
+            response.accept(
+                    step.rejection() == RequestRefusal.ALREADY_COMMITTED ? Response.COMMITTED : Response.REFUSED);
         } else if (event instanceof CoordinatorEvent.Enlisted) {
             advance(found, step, true);
             if (step.append().isEmpty() || !world.hooks().awaitsEnlistment()) {

@@ -184,7 +184,7 @@ final class PaxosMutants {
             return event instanceof CoordinatorEvent.ReplicaReplied
                             && step.next() instanceof PaxosCommitCoordinator next
                             && next.phase() == Phase.DEPOSED
-                    ? Step.between(role, expired(next), step.append(), step.refusal())
+                    ? Step.between(role, expired(next), step.append(), step.rejection())
                     : step;
         }
 

@@ -272,7 +272,7 @@ final class CoordinatorExploration extends Exploration<CoordinatorWorld> {
             reach(world);
         } else if (!step.next().settled() || step.next().phase() == Phase.DEPOSED) {
             reach(world.with(step));
-        } else if (live.on(commit(), NOW).refusal() == RequestRefusal.ADOPTING) {
+        } else if (live.on(commit(), NOW).rejection() == RequestRefusal.ADOPTING) {
             // The leader replays deferred requests before it removes a settled role.
             addTransition(CoordinatorLabels.transition(
                     step.next(), commit(), step.next().on(commit(), NOW)));

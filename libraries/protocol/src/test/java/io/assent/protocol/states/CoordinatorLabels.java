@@ -88,8 +88,8 @@ final class CoordinatorLabels {
     }
 
     private static String detail(CoordinatorRole before, CoordinatorEvent event, Step step) {
-        if (step.refusal() != null) {
-            return "rejected as " + step.refusal();
+        if (step.rejection() != null) {
+            return "rejected as " + step.rejection();
         }
         AbortReason reason = before.reason() == null ? step.next().reason() : null;
         String why = reason == null ? "" : reason.code().name();

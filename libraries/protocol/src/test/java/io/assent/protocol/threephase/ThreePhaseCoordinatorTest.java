@@ -191,7 +191,7 @@ class ThreePhaseCoordinatorTest {
     @Test
     void rejectsEnlistmentOfAParticipantWithoutThreePhaseSupport() {
         on(new CoordinatorEvent.Enlisted(Member.of("c", "http://c")));
-        assertThat(last.refusal()).isEqualTo(RequestRefusal.UNSUPPORTED_PROTOCOL);
+        assertThat(last.rejection()).isEqualTo(RequestRefusal.UNSUPPORTED_PROTOCOL);
         assertThat(role.phase()).isEqualTo(Phase.ACTIVE);
     }
 
@@ -214,7 +214,7 @@ class ThreePhaseCoordinatorTest {
     @Test
     void rejectsAnAbortRequestAfterTheCommitDecision_L4() {
         preCommitting().on(new CoordinatorEvent.AbortRequested(AbortReason.of(AbortReason.Code.INITIATOR)));
-        assertThat(last.refusal()).isEqualTo(RequestRefusal.ALREADY_COMMITTED);
+        assertThat(last.rejection()).isEqualTo(RequestRefusal.ALREADY_COMMITTED);
     }
 
     @Test

@@ -143,7 +143,7 @@ final class CoordinatorScript {
         CoordinatorRole before = step.next();
         step = before.on(event, NOW);
         Visits.step(before, event, step);
-        if (step.refusal() != null) {
+        if (step.rejection() != null) {
             assertThat(step.next()).as("a rejected request changes nothing").isEqualTo(before);
             assertThat(describe(step)).as("a rejected request does nothing").isEmpty();
         }
@@ -284,12 +284,12 @@ final class CoordinatorScript {
     }
 
     CoordinatorScript expectRejected(RequestRefusal refusal) {
-        assertThat(step.refusal()).isEqualTo(refusal);
+        assertThat(step.rejection()).isEqualTo(refusal);
         return this;
     }
 
     CoordinatorScript expectAccepted() {
-        assertThat(step.refusal()).isNull();
+        assertThat(step.rejection()).isNull();
         return this;
     }
 

@@ -21,12 +21,12 @@ import org.jspecify.annotations.Nullable;
  * @param progress the updated acknowledgements
  * @param append the records to append; an operator's rollback is first logged as a heuristic outcome and is resolved
  *     only when the request is processed again, because concurrent records have no defined order (G4)
- * @param refusal the reason for rejecting the report, or null
+ * @param rejection the reason for rejecting the report, or null
  */
-public record Confirmation(
+public record BranchCompletion(
         Acknowledgements progress,
         List<LogRecord.OfTransaction> append,
-        @Nullable RequestRefusal refusal) {
+        @Nullable RequestRefusal rejection) {
 
     /**
      * Processes a participant's reply. The reply is ignored unless it is the participant's first reply to the COMMIT or
@@ -34,24 +34,24 @@ public record Confirmation(
      *
      * @param inLog whether the outcome is in the log; a heuristic outcome cannot be logged before that
      */
-    public static Confirmation ofReply(CoordinatorRole role, Message sent, Reply reply, boolean inLog) {
+    public static BranchCompletion ofReply(CoordinatorRole role, Message sent, Reply reply, boolean inLog) {
         Acknowledgements progress = role.progress();
         String participant = reply.branch();
         boolean aborting = role.phase() == Phase.ABORTING && sent instanceof Message.Abort;
         boolean expected = aborting || (role.phase() == Phase.COMMITTING && sent instanceof Message.Commit);
         if (!expected || progress.acknowledged().contains(participant)) {
-            return new Confirmation(progress, List.of(), null);
+            return new BranchCompletion(progress, List.of(), null);
         }
         Acknowledgements updated = progress.withAcknowledged(participant);
         if (reply instanceof Reply.Heuristic r) {
             Acknowledgements reported = updated.withHeuristic(new HeuristicOutcome(participant, r.kind(), false));
             return inLog
                     ? withRecord(reported, new LogRecord.HeuristicReported(role.id(), participant, r.kind()))
-                    : new Confirmation(reported, List.of(), null);
+                    : new BranchCompletion(reported, List.of(), null);
         }
         // A participant that has forgotten an aborted transaction has nothing left to roll back.
         boolean confirmed = reply instanceof Reply.Acknowledged || (aborting && reply instanceof Reply.Expired);
-        return new Confirmation(confirmed ? updated : progress, List.of(), null);
+        return new BranchCompletion(confirmed ? updated : progress, List.of(), null);
     }
 
     /**
@@ -59,15 +59,16 @@ public record Confirmation(
      *
      * @param inLog whether the outcome is in the log; a resolution cannot be logged before that
      */
-    public static Confirmation ofOperator(CoordinatorRole role, CoordinatorEvent.Resolved resolution, boolean inLog) {
+    public static BranchCompletion ofOperator(
+            CoordinatorRole role, CoordinatorEvent.Resolved resolution, boolean inLog) {
         Acknowledgements progress = role.progress();
         String participant = resolution.participant();
         HeuristicOutcome reported = progress.findHeuristic(participant);
         if (reported != null && reported.resolved()) {
-            return new Confirmation(progress, List.of(), null);
+            return new BranchCompletion(progress, List.of(), null);
         }
         if ((reported != null && !progress.isLogged()) || (role.outcome() == Outcome.COMMITTED && !inLog)) {
-            return new Confirmation(progress, List.of(), RequestRefusal.ADOPTING);
+            return new BranchCompletion(progress, List.of(), RequestRefusal.ADOPTING);
         }
         if (reported != null) {
             return withRecord(progress, new LogRecord.HeuristicResolved(role.id(), participant, resolution.operator()));
@@ -77,7 +78,7 @@ public record Confirmation(
         }
         boolean alreadyInEffect = resolution.outcome() == role.outcome()
                 && role.member(participant).isPresent();
-        return new Confirmation(progress, List.of(), alreadyInEffect ? null : RequestRefusal.NOTHING_TO_RESOLVE);
+        return new BranchCompletion(progress, List.of(), alreadyInEffect ? null : RequestRefusal.NOTHING_TO_RESOLVE);
     }
 
     private static boolean isAwaitingAcknowledgement(CoordinatorRole role, String participant) {
@@ -87,7 +88,7 @@ public record Confirmation(
     }
 
     /** Records the operator's reply to COMMIT on behalf of a participant that will never send one. */
-    private static Confirmation acknowledgeOnBehalfOf(String participant, CoordinatorRole role, Outcome outcome) {
+    private static BranchCompletion acknowledgeOnBehalfOf(String participant, CoordinatorRole role, Outcome outcome) {
         Acknowledgements updated = role.progress().withAcknowledged(participant);
         if (outcome == Outcome.COMMITTED) {
             return withRecord(updated, new LogRecord.Acknowledged(role.id(), List.of(participant)));
@@ -98,7 +99,7 @@ public record Confirmation(
                 new LogRecord.HeuristicReported(role.id(), participant, kind));
     }
 
-    private static Confirmation withRecord(Acknowledgements progress, LogRecord.OfTransaction record) {
-        return new Confirmation(progress, List.of(record), null);
+    private static BranchCompletion withRecord(Acknowledgements progress, LogRecord.OfTransaction record) {
+        return new BranchCompletion(progress, List.of(record), null);
     }
 }

@@ -8,11 +8,11 @@ import java.io.IOException;
 import org.springframework.web.filter.OncePerRequestFilter;
 
 /** Passes a crash point when a response is ready but not yet sent, both on the leader and on a forwarding node. */
-final class CrashingAnswers extends OncePerRequestFilter {
+final class CrashingResponses extends OncePerRequestFilter {
 
     private final CrashPoints points;
 
-    CrashingAnswers(CrashPoints points) {
+    CrashingResponses(CrashPoints points) {
         this.points = points;
     }
 

@@ -10,23 +10,23 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /** The response of a group's leader to a request. A rejection is a regular response, not an exception. */
-public sealed interface LeaderAnswer {
+public sealed interface LeaderResponse {
 
     /**
      * The current view of the transaction.
      *
      * @param created whether this request created the transaction or, for an enlistment, the branch
      */
-    record Shown(Transaction transaction, boolean created) implements LeaderAnswer {}
+    record Shown(Transaction transaction, boolean created) implements LeaderResponse {}
 
     /** The request was rejected and changed nothing. */
-    record Refused(RequestRefusal reason, Transaction transaction) implements LeaderAnswer {}
+    record Rejected(RequestRefusal reason, Transaction transaction) implements LeaderResponse {}
 
     /** The idempotency key was already used by a begin request with a different body. */
-    record KeyTaken(TransactionId by) implements LeaderAnswer {}
+    record KeyTaken(TransactionId by) implements LeaderResponse {}
 
     /** The idempotency key identifies a transaction of the given group, which must respond to the begin request. */
-    record KeyAtHome(int group) implements LeaderAnswer {}
+    record KeyAtHome(int group) implements LeaderResponse {}
 
     /**
      * A begin request was rejected because a resource is short.
@@ -34,13 +34,13 @@ public sealed interface LeaderAnswer {
      * @param resource the name of the resource, such as "disk space"
      * @param cause a clause that says where the resource is short
      */
-    record Shortage(String resource, String cause) implements LeaderAnswer {}
+    record Shortage(String resource, String cause) implements LeaderResponse {}
 
     /** A completed read barrier: everything acknowledged before the request has been applied locally. */
-    record Barrier(long index, long term) implements LeaderAnswer {}
+    record Barrier(long index, long term) implements LeaderResponse {}
 
     /** Responses that contain no data. */
-    enum Plain implements LeaderAnswer {
+    enum Plain implements LeaderResponse {
         /** The hash slot of the idempotency key belongs to another group. */
         SLOT_ELSEWHERE,
         /** The transaction is at or below the retention horizon, or belongs to another incarnation of the group. */
@@ -58,7 +58,7 @@ public sealed interface LeaderAnswer {
     }
 
     /** Waits for a response. On timeout or interruption, cancels the future and returns an empty result. */
-    static Optional<LeaderAnswer> await(CompletableFuture<LeaderAnswer> future, Duration timeout) {
+    static Optional<LeaderResponse> await(CompletableFuture<LeaderResponse> future, Duration timeout) {
         try {
             return Optional.of(future.get(timeout.toNanos(), TimeUnit.NANOSECONDS));
         } catch (TimeoutException e) {

@@ -6,37 +6,37 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Rejects a request with a {@link Problem}. Has no stack trace, because it represents a response, not a fault. */
-public final class RefusedRequestException extends RuntimeException {
+public final class RejectedRequestException extends RuntimeException {
     private final transient Problem problem;
 
-    public RefusedRequestException(Problem problem) {
+    public RejectedRequestException(Problem problem) {
         super(problem.detail(), null, false, false);
         this.problem = problem;
     }
 
     /** Creates a rejection that refers to no transaction. {@code detail} says what happened and what to do next. */
-    public static RefusedRequestException of(ProblemType type, String detail) {
-        return new RefusedRequestException(Problem.of(type, detail));
+    public static RejectedRequestException of(ProblemType type, String detail) {
+        return new RejectedRequestException(Problem.of(type, detail));
     }
 
     /**
      * Creates a rejection for an invalid field. {@code message} follows the field name, as in "must not be negative".
      */
-    public static RefusedRequestException ofField(String field, String message) {
+    public static RejectedRequestException ofField(String field, String message) {
         return ofFields(ProblemType.INVALID_REQUEST, List.of(new FieldError(field, message)));
     }
 
     /** Creates a rejection for one or more invalid fields. */
-    public static RefusedRequestException ofFields(ProblemType type, List<FieldError> errors) {
+    public static RejectedRequestException ofFields(ProblemType type, List<FieldError> errors) {
         FieldError first = errors.getFirst();
         String others = errors.size() == 1 ? "" : " (and " + (errors.size() - 1) + " more, see \"errors\")";
         String what = "The field \"" + first.field() + "\" " + first.message() + others;
-        return new RefusedRequestException(
+        return new RejectedRequestException(
                 Problem.of(type, what + ". Correct the request and retry.").with(errors));
     }
 
     /** Creates a rejection for a malformed transaction ID. {@code why} is a sentence without the final period. */
-    public static RefusedRequestException ofId(@Nullable String why) {
+    public static RejectedRequestException ofId(@Nullable String why) {
         return of(ProblemType.MALFORMED_ID, why + ". Use the ID exactly as the begin request returned it.");
     }
 

@@ -22,7 +22,7 @@ import org.springframework.stereotype.Component;
  * <p>They are kept in the memory of the group's leader, so both operators must resubmit after a leader change.
  */
 @Component
-public final class Confirmations {
+public final class TwoPersonRule {
 
     private static final Duration CONFIRMATION_WINDOW = Duration.ofMinutes(10);
 
@@ -36,11 +36,11 @@ public final class Confirmations {
     private final Map<String, ConfirmationView> pending = new LinkedHashMap<>();
 
     @Autowired
-    Confirmations(SecurityProperties properties) {
+    TwoPersonRule(SecurityProperties properties) {
         this(properties.twoPerson(), InstantSource.system());
     }
 
-    Confirmations(boolean required, InstantSource clock) {
+    TwoPersonRule(boolean required, InstantSource clock) {
         this.required = required;
         this.clock = clock;
     }
