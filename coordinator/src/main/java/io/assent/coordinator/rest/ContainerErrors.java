@@ -1,5 +1,6 @@
 package io.assent.coordinator.rest;
 
+import io.assent.coordinator.routing.Problem;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 import org.apache.catalina.Container;
@@ -51,7 +52,7 @@ final class ContainerErrors implements WebServerFactoryCustomizer<TomcatServletW
             if (status < HttpServletResponse.SC_BAD_REQUEST || response.getContentWritten() > 0) {
                 return;
             }
-            byte[] body = RestJson.STRICT.writeValueAsBytes(ProblemResponses.view(status, null));
+            byte[] body = Problem.toJson(ProblemResponses.view(status, null));
             try {
                 response.setContentType(MediaType.APPLICATION_PROBLEM_JSON_VALUE);
                 response.getOutputStream().write(body);

@@ -31,8 +31,6 @@ import org.springframework.http.HttpStatus;
 import org.springframework.http.MediaType;
 import org.springframework.http.ResponseEntity;
 import org.springframework.stereotype.Component;
-import tools.jackson.databind.json.JsonMapper;
-import tools.jackson.databind.node.ObjectNode;
 
 /** Forwards a request to another node, without retries, and returns that node's response. */
 @Component
@@ -73,8 +71,7 @@ public final class Forwarder implements DisposableBean {
         this.tls = tls;
         limit = properties.maxForwarded();
         permits = new Semaphore(limit);
-        HttpClient.Builder builder =
-                tls.httpClient().version(HttpClient.Version.HTTP_1_1).connectTimeout(properties.connectTimeout());
+        HttpClient.Builder builder = NodeClient.httpClient(properties, tls);
         // A thread handoff costs more than reading a plain response. Only TLS benefits from several threads.
         plain = builder.executor(Runnable::run).build();
         secure = builder.executor(Executors.newVirtualThreadPerTaskExecutor()).build();
@@ -163,11 +160,10 @@ public final class Forwarder implements DisposableBean {
     private static ResponseEntity<byte[]> unavailable(IncomingRequest request, String url) {
         ProblemView problem = Problem.of(ProblemType.NO_QUORUM, describeRejection(url))
                 .toView(URI.create(url + request.target()).getRawPath());
-        ObjectNode body = JsonMapper.shared().valueToTree(problem);
         return ResponseEntity.status(problem.status())
                 .contentType(MediaType.APPLICATION_PROBLEM_JSON)
                 .header(HttpHeaders.RETRY_AFTER, "1")
-                .body(JsonMapper.shared().writeValueAsBytes(body.removeNulls()));
+                .body(Problem.toJson(problem));
     }
 
     private HttpRequest toHttpRequest(IncomingRequest request, String url) {

@@ -57,11 +57,14 @@ public final class NodeClient implements DisposableBean {
         this.credentials = credentials;
         this.tls = tls;
         this.timeout = timeout;
-        this.http = tls.httpClient()
-                .version(HttpClient.Version.HTTP_1_1)
-                .connectTimeout(properties.connectTimeout())
+        this.http = httpClient(properties, tls)
                 .executor(Executors.newVirtualThreadPerTaskExecutor())
                 .build();
+    }
+
+    /** Returns a builder with the settings of every HTTP client that calls other nodes. */
+    static HttpClient.Builder httpClient(ClusterProperties properties, Tls tls) {
+        return tls.httpClient().version(HttpClient.Version.HTTP_1_1).connectTimeout(properties.connectTimeout());
     }
 
     public Duration timeout() {

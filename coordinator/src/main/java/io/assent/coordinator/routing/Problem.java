@@ -7,6 +7,8 @@ import io.assent.protocol.api.ReasonView;
 import io.assent.protocol.api.TransactionView;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * An error to report to the caller.
@@ -71,5 +73,14 @@ public record Problem(
                 errors.isEmpty() ? null : errors,
                 current,
                 null);
+    }
+
+    /**
+     * Serializes problem details for a response that bypasses the REST API's message converter. Absent fields are
+     * omitted at the top level only, which suffices for a problem that does not refer to a transaction.
+     */
+    public static byte[] toJson(ProblemView view) {
+        ObjectNode fields = JsonMapper.shared().valueToTree(view);
+        return JsonMapper.shared().writeValueAsBytes(fields.removeNulls());
     }
 }

@@ -1,6 +1,7 @@
 package io.assent.coordinator.saga.api;
 
 import io.assent.coordinator.routing.IncomingRequest;
+import io.assent.coordinator.routing.Problem;
 import io.assent.coordinator.routing.RejectedRequestException;
 import io.assent.coordinator.saga.SagaLeader;
 import io.assent.coordinator.security.LraProperties;
@@ -24,8 +25,6 @@ import org.springframework.stereotype.Component;
 import org.springframework.web.servlet.HandlerInterceptor;
 import org.springframework.web.servlet.config.annotation.InterceptorRegistry;
 import org.springframework.web.servlet.config.annotation.WebMvcConfigurer;
-import tools.jackson.databind.json.JsonMapper;
-import tools.jackson.databind.node.ObjectNode;
 
 /** Executes the LRA requests about an existing saga at its leader, and rejects all while the routes are off. */
 @Component
@@ -61,15 +60,14 @@ final class LraRequests implements HandlerInterceptor, WebMvcConfigurer {
     public boolean preHandle(HttpServletRequest request, HttpServletResponse response, Object handler)
             throws IOException {
         HttpStatus status = HttpStatus.NOT_IMPLEMENTED;
-        ObjectNode problem = JsonMapper.shared()
-                .valueToTree(ProblemView.blank(
-                        status.value(),
-                        status.getReasonPhrase(),
-                        "Sagas are turned off on this coordinator. Set assent.lra.url on every node.",
-                        request.getRequestURI()));
+        ProblemView problem = ProblemView.blank(
+                status.value(),
+                status.getReasonPhrase(),
+                "Sagas are turned off on this coordinator. Set assent.lra.url on every node.",
+                request.getRequestURI());
         response.setStatus(status.value());
         response.setContentType(MediaType.APPLICATION_PROBLEM_JSON_VALUE);
-        response.getOutputStream().write(JsonMapper.shared().writeValueAsBytes(problem.removeNulls()));
+        response.getOutputStream().write(Problem.toJson(problem));
         return false;
     }
 
