@@ -2,6 +2,7 @@ package io.assent.coordinator.history;
 
 import io.assent.coordinator.leader.Timeline;
 import io.assent.coordinator.leader.Transaction;
+import io.assent.coordinator.leader.Varint;
 import io.assent.protocol.AbortReason;
 import io.assent.protocol.HeuristicKind;
 import io.assent.protocol.Outcome;
@@ -162,13 +163,6 @@ final class BatchReader {
     }
 
     private long readVarLong() {
-        long value = 0;
-        for (int shift = 0; ; shift += 7) {
-            byte part = bytes.get();
-            value |= (long) (part & 0x7f) << shift;
-            if (part >= 0) {
-                return value;
-            }
-        }
+        return Varint.read(bytes);
     }
 }

@@ -2,6 +2,7 @@ package io.assent.coordinator.history;
 
 import io.assent.coordinator.leader.Timeline;
 import io.assent.coordinator.leader.Transaction;
+import io.assent.coordinator.leader.Varint;
 import io.assent.protocol.AbortReason;
 import io.assent.protocol.state.HeuristicOutcome;
 import java.io.ByteArrayOutputStream;
@@ -37,9 +38,9 @@ final class BatchWriter {
         batch.forEach(writer::write);
         ByteArrayOutputStream all = new ByteArrayOutputStream(writer.stringTable.size() + writer.body.size() + 16);
         all.write(VERSION);
-        writeVarLong(all, writer.stringPositions.size());
+        Varint.write(writer.stringPositions.size(), all::write);
         all.writeBytes(writer.stringTable.toByteArray());
-        writeVarLong(all, batch.size());
+        Varint.write(batch.size(), all::write);
         all.writeBytes(writer.body.toByteArray());
         all.writeBytes(checksum(all.toByteArray(), all.size()));
         return all.toByteArray();
@@ -132,23 +133,13 @@ final class BatchWriter {
             position = stringPositions.size() + 1;
             stringPositions.put(text, position);
             byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
-            writeVarLong(stringTable, bytes.length);
+            Varint.write(bytes.length, stringTable::write);
             stringTable.writeBytes(bytes);
         }
         writeVarLong(position);
     }
 
     private void writeVarLong(long value) {
-        writeVarLong(body, value);
-    }
-
-    /** Writes a variable-length integer: seven bits per byte, lowest first, with the high bit set if more follow. */
-    private static void writeVarLong(ByteArrayOutputStream out, long value) {
-        long remaining = value;
-        while ((remaining & ~0x7fL) != 0) {
-            out.write((int) (remaining & 0x7f) | 0x80);
-            remaining >>>= 7;
-        }
-        out.write((int) remaining);
+        Varint.write(value, body::write);
     }
 }

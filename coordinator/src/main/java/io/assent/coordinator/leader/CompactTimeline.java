@@ -1,9 +1,11 @@
 package io.assent.coordinator.leader;
 
 import io.assent.coordinator.leader.Timeline.Event;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,31 +38,6 @@ final class CompactTimeline {
 
     /** The number of event bytes that readers may access. Written last and read first, which publishes the data. */
     private volatile int published;
-
-    /** A read position in the encoded events. */
-    private static final class Cursor {
-        private final byte[] bytes;
-        private int offset;
-
-        Cursor(byte[] bytes) {
-            this.bytes = bytes;
-        }
-
-        Timeline.Type readType() {
-            return TYPES.get(bytes[offset++]);
-        }
-
-        int readVarInt() {
-            int value = 0;
-            for (int shift = 0; ; shift += 7) {
-                byte part = bytes[offset++];
-                value |= (part & 0x7f) << shift;
-                if (part >= 0) {
-                    return value;
-                }
-            }
-        }
-    }
 
     /** Records an event. If the size limit has been reached, drops the event and marks the timeline incomplete. */
     void add(long now, Timeline.Type type, @Nullable String branch, @Nullable String detail) {
@@ -96,19 +73,11 @@ final class CompactTimeline {
         }
         byte[] bytes = events;
         bytes[size++] = (byte) TYPES.indexOf(type);
-        writeVarInt(bytes, (int) Math.min(Integer.MAX_VALUE, Math.max(0, now - start)));
-        writeVarInt(bytes, branchIndex);
-        writeVarInt(bytes, detailIndex);
+        IntConsumer out = part -> bytes[size++] = (byte) part;
+        Varint.write(Math.clamp(now - start, 0, Integer.MAX_VALUE), out);
+        Varint.write(branchIndex, out);
+        Varint.write(detailIndex, out);
         published = size;
-    }
-
-    private void writeVarInt(byte[] bytes, int value) {
-        int rest = value;
-        while (rest > 0x7f) {
-            bytes[size++] = (byte) (rest | 0x80);
-            rest >>>= 7;
-        }
-        bytes[size++] = (byte) rest;
     }
 
     private int intern(String value) {
@@ -130,13 +99,13 @@ final class CompactTimeline {
 
     /** Returns the string table position of the detail if the branch's last event is a retry, otherwise 0. */
     private int detailOfLastRetry(int branch) {
-        Cursor cursor = new Cursor(events);
+        ByteBuffer in = ByteBuffer.wrap(events, 0, size);
         int detailIndex = 0;
-        while (cursor.offset < size) {
-            Timeline.Type type = cursor.readType();
-            int unused = cursor.readVarInt();
-            boolean same = cursor.readVarInt() == branch;
-            int detail = cursor.readVarInt();
+        while (in.hasRemaining()) {
+            Timeline.Type type = TYPES.get(in.get());
+            Varint.read(in); // Skips the time.
+            boolean same = Varint.read(in) == branch;
+            int detail = (int) Varint.read(in);
             if (same) {
                 detailIndex = type == Timeline.Type.RETRIED ? detail : 0;
             }
@@ -160,20 +129,19 @@ final class CompactTimeline {
     }
 
     private List<Event> read(int from, int end) {
-        Cursor cursor = new Cursor(events);
-        cursor.offset = from;
+        ByteBuffer in = ByteBuffer.wrap(events, from, end - from);
         @Nullable String[] table = strings;
         List<Event> decoded = new ArrayList<>();
-        while (cursor.offset < end) {
-            Timeline.Type type = cursor.readType();
-            long at = start + cursor.readVarInt();
-            decoded.add(
-                    new Event(at, type, stringAt(table, cursor.readVarInt()), stringAt(table, cursor.readVarInt())));
+        while (in.hasRemaining()) {
+            Timeline.Type type = TYPES.get(in.get());
+            long at = start + Varint.read(in);
+            decoded.add(new Event(at, type, readString(in, table), readString(in, table)));
         }
         return decoded;
     }
 
-    private static @Nullable String stringAt(@Nullable String[] table, int position) {
+    private static @Nullable String readString(ByteBuffer in, @Nullable String[] table) {
+        int position = (int) Varint.read(in);
         return position == 0 ? null : table[position - 1];
     }
 }
