@@ -1,10 +1,10 @@
 package io.assent.coordinator.delivery;
 
+import io.assent.coordinator.leader.Backoff;
 import io.assent.coordinator.leader.Delivery.Listener;
 import io.assent.coordinator.leader.Delivery.Outbound;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.message.Message;
-import io.github.resilience4j.core.IntervalFunction;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -26,12 +26,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class Backlog {
 
-    /** The backoff step by which every delay has reached its maximum. */
-    private static final int MAX_BACKOFF_STEP = 64;
-
     private final int capacity;
     private final long abortLifetime;
-    private final IntervalFunction resendBackoff;
+    private final Backoff resendBackoff;
     private final Map<BranchKey, PendingMessage> latestByBranch = new HashMap<>();
     private final LinkedHashSet<PendingMessage> ready = new LinkedHashSet<>();
     private final TreeSet<PendingMessage> delayed = new TreeSet<>(
@@ -110,7 +107,7 @@ final class Backlog {
     Backlog(DeliveryProperties settings) {
         capacity = settings.laneCapacity();
         abortLifetime = settings.abortLifetime().toMillis();
-        resendBackoff = IntervalFunction.ofExponentialBackoff(settings.resendDelay(), 2, settings.resendMaxDelay());
+        resendBackoff = new Backoff(settings.resendDelay(), settings.resendMaxDelay());
     }
 
     /** Returns the number of ready and delayed messages. */
@@ -238,7 +235,7 @@ final class Backlog {
     void scheduleResend(PendingMessage pending, long now) {
         pending.missedReplies++;
         if (isLatest(pending)) {
-            pending.resendAt = now + resendBackoff.apply(Math.min(pending.missedReplies, MAX_BACKOFF_STEP));
+            pending.resendAt = now + resendBackoff.delayMillis(pending.missedReplies);
             delayed.add(pending);
             countPrepare(pending, 1);
         }

@@ -1,7 +1,7 @@
 package io.assent.coordinator.delivery;
 
 import io.assent.coordinator.delivery.DeliveryResult.Result;
-import io.github.resilience4j.core.IntervalFunction;
+import io.assent.coordinator.leader.Backoff;
 import java.util.random.RandomGenerator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,13 +24,10 @@ final class Route {
     /** The number of messages by which the batch limit grows after each success. */
     private static final int BATCH_LIMIT_INCREMENT = 4;
 
-    /** The backoff step by which every delay has reached its maximum. */
-    private static final int MAX_BACKOFF_STEP = 64;
-
     private final String url;
     private final CircuitBreakers.Circuit circuit;
     private final DeliveryProperties settings;
-    private final IntervalFunction retryBackoff;
+    private final Backoff retryBackoff;
     private final RandomGenerator random;
 
     private int batchLimit;
@@ -53,7 +50,7 @@ final class Route {
         this.circuit = circuit;
         this.settings = settings;
         this.random = random;
-        retryBackoff = IntervalFunction.ofExponentialBackoff(settings.retryDelay(), 2, settings.retryMaxDelay());
+        retryBackoff = new Backoff(settings.retryDelay(), settings.retryMaxDelay());
         batchLimit = settings.batchMessages();
     }
 
@@ -201,7 +198,7 @@ final class Route {
      * step.
      */
     private long retryDelay() {
-        long delay = retryBackoff.apply(Math.min(failures, MAX_BACKOFF_STEP));
+        long delay = retryBackoff.delayMillis(failures);
         return delay - random.nextLong(delay / 4 + 1);
     }
 }

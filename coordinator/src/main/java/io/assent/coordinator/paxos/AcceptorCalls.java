@@ -1,5 +1,6 @@
 package io.assent.coordinator.paxos;
 
+import io.assent.coordinator.leader.Backoff;
 import io.assent.coordinator.leader.LeaderAccess;
 import io.assent.protocol.AcceptorList;
 import io.assent.protocol.TransactionId;
@@ -7,6 +8,7 @@ import io.assent.protocol.coordinator.CoordinatorRole;
 import io.assent.protocol.coordinator.ReplicaRequest;
 import io.assent.protocol.paxoscommit.AcceptorCall;
 import io.assent.protocol.paxoscommit.AcceptorReply;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -25,8 +27,7 @@ final class AcceptorCalls {
     /** How long the leader waits for a vote to reach an acceptor directly before relaying it. */
     private static final long RELAY_DELAY_MILLIS = 100;
 
-    private static final long MIN_BACKOFF_MILLIS = 50;
-    private static final long MAX_BACKOFF_MILLIS = 2_000;
+    private static final Backoff BACKOFF = new Backoff(Duration.ofMillis(50), Duration.ofSeconds(2));
 
     private final LeaderAccess leader;
     private final AcceptorRegistry registry;
@@ -85,8 +86,7 @@ final class AcceptorCalls {
             replyHandler.onReply(pendingCall.transaction(), pendingCall.call(), reply);
         }
         if (isStillNeeded(pendingCall)) {
-            int retries = retryCounts.merge(pendingCall, 1, Integer::sum) - 1;
-            long backoff = Math.min(MAX_BACKOFF_MILLIS, MIN_BACKOFF_MILLIS << Math.min(retries, 10));
+            long backoff = BACKOFF.delayMillis(retryCounts.merge(pendingCall, 1, Integer::sum));
             scheduled.add(new ScheduledCall(leader.now() + backoff, pendingCall));
         }
     }

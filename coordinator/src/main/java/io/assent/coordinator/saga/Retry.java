@@ -1,7 +1,9 @@
 package io.assent.coordinator.saga;
 
+import io.assent.coordinator.leader.Backoff;
 import io.assent.protocol.saga.Callback;
 import io.assent.protocol.saga.Progress;
+import java.time.Duration;
 
 /**
  * What a leader remembers of the unsuccessful attempts of a callback. It is not logged.
@@ -13,9 +15,7 @@ import io.assent.protocol.saga.Progress;
  */
 public record Retry(Callback callback, Progress.Attempts attempts, int failures, boolean arrived, long dueAt) {
 
-    private static final long FIRST_DELAY_MILLIS = 500;
-    private static final long MAX_DELAY_MILLIS = 10_000;
-    private static final int MAX_DOUBLINGS = 5;
+    private static final Backoff BACKOFF = new Backoff(Duration.ofMillis(500), Duration.ofSeconds(10));
 
     /** Returns the state before the first attempt of this leader. */
     static Retry first(Callback callback, boolean arrived) {
@@ -24,7 +24,7 @@ public record Retry(Callback callback, Progress.Attempts attempts, int failures,
 
     /** Returns the state after a further unsuccessful attempt, which doubles the delay. */
     Retry next(Progress.Attempts unrecorded, boolean nowArrived, long now) {
-        long delay = Math.min(MAX_DELAY_MILLIS, FIRST_DELAY_MILLIS << Math.min(failures, MAX_DOUBLINGS));
+        long delay = BACKOFF.delayMillis(failures + 1);
         return new Retry(callback, unrecorded, failures + 1, arrived || nowArrived, now + delay);
     }
 }
