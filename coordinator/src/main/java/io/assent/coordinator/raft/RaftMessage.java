@@ -21,11 +21,14 @@ import org.springframework.util.StringUtils;
  */
 record RaftMessage(Message content) {
 
+    /** The request types of Ratis share no interface, but each has its header in the field with this number. */
+    private static final int HEADER_FIELD = AppendEntriesRequestProto.SERVERREQUEST_FIELD_NUMBER;
+
     private static final int INCARNATION_FIELD = 1_001;
 
     private RaftRpcRequestProto header() {
         return (RaftRpcRequestProto)
-                content.getField(content.getDescriptorForType().findFieldByNumber(1));
+                content.getField(content.getDescriptorForType().findFieldByNumber(HEADER_FIELD));
     }
 
     /** Returns the number of the group, or -1 if it is not one of Assent's. */

@@ -24,7 +24,6 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -102,10 +101,12 @@ final class SagaLog {
     }
 
     void create(Saga saga) {
-        boolean unused = inTurn(saga.id(), () -> {
+        takeTurn(saga.id());
+        try {
             write(null, saga, SagaRows.change(null, saga));
-            return true;
-        });
+        } finally {
+            endTurn(saga.id());
+        }
     }
 
     /**
@@ -115,10 +116,13 @@ final class SagaLog {
      * @param event returns the event for the current state, or empty to treat the saga as unknown
      */
     Optional<SagaChange> update(SagaId id, Function<Saga, Optional<? extends SagaEvent>> event) {
-        return inTurn(
-                id,
-                () -> Optional.ofNullable(rows().find(id))
-                        .flatMap(saga -> event.apply(saga).map(known -> apply(saga, known))));
+        takeTurn(id);
+        try {
+            return Optional.ofNullable(rows().find(id))
+                    .flatMap(saga -> event.apply(saga).map(known -> apply(saga, known)));
+        } finally {
+            endTurn(id);
+        }
     }
 
     private SagaChange apply(Saga saga, SagaEvent event) {
@@ -139,7 +143,8 @@ final class SagaLog {
         long stored = rows().retentionTime();
         long current = retentionTime();
         if (current - stored > intervalMillis) {
-            write(SagaRows.advanceRetentionTime(stored, current), false);
+            LogRecord.RowsChanged record = SagaRows.advanceRetentionTime(stored, current);
+            awaitEffect(record, group.write(record, term, /* newWork= */ false));
         }
     }
 
@@ -150,14 +155,14 @@ final class SagaLog {
                         Optional.ofNullable(rows().find(entry.id()))
                                 .map(saga -> SagaRows.expire(saga, entry.at()))
                                 .stream())
-                .map(record -> group.write(record, term, false))
+                .map(record -> group.write(record, term, /* newWork= */ false))
                 .toList()
                 .forEach(this::await);
     }
 
     private void write(@Nullable Saga before, Saga after, LogRecord.RowsChanged record) {
         try {
-            write(record, before == null);
+            awaitEffect(record, group.write(record, term, /* newWork= */ before == null));
         } finally {
             // The record may have been applied despite a failure, and the timers never scan backwards by themselves.
             onDeadline.accept(after.nextDeadline());
@@ -165,8 +170,9 @@ final class SagaLog {
         onChanged.accept(before, after);
     }
 
-    private void write(LogRecord.RowsChanged record, boolean newWork) {
-        await(group.write(record, term, newWork));
+    /** Waits until the record has been applied, and checks that it has changed the rows. */
+    private void awaitEffect(LogRecord.RowsChanged record, CompletableFuture<LeaderResponse> response) {
+        await(response);
         if (!rows().reflects(record)) {
             throw new NotLeaderException();
         }
@@ -193,16 +199,15 @@ final class SagaLog {
                 "Group " + group.number() + " " + cause + ". Retry the same request after the Retry-After delay.");
     }
 
-    private <T> T inTurn(SagaId id, Supplier<T> action) {
+    /** Waits until no other thread is changing the saga. The caller must {@linkplain #endTurn end its turn}. */
+    private void takeTurn(SagaId id) {
         Turn turn = Objects.requireNonNull(turns.merge(
                 id, new Turn(new ReentrantLock(), 1), (held, own) -> new Turn(held.lock(), held.users() + 1)));
         turn.lock().lock();
-        try {
-            return action.get();
-        } finally {
-            turn.lock().unlock();
-            turns.computeIfPresent(
-                    id, (key, held) -> held.users() == 1 ? null : new Turn(held.lock(), held.users() - 1));
-        }
+    }
+
+    private void endTurn(SagaId id) {
+        Objects.requireNonNull(turns.get(id)).lock().unlock();
+        turns.computeIfPresent(id, (key, held) -> held.users() == 1 ? null : new Turn(held.lock(), held.users() - 1));
     }
 }

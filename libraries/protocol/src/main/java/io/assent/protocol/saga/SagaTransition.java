@@ -255,7 +255,7 @@ public final class SagaTransition {
         }
     }
 
-    /** Gives up on a settled step of the SDK after a time limit, because its service may be gone for good (S11). */
+    /** Abandons a settled step of the SDK after a time limit, because its service may be permanently gone (S11). */
     private Progress afterUnsuccessfulForget(Participant participant) {
         Progress progress = participant.progress();
         Progress.Settlement settlement = progress.settlement();

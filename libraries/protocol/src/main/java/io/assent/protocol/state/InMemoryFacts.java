@@ -11,7 +11,12 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** Keeps retained facts in the heap. The simulator uses it as the whole store, and a coordinator as a write buffer. */
+/**
+ * Keeps retained facts in the heap. The simulator uses it as the whole store, and a coordinator as a write buffer.
+ *
+ * <p>A {@link Horizon} is a position in birth order. As a {@code birth} it identifies one transaction, and as the
+ * {@code retentionHorizon} it is the boundary up to which all transactions are forgotten.
+ */
 public final class InMemoryFacts implements RetainedFacts {
 
     private final FinishedTransactions outcomes = new FinishedTransactions();
@@ -22,8 +27,8 @@ public final class InMemoryFacts implements RetainedFacts {
 
     private final RowStore rows = new InMemoryRows();
 
-    private Horizon horizon = Horizon.NONE;
-    private HomeHorizons homes = HomeHorizons.NONE;
+    private Horizon retentionHorizon = Horizon.NONE;
+    private HomeHorizons homeHorizons = HomeHorizons.NONE;
 
     @Override
     public TransactionStatus.@Nullable Finished outcome(Horizon birth) {
@@ -49,21 +54,21 @@ public final class InMemoryFacts implements RetainedFacts {
     }
 
     @Override
-    public void forget(Horizon next) {
-        horizon = next;
-        outcomes.forget(next);
+    public void forget(Horizon horizon) {
+        retentionHorizon = horizon;
+        outcomes.forget(horizon);
         removeExpiredKeys();
     }
 
     @Override
-    public void forgetImported(HomeHorizons next) {
-        homes = next;
+    public void forgetImported(HomeHorizons homes) {
+        homeHorizons = homes;
         removeExpiredKeys();
     }
 
     private void removeExpiredKeys() {
         for (NavigableMap<TransactionId, String> keys : keysByHome.values()) {
-            while (!keys.isEmpty() && homes.hasExpired(keys.firstKey(), horizon)) {
+            while (!keys.isEmpty() && homeHorizons.hasExpired(keys.firstKey(), retentionHorizon)) {
                 Map.Entry<TransactionId, String> expired = keys.pollFirstEntry();
                 KeyedBegin current = begins.get(expired.getValue());
                 if (current != null && current.transaction().equals(expired.getKey())) {
@@ -99,8 +104,8 @@ public final class InMemoryFacts implements RetainedFacts {
         outcomes.clear();
         begins.clear();
         keysByHome.clear();
-        horizon = Horizon.NONE;
-        homes = HomeHorizons.NONE;
+        retentionHorizon = Horizon.NONE;
+        homeHorizons = HomeHorizons.NONE;
     }
 
     @Override
