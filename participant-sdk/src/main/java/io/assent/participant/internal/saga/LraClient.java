@@ -106,7 +106,7 @@ public final class LraClient implements Sagas {
     }
 
     private static void rejectUnpropagatedRequest(String name) {
-        if (!SagaBinding.isSuspended() && SagaCall.UNPROPAGATED.equals(ErrorResponses.requestHeader(SagaCall.HEADER))) {
+        if (!SagaBinding.isSuspended() && SagaCall.UNPROPAGATED.equals(CurrentRequest.header(SagaCall.HEADER))) {
             throw new IllegalTransactionStateException("The saga \"" + name + "\" cannot start, because the calling"
                     + " service has a saga that it did not send, and this one would survive its cancellation. List this"
                     + " host in the caller's assent.propagation.hosts. For independent work, make the call within"
