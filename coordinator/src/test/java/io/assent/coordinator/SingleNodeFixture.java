@@ -2,25 +2,15 @@ package io.assent.coordinator;
 
 import static org.awaitility.Awaitility.await;
 
-import io.assent.coordinator.leader.AdjustableClock;
-import io.assent.coordinator.leader.SteadyClock;
 import io.assent.protocol.Protocol;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import org.awaitility.core.ConditionFactory;
 import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.micrometer.metrics.test.autoconfigure.AutoConfigureMetrics;
 import org.springframework.boot.test.context.SpringBootTest;
-import org.springframework.test.annotation.DirtiesContext;
-import org.springframework.test.context.DynamicPropertyRegistry;
-import org.springframework.test.context.DynamicPropertySource;
-import org.springframework.test.context.TestConstructor;
-import org.springframework.test.context.bean.override.convention.TestBean;
 
 /** Runs one real coordinator and a scripted participant for each test class, and builds requests to them. */
 @SpringBootTest(
@@ -34,48 +24,20 @@ import org.springframework.test.context.bean.override.convention.TestBean;
             // Ratis makes a leader step down after a JVM pause that is longer than this.
             "assent.raft.election.step-down-wait=1h"
         })
-@TestConstructor(autowireMode = TestConstructor.AutowireMode.ALL)
-@DirtiesContext
 @AutoConfigureMetrics
-abstract class SingleNodeFixture {
+abstract class SingleNodeFixture extends NodeFixture {
 
     static final int MAX_OPEN = 300;
 
-    static final Duration TIMEOUT = Duration.ofSeconds(90);
-
-    private static final AdjustableClock TIME = new AdjustableClock();
-
-    @TempDir
-    private static Path directory;
-
     static ScriptedParticipant participant;
-    final Api api;
-
-    @TestBean
-    SteadyClock steadyClock;
 
     SingleNodeFixture(int port) {
-        this.api = new Api(port);
-    }
-
-    static SteadyClock steadyClock() {
-        return TIME.steadyClock();
-    }
-
-    @DynamicPropertySource
-    static void dataDirectory(DynamicPropertyRegistry registry) {
-        registry.add("assent.node.data-dir", () -> directory.resolve("data").toString());
+        super(port);
     }
 
     @BeforeAll
     static void start() {
         participant = new ScriptedParticipant();
-    }
-
-    @BeforeEach
-    void awaitReady() {
-        await().atMost(TIMEOUT)
-                .until(() -> api.get("/actuator/health/readiness").status() == 200);
     }
 
     @AfterAll
