@@ -4,7 +4,7 @@ import static io.assent.protocol.GeneratedPage.blocks;
 import static io.assent.protocol.GeneratedPage.code;
 import static io.assent.protocol.GeneratedPage.table;
 
-import io.assent.coordinator.security.AccessRefusedException;
+import io.assent.coordinator.security.AccessRejectedException;
 import io.assent.coordinator.security.AccessRules;
 import io.assent.coordinator.security.Caller;
 import io.assent.coordinator.security.Role;
@@ -111,7 +111,7 @@ class RestOperationsPageTest {
             try {
                 AccessRules.require(new Caller(null, "", roles, Set.of()), method, PathContainer.parsePath(path));
                 return true;
-            } catch (AccessRefusedException e) {
+            } catch (AccessRejectedException e) {
                 return false;
             }
         }
