@@ -19,9 +19,9 @@
     <name>Assent</name>
     <description>A distributed-transaction coordinator: two-phase, three-phase and Paxos commit over a replicated log.</description>
 
-    <!-- Empty: where the project has its home is not decided, and the addresses and people of Spring Boot, which a child
-         takes over from its parent, are not ours. -->
-    <url/>
+    <!-- The addresses and the developer are parameters of a release. Without these elements, the modules would inherit
+         those of Spring Boot. -->
+    <url>${release.url}</url>
 
     <licenses>
         <license>
@@ -31,11 +31,15 @@
     </licenses>
 
     <developers>
-        <developer/>
+        <developer>
+            <name>${release.developer}</name>
+            <email>${release.email}</email>
+        </developer>
     </developers>
 
-    <scm child.scm.url.inherit.append.path="false">
-        <url/>
+    <scm child.scm.url.inherit.append.path="false" child.scm.connection.inherit.append.path="false">
+        <url>${release.url}</url>
+        <connection>${release.scm}</connection>
     </scm>
 
     <modules>
@@ -102,7 +106,10 @@
         <checkstyle.version>12.3.1</checkstyle.version>
         <palantir-java-format.version>2.103.0</palantir-java-format.version>
         <exec-maven-plugin.version>3.6.3</exec-maven-plugin.version>
+        <flatten-maven-plugin.version>1.8.0</flatten-maven-plugin.version>
+        <license-maven-plugin.version>2.7.1</license-maven-plugin.version>
         <maven-checkstyle-plugin.version>3.6.0</maven-checkstyle-plugin.version>
+        <maven-gpg-plugin.version>3.2.8</maven-gpg-plugin.version>
         <maven-toolchains-plugin.version>3.2.0</maven-toolchains-plugin.version>
         <spotless-maven-plugin.version>3.11.0</spotless-maven-plugin.version>
 
@@ -125,6 +132,16 @@
 
         <!-- The default tier leaves out the tests marked @SystemTest or @FullTierTest. See the profiles "system" and "full". -->
         <excludedGroups>system,full</excludedGroups>
+
+        <!-- Set by deploy/release. -->
+        <release.url/>
+        <release.scm/>
+        <release.developer/>
+        <release.email/>
+        <!-- False in the modules that a release publishes in its Maven repository. -->
+        <release.skip.repository>true</release.skip.repository>
+        <!-- False in the modules whose executable jar is in the archive of a release. -->
+        <release.skip.archive>true</release.skip.archive>
     </properties>
 
     <dependencyManagement>
@@ -513,6 +530,7 @@
                                     <directory>${maven.multiModuleProjectDirectory}</directory>
                                     <includes>
                                         <include>LICENSE</include>
+                                        <include>NOTICE</include>
                                     </includes>
                                 </resource>
                             </resources>
@@ -831,6 +849,144 @@
                                 </goals>
                                 <configuration>
                                     <version>[21,)</version>
+                                </configuration>
+                            </execution>
+                        </executions>
+                    </plugin>
+                </plugins>
+            </build>
+        </profile>
+        <profile>
+            <!-- For deploy/release. See docs/internals/releasing.md. -->
+            <id>release</id>
+            <modules>
+                <module>libraries/bom</module>
+            </modules>
+            <properties>
+                <maven.install.skip>true</maven.install.skip>
+                <maven.deploy.skip>${release.skip.repository}</maven.deploy.skip>
+                <maven.javadoc.skip>${release.skip.repository}</maven.javadoc.skip>
+                <gpg.skip>${release.skip.repository}</gpg.skip>
+            </properties>
+            <build>
+                <plugins>
+                    <!-- A published POM has no parent, no test dependencies and no properties. -->
+                    <plugin>
+                        <groupId>org.codehaus.mojo</groupId>
+                        <artifactId>flatten-maven-plugin</artifactId>
+                        <version>${flatten-maven-plugin.version}</version>
+                        <configuration>
+                            <flattenMode>ossrh</flattenMode>
+                        </configuration>
+                        <executions>
+                            <execution>
+                                <id>standalone-pom</id>
+                                <phase>process-resources</phase>
+                                <goals>
+                                    <goal>flatten</goal>
+                                </goals>
+                            </execution>
+                        </executions>
+                    </plugin>
+                    <plugin>
+                        <groupId>org.apache.maven.plugins</groupId>
+                        <artifactId>maven-javadoc-plugin</artifactId>
+                        <configuration>
+                            <excludePackageNames>*.autoconfigure:*.internal.*</excludePackageNames>
+                            <nodeprecatedlist>true</nodeprecatedlist>
+                            <doclint>none</doclint>
+                            <quiet>true</quiet>
+                            <!-- Resolving links to other projects would need the network. -->
+                            <detectJavaApiLink>false</detectJavaApiLink>
+                            <detectOfflineLinks>false</detectOfflineLinks>
+                        </configuration>
+                        <executions>
+                            <execution>
+                                <id>javadoc-for-users</id>
+                                <goals>
+                                    <goal>jar</goal>
+                                </goals>
+                            </execution>
+                        </executions>
+                    </plugin>
+                    <plugin>
+                        <groupId>org.apache.maven.plugins</groupId>
+                        <artifactId>maven-gpg-plugin</artifactId>
+                        <version>${maven-gpg-plugin.version}</version>
+                        <executions>
+                            <execution>
+                                <id>signatures</id>
+                                <goals>
+                                    <goal>sign</goal>
+                                </goals>
+                            </execution>
+                        </executions>
+                    </plugin>
+                    <!-- The next three plugins describe the libraries that an executable jar bundles, in target/licenses. -->
+                    <plugin>
+                        <groupId>org.codehaus.mojo</groupId>
+                        <artifactId>license-maven-plugin</artifactId>
+                        <version>${license-maven-plugin.version}</version>
+                        <executions>
+                            <execution>
+                                <id>list-of-licences</id>
+                                <phase>verify</phase>
+                                <goals>
+                                    <goal>add-third-party</goal>
+                                </goals>
+                                <configuration>
+                                    <skipAddThirdParty>${release.skip.archive}</skipAddThirdParty>
+                                    <outputDirectory>${project.build.directory}/licenses</outputDirectory>
+                                    <excludedGroups>io\.assent</excludedGroups>
+                                    <includedScopes>compile,runtime</includedScopes>
+                                    <failOnMissing>true</failOnMissing>
+                                </configuration>
+                            </execution>
+                        </executions>
+                    </plugin>
+                    <plugin>
+                        <groupId>org.apache.maven.plugins</groupId>
+                        <artifactId>maven-dependency-plugin</artifactId>
+                        <executions>
+                            <execution>
+                                <id>texts-of-licences</id>
+                                <phase>verify</phase>
+                                <goals>
+                                    <goal>unpack-dependencies</goal>
+                                </goals>
+                                <configuration>
+                                    <skip>${release.skip.archive}</skip>
+                                    <outputDirectory>${project.build.directory}/licenses</outputDirectory>
+                                    <useSubDirectoryPerArtifact>true</useSubDirectoryPerArtifact>
+                                    <excludeGroupIds>io.assent</excludeGroupIds>
+                                    <includeScope>runtime</includeScope>
+                                    <includes>%regex[(?i).*(licen[cs]e|notice)[^/]*]</includes>
+                                    <excludes>**/*.class</excludes>
+                                </configuration>
+                            </execution>
+                        </executions>
+                    </plugin>
+                    <plugin>
+                        <groupId>org.cyclonedx</groupId>
+                        <artifactId>cyclonedx-maven-plugin</artifactId>
+                        <executions>
+                            <!-- Spring Boot's execution would describe the whole build, and put the result in the jar. -->
+                            <execution>
+                                <id>default</id>
+                                <phase>none</phase>
+                            </execution>
+                            <execution>
+                                <id>sbom</id>
+                                <goals>
+                                    <goal>makeBom</goal>
+                                </goals>
+                                <configuration>
+                                    <skip>${release.skip.archive}</skip>
+                                    <skipNotDeployed>false</skipNotDeployed>
+                                    <projectType>application</projectType>
+                                    <outputDirectory>${project.build.directory}/licenses</outputDirectory>
+                                    <outputFormat>json</outputFormat>
+                                    <outputName>sbom.cdx</outputName>
                                 </configuration>
                             </execution>
                         </executions>

@@ -18,6 +18,8 @@
         <!-- Most of the time of these tests is spent waiting for elections, timeouts and retries. -->
         <test.forks>2</test.forks>
         <uplot.version>1.6.30</uplot.version>
+        <release.skip.repository>false</release.skip.repository>
+        <release.skip.archive>false</release.skip.archive>
     </properties>
 
     <dependencies>
@@ -276,6 +278,43 @@
                     <plugin>
                         <groupId>org.apache.maven.plugins</groupId>
                         <artifactId>maven-failsafe-plugin</artifactId>
+                    </plugin>
+                </plugins>
+            </build>
+        </profile>
+        <profile>
+            <id>release</id>
+            <build>
+                <plugins>
+                    <plugin>
+                        <groupId>org.apache.maven.plugins</groupId>
+                        <artifactId>maven-javadoc-plugin</artifactId>
+                        <configuration>
+                            <!-- The coordinator has no Java API, but Maven Central requires a Javadoc jar. -->
+                            <sourceFileIncludes>
+                                <sourceFileInclude>io/assent/coordinator/*.java</sourceFileInclude>
+                            </sourceFileIncludes>
+                        </configuration>
+                    </plugin>
+                    <plugin>
+                        <groupId>org.codehaus.mojo</groupId>
+                        <artifactId>build-helper-maven-plugin</artifactId>
+                        <executions>
+                            <execution>
+                                <id>executable-jar</id>
+                                <goals>
+                                    <goal>attach-artifact</goal>
+                                </goals>
+                                <configuration>
+                                    <artifacts>
+                                        <artifact>
+                                            <file>${project.build.directory}/assent-coordinator.jar</file>
+                                            <classifier>exec</classifier>
+                                        </artifact>
+                                    </artifacts>
+                                </configuration>
+                            </execution>
+                        </executions>
                     </plugin>
                 </plugins>
             </build>

@@ -17,6 +17,7 @@
         <test.agent>-javaagent:@{org.mockito:mockito-core:jar}</test.agent>
         <!-- Many of these tests wait for timeouts and lookups. -->
         <test.forks>2</test.forks>
+        <release.skip.repository>false</release.skip.repository>
     </properties>
 
     <dependencies>

@@ -13,6 +13,10 @@
     <name>Assent resolver</name>
     <description>Completes and recovers the branches that thin clients prepare in a database.</description>
 
+    <properties>
+        <release.skip.archive>false</release.skip.archive>
+    </properties>
+
     <dependencies>
         <dependency>
             <groupId>io.assent</groupId>
@@ -61,4 +65,34 @@
             </plugin>
         </plugins>
     </build>
+
+    <profiles>
+        <profile>
+            <id>release</id>
+            <build>
+                <plugins>
+                    <plugin>
+                        <groupId>org.apache.maven.plugins</groupId>
+                        <artifactId>maven-dependency-plugin</artifactId>
+                        <executions>
+                            <!-- The GPL and the LGPL require the source code to accompany these two drivers. See NOTICE. -->
+                            <execution>
+                                <id>sources-of-drivers</id>
+                                <phase>verify</phase>
+                                <goals>
+                                    <goal>copy-dependencies</goal>
+                                </goals>
+                                <configuration>
+                                    <outputDirectory>${project.build.directory}/driver-sources</outputDirectory>
+                                    <includeArtifactIds>mysql-connector-j,mariadb-java-client</includeArtifactIds>
+                                    <classifier>sources</classifier>
+                                    <failOnMissingClassifierArtifact>true</failOnMissingClassifierArtifact>
+                                </configuration>
+                            </execution>
+                        </executions>
+                    </plugin>
+                </plugins>
+            </build>
+        </profile>
+    </profiles>
 </project>

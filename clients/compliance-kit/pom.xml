@@ -16,6 +16,7 @@
 
     <properties>
         <start-class>io.assent.compliance.ComplianceKit</start-class>
+        <release.skip.archive>false</release.skip.archive>
     </properties>
 
     <dependencies>
@@ -55,6 +56,19 @@
                         </filter>
                     </filters>
                 </configuration>
+                <executions>
+                    <execution>
+                        <id>default</id>
+                        <configuration>
+                            <transformers combine.children="append">
+                                <!-- Keeps the notices of the bundled libraries. -->
+                                <transformer implementation="org.apache.maven.plugins.shade.resource.AppendingTransformer">
+                                    <resource>META-INF/NOTICE</resource>
+                                </transformer>
+                            </transformers>
+                        </configuration>
+                    </execution>
+                </executions>
             </plugin>
         </plugins>
     </build>

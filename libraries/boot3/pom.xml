@@ -1,6 +1,7 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
-         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 https://maven.apache.org/xsd/maven-4.0.0.xsd">
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 https://maven.apache.org/xsd/maven-4.0.0.xsd"
+         child.project.url.inherit.append.path="false">
     <modelVersion>4.0.0</modelVersion>
     <!-- An imported BOM cannot override the versions that the root POM inherits from Spring Boot 4, so this POM is
          not its child. -->
@@ -17,7 +18,7 @@
     <packaging>pom</packaging>
     <name>Assent for Spring Boot 3.5</name>
     <description>Parent of the modules that build the sources of another module for Spring Boot 3.5.</description>
-    <url/>
+    <url>${release.url}</url>
     <licenses>
         <license>
             <name>Apache-2.0</name>
@@ -25,15 +26,21 @@
         </license>
     </licenses>
     <developers>
-        <developer/>
+        <developer>
+            <name>${release.developer}</name>
+            <email>${release.email}</email>
+        </developer>
     </developers>
-    <scm child.scm.url.inherit.append.path="false">
-        <url/>
+    <scm child.scm.url.inherit.append.path="false" child.scm.connection.inherit.append.path="false">
+        <url>${release.url}</url>
+        <connection>${release.scm}</connection>
     </scm>
 
     <properties>
         <!-- Same values as in the root POM. -->
         <java.version>21</java.version>
+        <flatten-maven-plugin.version>1.8.0</flatten-maven-plugin.version>
+        <maven-gpg-plugin.version>3.2.8</maven-gpg-plugin.version>
         <maven-surefire-plugin.version>3.6.1</maven-surefire-plugin.version>
         <maven-toolchains-plugin.version>3.2.0</maven-toolchains-plugin.version>
         <palantir-java-format.version>2.103.0</palantir-java-format.version>
@@ -42,6 +49,13 @@
         <shared.sources>${project.build.directory}/generated-shared</shared.sources>
         <!-- The tests run only in the profiles "system" and "full". -->
         <maven.test.skip>true</maven.test.skip>
+        <!-- Set by deploy/release. -->
+        <release.url/>
+        <release.scm/>
+        <release.developer/>
+        <release.email/>
+        <!-- False in the modules that a release publishes in its Maven repository. -->
+        <release.skip.repository>true</release.skip.repository>
     </properties>
 
     <build>
@@ -56,6 +70,7 @@
                 <targetPath>META-INF</targetPath>
                 <includes>
                     <include>LICENSE</include>
+                    <include>NOTICE</include>
                 </includes>
             </resource>
         </resources>
@@ -219,6 +234,72 @@
                                 <configuration>
                                     <version>[21,)</version>
                                 </configuration>
+                            </execution>
+                        </executions>
+                    </plugin>
+                </plugins>
+            </build>
+        </profile>
+        <profile>
+            <!-- As in the root POM. -->
+            <id>release</id>
+            <properties>
+                <maven.install.skip>true</maven.install.skip>
+                <maven.deploy.skip>${release.skip.repository}</maven.deploy.skip>
+                <maven.javadoc.skip>${release.skip.repository}</maven.javadoc.skip>
+                <gpg.skip>${release.skip.repository}</gpg.skip>
+            </properties>
+            <build>
+                <plugins>
+                    <!-- A published POM has no parent, no test dependencies and no properties. -->
+                    <plugin>
+                        <groupId>org.codehaus.mojo</groupId>
+                        <artifactId>flatten-maven-plugin</artifactId>
+                        <version>${flatten-maven-plugin.version}</version>
+                        <configuration>
+                            <flattenMode>ossrh</flattenMode>
+                        </configuration>
+                        <executions>
+                            <execution>
+                                <id>standalone-pom</id>
+                                <phase>process-resources</phase>
+                                <goals>
+                                    <goal>flatten</goal>
+                                </goals>
+                            </execution>
+                        </executions>
+                    </plugin>
+                    <plugin>
+                        <groupId>org.apache.maven.plugins</groupId>
+                        <artifactId>maven-javadoc-plugin</artifactId>
+                        <configuration>
+                            <excludePackageNames>*.autoconfigure:*.internal.*</excludePackageNames>
+                            <nodeprecatedlist>true</nodeprecatedlist>
+                            <doclint>none</doclint>
+                            <quiet>true</quiet>
+                            <!-- Resolving links to other projects would need the network. -->
+                            <detectJavaApiLink>false</detectJavaApiLink>
+                            <detectOfflineLinks>false</detectOfflineLinks>
+                        </configuration>
+                        <executions>
+                            <execution>
+                                <id>javadoc-for-users</id>
+                                <goals>
+                                    <goal>jar</goal>
+                                </goals>
+                            </execution>
+                        </executions>
+                    </plugin>
+                    <plugin>
+                        <groupId>org.apache.maven.plugins</groupId>
+                        <artifactId>maven-gpg-plugin</artifactId>
+                        <version>${maven-gpg-plugin.version}</version>
+                        <executions>
+                            <execution>
+                                <id>signatures</id>
+                                <goals>
+                                    <goal>sign</goal>
+                                </goals>
                             </execution>
                         </executions>
                     </plugin>

@@ -12,13 +12,14 @@
 
     <artifactId>assent-protocol</artifactId>
     <name>Assent protocol</name>
-    <description>The commit protocols as pure functions: no framework, clock, thread or I/O.</description>
+    <description>The commit protocols as pure functions: no framework, clock, thread or I/O. Only the packages io.assent.protocol and io.assent.protocol.api are API.</description>
 
     <properties>
         <!-- The simulation and the exhaustive searches compute for long enough to benefit from the optimising compiler. -->
         <test.jvm>-XX:+UseParallelGC</test.jvm>
         <!-- Most other modules wait for this one. -->
         <test.forks>2</test.forks>
+        <release.skip.repository>false</release.skip.repository>
     </properties>
 
     <dependencies>
@@ -110,6 +111,24 @@
                     <scope>test</scope>
                 </dependency>
             </dependencies>
+        </profile>
+        <profile>
+            <id>release</id>
+            <build>
+                <plugins>
+                    <plugin>
+                        <groupId>org.apache.maven.plugins</groupId>
+                        <artifactId>maven-javadoc-plugin</artifactId>
+                        <configuration>
+                            <!-- Only the API. -->
+                            <sourceFileIncludes>
+                                <sourceFileInclude>io/assent/protocol/*.java</sourceFileInclude>
+                                <sourceFileInclude>io/assent/protocol/api/*.java</sourceFileInclude>
+                            </sourceFileIncludes>
+                        </configuration>
+                    </plugin>
+                </plugins>
+            </build>
         </profile>
     </profiles>
 </project>

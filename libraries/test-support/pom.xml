@@ -16,6 +16,7 @@
 
     <properties>
         <test.agent>-javaagent:@{org.mockito:mockito-core:jar}</test.agent>
+        <release.skip.repository>false</release.skip.repository>
     </properties>
 
     <dependencies>

@@ -14,6 +14,10 @@
     <name>Assent transport</name>
     <description>Rotating secrets and renewable TLS, shared by the coordinator and the SDK. Not an API for applications.</description>
 
+    <properties>
+        <release.skip.repository>false</release.skip.repository>
+    </properties>
+
     <dependencies>
         <dependency>
             <groupId>org.jspecify</groupId>

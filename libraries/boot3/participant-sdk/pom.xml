@@ -31,6 +31,7 @@
         <structured-fields.version>0.4</structured-fields.version>
         <vavr.version>0.10.7</vavr.version>
         <wiremock.version>3.13.2</wiremock.version>
+        <release.skip.repository>false</release.skip.repository>
     </properties>
 
     <dependencies>

@@ -15,6 +15,7 @@
 
     <properties>
         <shared.module>libraries/test-support</shared.module>
+        <release.skip.repository>false</release.skip.repository>
     </properties>
 
     <dependencies>
