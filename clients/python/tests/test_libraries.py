@@ -8,21 +8,23 @@ from typing import Annotated, Any
 import httpx
 import pytest
 from django.db import transaction
-from fastapi import BackgroundTasks, Depends
+from fastapi import BackgroundTasks, Depends, FastAPI
+from fastapi.testclient import TestClient
 from psycopg import Connection
 from psycopg_pool import ConnectionPool
 from pydantic import BaseModel
 from services import URL, DjangoRow, Row, Service, done, entered
 from sqlalchemy import NullPool, create_engine, event, make_url, text
-from sqlalchemy.ext.asyncio import async_sessionmaker, create_async_engine
+from sqlalchemy.ext.asyncio import AsyncSession, async_sessionmaker, create_async_engine
 from sqlalchemy.orm import Session, sessionmaker
 from support import ALPHA, BETA, COORDINATOR, Counter, identity
 
 from assent import Assent, AsyncAssent, RejectedError, TransactionAbortedError, UsageError
 from assent.django import Django
-from assent.fastapi import branch
+from assent.fastapi import branch, install
 from assent.psycopg import Psycopg
 from assent.sqlalchemy import AsyncSQLAlchemy, SQLAlchemy
+from assent.testing import local_transactions
 
 ENGINE = create_engine(URL, poolclass=NullPool)
 
@@ -81,6 +83,48 @@ def test_pool_of_asyncpg_recovers_after_the_server_closes_its_connections(counte
         await engine.dispose()
 
     asyncio.run(run())
+    assert counter.values() == [1, 0]
+
+
+@pytest.mark.parametrize("probe", ["reader", "options"])
+def test_asyncpg_connection_that_closes_during_a_request_leaves_the_pool(counter: Counter, probe: str) -> None:
+    name = {"server_settings": {"application_name": counter.id}}
+    engine = create_async_engine(URL.set(drivername="postgresql+asyncpg"), connect_args=name)
+    client = AsyncAssent(COORDINATOR, database=AsyncSQLAlchemy(async_sessionmaker(engine)), **identity("alpha"))
+    discarded: list[object] = []
+    event.listen(engine.sync_engine, "invalidate", lambda *_: discarded.append(probe))
+    app = FastAPI()
+    install(app)
+
+    def terminate_if(condition: bool) -> None:
+        if condition and not discarded:
+            with ENGINE.connect() as other:
+                kill = "select pg_terminate_backend(pid, 20000) from pg_stat_activity where application_name = :name"
+                other.execute(text(kill), {"name": counter.id})
+
+    async def read() -> AsyncIterator[None]:
+        async with AsyncSession(engine) as session:
+            await session.execute(text("select 1"))
+            await asyncio.to_thread(terminate_if, probe == "reader")
+            try:
+                yield
+            except Exception:
+                assert discarded
+                raise
+
+    @app.post("/", dependencies=[Depends(read)])
+    @branch(client)
+    async def add() -> None:
+        await asyncio.to_thread(terminate_if, probe == "options")
+        await client.db.connection(execution_options={"isolation_level": "READ COMMITTED"})
+        await client.db.execute(text(counter.add))
+
+    with TestClient(app) as http, local_transactions(client) as headers:
+        with pytest.raises(Exception, match="connection is closed"):
+            http.post("/", headers=headers)
+        http.post("/", headers=headers).raise_for_status()
+        assert http.portal
+        http.portal.call(engine.dispose)
     assert counter.values() == [1, 0]
 
 

@@ -249,11 +249,29 @@ def test_dependency_rejects_a_session_that_belongs_to_a_thread() -> None:
         assent.fastapi.db_dependency(client)
 
 
+@pytest.fixture(scope="module")
+def hidden_state(databases: list[Any]) -> Iterator[None]:
+    """A function that makes a setting although it is declared stable, and a view that takes a lock."""
+    databases[0].execute("""
+        create function py_select_tenant() returns text stable language sql
+            as $$ select set_config('py.tenant', 'ann', true) $$;
+        create view py_locking_view as select pg_try_advisory_xact_lock_shared(7)
+    """)
+    yield
+    databases[0].execute("drop function py_select_tenant; drop view py_locking_view")
+
+
+@pytest.mark.usefixtures("hidden_state")
 @pytest.mark.parametrize(
     ("sql", "level", "connections"),
     [
         ("select count(*) from py_counter where id in ('a')", "READ COMMITTED", 1),
+        ("select coalesce(max(value), 0), date_trunc('day', now()) from py_counter", "READ COMMITTED", 1),
         ("select 1", "REPEATABLE READ", 2),
+        ("select set_config('py.tenant', 'ann', true)", "READ COMMITTED", 2),
+        ("select py_select_tenant()", "READ COMMITTED", 2),
+        ("select * from py_locking_view", "READ COMMITTED", 2),
+        ("select 'streams'", "READ COMMITTED", 2),
         ("set search_path = public", "READ COMMITTED", 2),
         ("select pg_advisory_xact_lock_shared(7)", "READ COMMITTED", 2),
     ],
@@ -268,8 +286,8 @@ def test_own_session_of_a_dependency_returns_its_connection_only_after_plain_rea
 
     def load() -> Iterator[tuple[Session, Row]]:
         with Session(engine) as session:
-            session.execute(text(sql))
-            yield session, session.get_one(Row, counter.id)
+            with session.execute(text(sql), execution_options={"stream_results": "streams" in sql}):
+                yield session, session.get_one(Row, counter.id)
             session.commit()
 
     @app.post("/")

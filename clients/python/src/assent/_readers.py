@@ -2,6 +2,10 @@
 
 Requests that each hold one connection and wait for a second one would exhaust the pool. The session keeps its
 objects, and takes a new connection if it is used again.
+
+PostgreSQL reports a transaction's writes, locks, cursors and isolation level, but it cannot list custom settings such
+as `app.tenant`. A session therefore keeps its connection if a statement could have made a setting: any statement other
+than SELECT, and any call of a function that is volatile or not built in.
 """
 
 import re
@@ -11,19 +15,18 @@ from sqlalchemy import Connection, Pool, event
 from sqlalchemy.orm import Session, SessionTransaction, SessionTransactionOrigin
 
 from ._orm_changes import has_changes
+from ._raw_statements import raw_value
 from ._scope import Scope, context
-from ._statements import first_value
+from ._statements import HAS_WORK
 
 _SELECT = re.compile(r"\s*select\b[^;]*", re.IGNORECASE)
-_CALL = re.compile(r"""([\w"]+)\s*\(""")
-_STATELESS = {"and", "any", "count", "exists", "from", "in", "join", "lower", "not", "on", "or", "select", "where"}
-_ONLY_READ = (
-    "SELECT pg_current_xact_id_if_assigned() IS NULL AND current_setting('transaction_isolation') = 'read committed'"
-)
+_CALL = re.compile(r"""([\w"$]+)\s*\(""")
+_PLAIN_NAME = re.compile(r"[a-z0-9_]+")
+_MAX_FUNCTIONS = 100
 
 _sessions: WeakKeyDictionary[Scope, WeakSet[Session]] = WeakKeyDictionary()
-# The connections whose statements have left nothing behind: no setting, lock or cursor.
-_stateless: WeakSet[Connection] = WeakSet()
+# The connections that have run only SELECT statements, and the names that these may have called as functions.
+_functions: WeakKeyDictionary[Connection, set[str]] = WeakKeyDictionary()
 _connections: WeakKeyDictionary[SessionTransaction, list[Connection]] = WeakKeyDictionary()
 
 
@@ -33,17 +36,19 @@ def watch_readers() -> None:
 
 def _record_session(session: Session, transaction: SessionTransaction, connection: Connection) -> None:
     current = context.get()
-    if current and current.scope and not current.client and not isinstance(session.bind, Connection):
+    if transaction.nested or isinstance(session.bind, Connection):
+        return
+    if current and current.scope and not current.client:
         _sessions.setdefault(current.scope, WeakSet()).add(session)
         _connections.setdefault(transaction, []).append(connection)
-        _stateless.add(connection)
+        _functions[connection] = set()
 
 
-def record_statement(connection: Connection, sql: str, *, streams: bool) -> None:
-    if connection in _stateless and (
-        streams or not _SELECT.fullmatch(sql) or not _STATELESS.issuperset(_CALL.findall(sql.lower()))
-    ):
-        _stateless.discard(connection)
+def record_statement(connection: Connection, sql: str) -> None:
+    if (names := _functions.get(connection)) is not None:
+        names.update(_CALL.findall(sql.lower()))
+        if not (_SELECT.fullmatch(sql) and len(names) <= _MAX_FUNCTIONS and all(map(_PLAIN_NAME.fullmatch, names))):
+            del _functions[connection]
 
 
 def release_readers(scope: Scope, pool: Pool) -> None:
@@ -61,4 +66,12 @@ def release_readers(scope: Scope, pool: Pool) -> None:
 
 
 def _has_no_state(connection: Connection) -> bool:
-    return connection in _stateless and not connection.invalidated and first_value(connection.connection, _ONLY_READ)
+    if connection.invalidated or connection not in _functions:
+        return False
+    has_state = f"""
+        SELECT {HAS_WORK}
+            OR EXISTS (SELECT FROM pg_cursors WHERE name <> '')
+            OR EXISTS (SELECT FROM pg_proc WHERE proname = ANY ('{{{",".join(_functions[connection])}}}')
+                AND (provolatile = 'v' OR pronamespace <> 'pg_catalog'::regnamespace))
+    """
+    return not raw_value(connection, has_state)

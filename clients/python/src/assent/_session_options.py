@@ -6,8 +6,9 @@ from typing import Any
 from sqlalchemy import Connection
 from sqlalchemy.orm import Session
 
+from ._raw_statements import raw_value
 from ._scope import Scope
-from ._statements import first_value, isolation_fixed
+from ._statements import isolation_fixed
 
 
 def connection_with_options(
@@ -22,6 +23,6 @@ def connection_with_options(
         return type(session).connection(session, bind_arguments, execution_options)
     options = dict(execution_options)
     level = options.pop("isolation_level", None)
-    if level and level.replace("_", " ").lower() != first_value(branch.connection, "SHOW transaction_isolation"):
+    if level and level.replace("_", " ").lower() != raw_value(branch, "SHOW transaction_isolation"):
         raise isolation_fixed(scope)
     return branch.execution_options(**options)

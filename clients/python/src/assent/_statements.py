@@ -16,6 +16,13 @@ _ENDS = re.compile(r"(commit|end|abort|prepare\s+transaction|rollback(?!(\s+\w+)
 _CONTROLS = re.compile(r"(begin|start|commit|rollback|savepoint|release|set|reset|show|pragma)\b")
 _READ_ONLY_VIOLATION = "25006"
 _ACTIVE_TRANSACTION = "25001"
+# The condition that the connection's transaction has written, or holds a snapshot or more than the lock of a read.
+HAS_WORK = """
+    pg_current_xact_id_if_assigned() IS NOT NULL
+        OR current_setting('transaction_isolation') <> 'read committed'
+        OR EXISTS (SELECT FROM pg_locks WHERE pid = pg_backend_pid()
+            AND locktype <> 'virtualxid' AND mode <> 'AccessShareLock')
+"""
 
 
 @dataclass(frozen=True)

@@ -17,17 +17,11 @@ from ._errors import UsageError
 from ._forks import require_own_pool
 from ._loans import take_loan
 from ._scope import Scope, current_scope
-from ._statements import Session, blocking_guard, ended_by_application, guard
+from ._statements import HAS_WORK, Session, blocking_guard, ended_by_application, guard
 
 __all__ = ["AsyncPsycopg", "Psycopg"]
 
 _owners: WeakKeyDictionary[object, Scope] = WeakKeyDictionary()
-_HAS_WORK = """
-    SELECT pg_current_xact_id_if_assigned() IS NOT NULL
-        OR current_setting('transaction_isolation') <> 'read committed'
-        OR EXISTS (SELECT FROM pg_locks WHERE pid = pg_backend_pid()
-            AND locktype <> 'virtualxid' AND mode <> 'AccessShareLock')
-"""
 
 
 class Psycopg[C: Connection[Any]](BlockingDatabase[C]):
@@ -130,7 +124,8 @@ class _Transaction[C](LocalTransaction[C]):
 
 
 async def _require_no_work(connection: Any) -> None:
-    if connection.pgconn.transaction_status != TransactionStatus.IDLE and await _query(connection, _HAS_WORK):
+    idle = connection.pgconn.transaction_status == TransactionStatus.IDLE
+    if not idle and await _query(connection, f"SELECT {HAS_WORK}"):
         raise UsageError(
             "The request's connection has uncommitted changes, a lock or a snapshot, which opening the branch would "
             "end. Commit first, or do that work in the transaction."

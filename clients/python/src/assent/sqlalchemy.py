@@ -8,7 +8,7 @@ import functools
 import re
 from collections.abc import Awaitable, Callable, Sequence
 from contextlib import AsyncExitStack, suppress
-from typing import Any, cast
+from typing import Any
 from weakref import WeakKeyDictionary, WeakSet
 
 from sqlalchemy import Connection, Engine, Pool, event, exc
@@ -30,14 +30,18 @@ from ._errors import UsageError
 from ._forks import is_inherited, record_process
 from ._loans import take_loan
 from ._orm_changes import branch_sessions, has_changes, watch_changes
+from ._raw_statements import raw_value
 from ._readers import record_statement, release_readers, watch_readers
 from ._runtime import run_blocking
 from ._scope import Scope, current_scope
 from ._session_options import connection_with_options
-from ._statements import blocking_guard, ended_by_application, first_value
+from ._statements import blocking_guard, ended_by_application
 
 __all__ = ["AsyncSQLAlchemy", "SQLAlchemy"]
 
+_WRITTEN = "pg_current_xact_id_if_assigned() IS NOT NULL"
+_ISOLATED = "current_setting('transaction_isolation') IN ('repeatable read', 'serializable')"
+_STATE = f"SELECT ARRAY[{_WRITTEN}, {_ISOLATED}, current_setting('role') <> 'none']"
 _MAX_FLUSHES = 100
 _MAX_SETTINGS = 100
 _LOCAL_SETTING = re.compile(r"\s*(set\s+local\b|select\s+(pg_catalog\.)?set_config\b)", re.IGNORECASE)
@@ -115,21 +119,36 @@ class _Transaction[S](LocalTransaction[S]):
         self._shared = shared
         self._prepared = False
         self._closing = False
+        # Whether the session's transaction is still the application's, so that a rejection must not roll it back.
+        self._has_earlier_work = False
 
     async def begin(self, cleanup: AsyncExitStack) -> LocalTransaction[S]:
-        if self._shared:
-            await self._run(_require_no_work)
-            await self._run(_expire_snapshot)
         cleanup.push_async_callback(self._run, self._close)
         await self._run(self._connect)
+        await self._run(self._attach)
         return self
 
     def _connect(self, session: Session) -> None:
-        try:
-            bind = session.get_bind()
-        except exc.UnboundExecutionError as error:
-            raise UsageError("The session has no default engine. Pass the participant's engine as `bind`.") from error
-        require_postgresql(bind.dialect.name)
+        self._has_earlier_work = self._shared and (session.in_transaction() or has_changes(session))
+        self._take_connection(session)
+        written, isolated, has_role = raw_value(self._connection, _STATE)
+        if self._has_earlier_work:
+            if written or has_changes(session):
+                raise _uncommitted_changes()
+            if self._connection in _locking:
+                raise UsageError(
+                    "The session holds a lock that opening the branch would release. Take it in the transaction."
+                )
+            if isolated:
+                # The snapshot ends when the branch opens, and PostgreSQL then detects no lost update.
+                session.expire_all()
+            self._has_earlier_work = False
+        if has_role and not written:
+            # The branch could not open under a hook's SET LOCAL ROLE. `restore_settings` repeats it.
+            raw_value(self._connection, "COMMIT AND CHAIN")
+
+    def _take_connection(self, session: Session) -> None:
+        bind = _default_bind(session)
         if session.twophase or not isinstance(bind, Engine):
             raise UsageError("A branch needs a session that is bound to an engine and does not set `twophase`.")
         if not self._shared:
@@ -145,7 +164,8 @@ class _Transaction[S](LocalTransaction[S]):
                 "The engine is in AUTOCOMMIT mode, so it would commit each statement. Bind the session to "
                 '`engine.execution_options(isolation_level="READ COMMITTED")`.'
             )
-        _end_local_role(self._connection)
+
+    def _attach(self, session: Session) -> None:
         self._earlier_listeners = list(session.dispatch.after_commit)
         branch_sessions[session] = self._scope
         _owners[self._connection] = self._scope
@@ -190,7 +210,7 @@ class _Transaction[S](LocalTransaction[S]):
         await self._run(step)
 
     async def query(self, sql: str) -> Any:
-        return await self._run(lambda _: _raw_value(self._connection, sql))
+        return await self._run(lambda _: raw_value(self._connection, sql))
 
     async def prepare(self, sql: str) -> None:
         await self.query(sql)
@@ -214,6 +234,8 @@ class _Transaction[S](LocalTransaction[S]):
         return list(await self._run(step))
 
     def _close(self, session: Session) -> None:
+        if self._has_earlier_work:
+            return
         self._closing = True
         branch_sessions.pop(session, None)
         vars(session).pop("connection", None)
@@ -236,47 +258,20 @@ def _check_bind(sessions: Any) -> None:
         require_postgresql(bind.dialect.name)
 
 
-def _raw_value(connection: Connection, sql: str) -> Any:
-    """Runs a statement that no listener sees. SQLAlchemy must still discard a connection that it finds broken."""
-    raw = connection.connection
+def _default_bind(session: Session) -> Engine | Connection:
     try:
-        return first_value(raw, sql)
-    except Exception as error:
-        if connection.dialect.is_disconnect(cast(Any, error), raw, None):
-            # After this failure, SQLAlchemy also replaces the pool's other connections.
-            with suppress(Exception):
-                connection.exec_driver_sql("SELECT 1")
-            connection.invalidate()
-        raise
-    except BaseException:  # The statement was canceled, and may still be running.
-        connection.invalidate()
-        raise
+        bind = session.get_bind()
+    except exc.UnboundExecutionError as error:
+        raise UsageError("The session has no default engine. Pass the participant's engine as `bind`.") from error
+    require_postgresql(bind.dialect.name)
+    return bind
 
 
-def _require_no_work(session: Session) -> None:
-    require_postgresql(session.get_bind().dialect.name)
-    written = "SELECT pg_current_xact_id_if_assigned() IS NOT NULL"
-    if has_changes(session) or (session.in_transaction() and _raw_value(session.connection(), written)):
-        raise UsageError(
-            "The session already has uncommitted changes. Commit them, or make them in the transaction. "
-            "A Flask hook opens its request's branch with `request_db(assent)`."
-        )
-    if session.in_transaction() and session.connection() in _locking:
-        raise UsageError("The session holds a lock that opening the branch would release. Take it in the transaction.")
-
-
-def _expire_snapshot(session: Session) -> None:
-    """Expires the objects of a snapshot that ends when the branch opens, as PostgreSQL then detects no lost update."""
-    isolated = "SELECT current_setting('transaction_isolation') IN ('repeatable read', 'serializable')"
-    if session.in_transaction() and _raw_value(session.connection(), isolated):
-        session.expire_all()
-
-
-def _end_local_role(connection: Connection) -> None:
-    """Ends a hook's SET LOCAL ROLE, under which the branch could not open. `restore_settings` repeats it."""
-    has_role = "SELECT current_setting('role') <> 'none' AND pg_current_xact_id_if_assigned() IS NULL"
-    if _raw_value(connection, has_role):
-        _raw_value(connection, "COMMIT AND CHAIN")
+def _uncommitted_changes() -> UsageError:
+    return UsageError(
+        "The session already has uncommitted changes. Commit them, or make them in the transaction. "
+        "A Flask hook opens its request's branch with `request_db(assent)`."
+    )
 
 
 def _flush(session: Session) -> None:
@@ -304,7 +299,7 @@ def _guard_statement(method: str, cursor: object, sql: str, *arguments: Any) -> 
     connection = execution.root_connection
     if _LOCAL_SETTING.match(sql) and len(settings := _settings.setdefault(connection, [])) <= _MAX_SETTINGS:
         settings.append((sql, *arguments[:-1]))
-    record_statement(connection, sql, streams=execution.execution_options.get("stream_results", False))
+    record_statement(connection, sql)
     owner = _owners.get(connection)
     if not owner and _LOCK.search(sql):
         _locking.add(connection)
