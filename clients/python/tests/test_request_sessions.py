@@ -87,7 +87,13 @@ class Shop:
         await done(db.execute(text(sql) if self.orm else sql))
         if mode == "fails":
             raise KeyError
+        if mode == "closes-early":
+            await done(db.close())
         return await done(db.get(Row, id)) if self.orm else id
+
+    async def close(self, db: Any, mode: str) -> None:
+        if mode == "closes":
+            await done(db.close())
 
     async def add(self, db: Any, row: Any) -> None:
         if self.orm:
@@ -116,11 +122,17 @@ class Shop:
         get_db = Depends(assent.fastapi.db_dependency(self.client))
 
         def load(id: str, mode: str = "", db: Any = get_db) -> Iterator[Any]:
-            yield run_blocking(self.load(db, id, mode))
+            try:
+                yield run_blocking(self.load(db, id, mode))
+            finally:
+                run_blocking(self.close(db, mode))
             assert mode != "fails-later"
 
         async def load_async(id: str, mode: str = "", db: Any = get_db) -> AsyncIterator[Any]:
-            yield await self.load(db, id, mode)
+            try:
+                yield await self.load(db, id, mode)
+            finally:
+                await self.close(db, mode)
             assert mode != "fails-later"
 
         loaded = Depends(load_async if self.asynchronous else load)
@@ -150,7 +162,12 @@ class Shop:
         @self.app.after_request  # type: ignore[untyped-decorator]
         def check(response: flask.Response) -> flask.Response:
             assert flask.request.args["mode"] != "fails-later"
+            run_blocking(self.close(flask.g.get("db"), flask.request.args["mode"]))
             return response
+
+        @self.app.teardown_request  # type: ignore[untyped-decorator]
+        def close(_: object) -> None:
+            run_blocking(self.close(flask.g.get("db"), flask.request.args["mode"]))
 
         for name, work in self.routes().items():
             decorate: Any = assent.flask.branch(self.client) if name == "branch" else lambda function: function
@@ -213,7 +230,12 @@ def test_write_of_a_dependency_or_hook_aborts_with_the_transaction(shop: Shop, c
     assert counter.values() == [0, 0]
 
 
-@pytest.mark.parametrize("mode", ["fails", "fails-later"])
+def test_dependency_or_hook_that_closes_after_the_handler_commits(shop: Shop, counter: Counter) -> None:
+    together(2, lambda http: shop.post(http, "branch", counter, "closes"))
+    assert counter.values() == [22, 0]
+
+
+@pytest.mark.parametrize("mode", ["fails", "fails-later", "closes-early"])
 def test_failing_dependency_or_hook_rolls_back_and_reports_no_success(shop: Shop, counter: Counter, mode: str) -> None:
     with pytest.raises(TransactionAbortedError), CALLER.transaction() as tx:
         response = shop.post(tx.http, "branch", counter, mode)

@@ -40,6 +40,7 @@ async def run_handler(
         if inspect.isawaitable(result):
             raise call.require_scope().misuse("The handler returned an awaitable. Await it in an `async def` handler.")
         await call.flush()
+        call.require_scope().handler_returned = True
         return result
 
 

@@ -26,6 +26,8 @@ class Scope:
         self.savepoints = Savepoints()
         self.failure: BaseException | None = None
         self.ended = False
+        # Whether the `@branch` handler has returned, which is where a local route would have committed.
+        self.handler_returned = False
         # Whether another service or a coordinator may know of this work, so that a local rollback cannot undo it.
         self.shared = False
         self.lock = threading.RLock()

@@ -1,5 +1,6 @@
 """Branches on a psycopg connection pool."""
 
+import asyncio
 import functools
 from collections.abc import AsyncIterator, Iterator
 from contextlib import AsyncExitStack, ExitStack, asynccontextmanager, contextmanager, nullcontext
@@ -194,10 +195,16 @@ class _Handle:
         # The cursor ties the statement to this branch, even if it is awaited later.
         return self.cursor().execute(query, params, **options)
 
+    def close(self) -> Any:
+        """Leaves the connection to the client. An exception would hide the one that a `finally` block is handling."""
+        if not (self._scope.handler_returned or self._scope.ended):
+            ended_by_application(self._scope)
+        return asyncio.sleep(0) if isinstance(self._connection, AsyncConnection) else None
+
     def _reject(self, *_: object) -> NoReturn:
         raise ended_by_application(self._scope)
 
-    commit = rollback = close = __enter__ = __exit__ = __aenter__ = __aexit__ = _reject
+    commit = rollback = __enter__ = __exit__ = __aenter__ = __aexit__ = _reject
 
 
 class _GuardedCursor:

@@ -119,6 +119,7 @@ class _Transaction[S](LocalTransaction[S]):
         self._shared = shared
         self._prepared = False
         self._closing = False
+        self._close_requested = False
         # Whether the session's transaction is still the application's, so that a rejection must not roll it back.
         self._has_earlier_work = False
 
@@ -170,6 +171,7 @@ class _Transaction[S](LocalTransaction[S]):
         branch_sessions[session] = self._scope
         _owners[self._connection] = self._scope
         vars(session)["connection"] = functools.partial(connection_with_options, session, self._connection, self._scope)
+        vars(session)["close"] = functools.partial(self._on_close, session)
         event.listen(self._connection, "commit", self._on_commit)
         event.listen(self._connection, "rollback", self._on_rollback)
         self._scope.checks[self] = self._check_connection
@@ -180,6 +182,13 @@ class _Transaction[S](LocalTransaction[S]):
                 "The branch lost its connection, and with it all of its work. SQLAlchemy closes a connection whose "
                 "statement is canceled. To continue after a timeout, use `statement_timeout` in a savepoint."
             )
+
+    def _on_close(self, session: Session) -> None:
+        """Postpones the cleanup of a dependency or hook. Any earlier call discards the work, and so aborts."""
+        if self._scope.handler_returned:
+            self._close_requested = True
+        else:
+            type(session).close(session)
 
     def _on_commit(self, connection: Connection) -> None:
         error = ended_by_application(self._scope)
@@ -238,8 +247,9 @@ class _Transaction[S](LocalTransaction[S]):
             return
         self._closing = True
         branch_sessions.pop(session, None)
-        vars(session).pop("connection", None)
-        if not self._shared:
+        for method in ("connection", "close"):
+            vars(session).pop(method, None)
+        if self._close_requested or not self._shared:
             session.close()
         elif not self._prepared:
             session.rollback()
