@@ -5,12 +5,13 @@ from typing import Any
 
 import flask
 import pytest
-from services import Service
+from services import Row, Service
 from sqlalchemy import text
 from support import Counter
 
 from assent import Assent, TransactionAbortedError, UsageError, independent
 from assent._runtime import run_blocking
+from assent.testing import local_transactions
 
 
 @pytest.mark.only("flask-sqlalchemy")
@@ -69,6 +70,27 @@ def test_teardown_function_can_read_and_write_independently(
         tx.db.execute(counter.add)
         service.call(tx.http, lambda: service.execute("select 1"))
     assert counter.values() == [1, 1]
+
+
+@pytest.mark.only("flask-sqlalchemy")
+def test_object_stays_readable_in_the_context_that_the_test_client_keeps(service: Service, counter: Counter) -> None:
+    async def work() -> None:
+        flask.g.row = service.source.get(Row, counter.id)
+        flask.g.row.value += 1
+
+    service.work = work
+    with local_transactions(service.assent) as headers, service.app.test_client() as client:
+        assert client.post(f"/{service.name}/branch", headers=headers).status_code == 200
+        assert flask.g.row.value == 1
+
+
+@pytest.mark.only("flask-sqlalchemy")
+def test_session_that_outlives_the_request_reloads_its_objects(service: Service, counter: Counter) -> None:
+    service.work = lambda: service.execute(counter.add)
+    with local_transactions(service.assent) as headers, service.app.app_context():
+        row = service.source.get(Row, counter.id)
+        assert service.app.test_client().post(f"/{service.name}/branch", headers=headers).status_code == 200
+        assert row.value == 1
 
 
 def commit_locally(service: Service, sql: str) -> None:

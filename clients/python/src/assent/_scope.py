@@ -30,6 +30,8 @@ class Scope:
         self.handler_returned = False
         # Whether another service or a coordinator may know of this work, so that a local rollback cannot undo it.
         self.shared = False
+        # Runs an action that must follow the request's teardown, in a framework whose teardown follows the branch.
+        self.after_teardown: Callable[[Callable[[], object]], object] = lambda action: action()
         self.lock = threading.RLock()
         # Each check runs when the handler returns and when the scope ends. The key is the object that it examines.
         self.checks: dict[object, Callable[[], None]] = {}

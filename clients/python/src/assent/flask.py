@@ -3,6 +3,7 @@
 import functools
 import inspect
 from collections.abc import Callable, Iterable
+from contextlib import ExitStack
 from contextvars import ContextVar
 from typing import Any, cast
 from wsgiref.types import StartResponse, WSGIApplication, WSGIEnvironment
@@ -117,7 +118,8 @@ def _serve(app: WSGIApplication, environ: WSGIEnvironment, start_response: Start
         return app(environ, start_response)
 
     try:
-        with call.serving():
+        with ExitStack() as after, call.serving():
+            call.scope.after_teardown = after.callback
             body, status, headers = run_wsgi_app(app, environ)
     except UsageError as error:  # Flask does not catch an exception of the handler for status 500.
         log.exception("The call in transaction %s failed", call.scope.id)

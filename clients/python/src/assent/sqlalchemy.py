@@ -258,9 +258,12 @@ class _Transaction[S](LocalTransaction[S]):
             instances = list(session)
             session.reset()
             session.add_all(instances)
-            # An AsyncSession cannot load an expired attribute.
-            if session.expire_on_commit and not isinstance(self.db, AsyncSession):
-                session.expire_all()
+            self._expire(session)
+
+    def _expire(self, session: Session) -> None:
+        # An AsyncSession cannot load an expired attribute, and neither can an object that a teardown has detached.
+        if session.expire_on_commit and not isinstance(self.db, AsyncSession):
+            self._scope.after_teardown(session.expire_all)
 
 
 def _check_bind(sessions: Any) -> None:
