@@ -66,6 +66,10 @@ class Database[D](ABC):
         """Returns an ordinary session or connection. Closing `cleanup` discards its uncommitted work."""
         raise UsageError(f"{type(self).__name__} already has one connection for each request. Use that connection.")
 
+    def can_adopt(self, db: object) -> bool:
+        """Returns whether a branch can run on `db`, which the application has created."""
+        return False
+
     @property
     def thread_bound(self) -> bool:
         """Whether the library selects the session or connection, usually by the current thread."""

@@ -20,7 +20,7 @@ from ._errors import (
 from ._headers import MAX_BRANCH_HEADER, TRANSACTION_ID, parse_duration, parse_list, unquote
 from ._http import SAFE_METHODS
 from ._initiator import DEFAULT_TIMEOUT, describe, request_abort
-from ._loans import Loan, loans
+from ._loans import Loan, current_task, loans
 from ._scope import Context, Scope, context, using
 
 PROBLEM_TYPE = "application/problem+json"
@@ -83,8 +83,10 @@ class Call:
         self._handled = True
         return client.working(self.require_scope(), branch)
 
-    async def join(self, client: Client[Any, Any]) -> Any:
+    async def join(self, client: Client[Any, Any], adopted: object = None) -> Any:
         """Opens the branch for the rest of the request, and returns its session or connection."""
+        if adopted is not None:
+            self.adopt(client, adopted)
         try:
             branch = await self._open(client)
         except RejectedError as error:
@@ -102,6 +104,10 @@ class Call:
             cleanup = AsyncExitStack()
             self._loans[database] = Loan(await database.lend(cleanup), cleanup.aclose, task)
         return self._loans[database].db
+
+    def adopt(self, client: Client[Any, Any], db: object) -> None:
+        """Makes the request's transactions use a session that the application has created, and will close."""
+        self._loans.setdefault(client.require_participant().database, Loan(db, AsyncExitStack().aclose, current_task()))
 
     async def end_loan(self, client: Client[Any, Any]) -> None:
         if loan := self._loans.pop(client.require_participant().database, None):

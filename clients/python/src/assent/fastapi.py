@@ -3,8 +3,8 @@
 import asyncio
 import functools
 import inspect
-from collections.abc import AsyncIterator, Callable, Coroutine
-from contextlib import ExitStack
+from collections.abc import AsyncIterator, Callable, Coroutine, Iterator
+from contextlib import ExitStack, asynccontextmanager, contextmanager
 from typing import Any, cast
 
 import anyio
@@ -13,6 +13,7 @@ from anyio.lowlevel import RunVar
 from fastapi import BackgroundTasks, Depends, FastAPI, Request
 from starlette.datastructures import Headers, MutableHeaders
 from starlette.middleware import Middleware
+from starlette.requests import HTTPConnection
 from starlette.responses import FileResponse, Response, StreamingResponse
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
@@ -21,6 +22,7 @@ from ._client import Assent, AsyncAssent
 from ._errors import RejectedError
 from ._handlers import check_client, declare_branch, is_branch, run_blocking_handler, run_handler
 from ._loans import current_task
+from ._overrides import declare_adopter, watch_overrides
 from ._participant import PROBLEM_TYPE, Call, problem_body
 from ._runtime import run_blocking, uninterrupted
 
@@ -84,32 +86,57 @@ def db_dependency[D](assent: Assent[D] | AsyncAssent[D]) -> Callable[[Request], 
     """Creates the dependency that provides the request's session or connection.
 
     On a `@branch` route, it provides that of the branch. On any other route, it provides an ordinary one, which the
-    application commits, and which the route's `transaction()` blocks use.
+    application commits, and which the route's `transaction()` blocks use. A SQLAlchemy session that an entry of
+    `dependency_overrides` provides in its place is used in the same way.
     """
     check_client(assent)
-    if assent.require_participant().database.thread_bound:
+    database = assent.require_participant().database
+    if database.thread_bound:
         raise TypeError("FastAPI runs a request on several threads. Give the client a `sessionmaker` or a pool.")
     # Requests that wait for a connection must leave FastAPI's threads to the requests that have one.
     waiting: RunVar[anyio.CapacityLimiter] = RunVar("assent.waiting")
 
-    async def get_db(request: Request) -> AsyncIterator[D]:
-        call = Call.current(_SETUP)
+    async def wait_for(steps: Coroutine[Any, Any, Any]) -> Any:
         if not (limiter := waiting.get(None)):
             waiting.set(limiter := anyio.CapacityLimiter(_MAX_WAITING_THREADS))
+        return await _run(assent, steps, limiter)
+
+    async def get_db(request: Request) -> AsyncIterator[D]:
+        call = Call.current(_SETUP)
         if is_branch(request.scope.get("endpoint"), assent):
-            db = await _run(assent, call.join(assent), limiter)
-            try:
+            db = await wait_for(call.join(assent))
+            with _failing_on_error(call):
                 yield db
-            except BaseException as error:
-                call.require_scope().fail(error)
-                raise
         else:
             try:
-                yield await _run(assent, call.borrow(assent, asyncio.current_task()), limiter)
+                yield await wait_for(call.borrow(assent, asyncio.current_task()))
             finally:
                 await _run(assent, call.end_loan(assent))
 
+    @asynccontextmanager
+    async def adopt(request: HTTPConnection, db: object) -> AsyncIterator[None]:
+        if request.scope["type"] != "http" or not database.can_adopt(db):
+            yield
+        elif is_branch(request.scope.get("endpoint"), assent):
+            call = Call.current(_SETUP)
+            await wait_for(call.join(assent, db))
+            with _failing_on_error(call):
+                yield
+        else:
+            Call.current(_SETUP).adopt(assent, db)
+            yield
+
+    declare_adopter(get_db, adopt)
     return get_db
+
+
+@contextmanager
+def _failing_on_error(call: Call) -> Iterator[None]:
+    try:
+        yield
+    except BaseException as error:
+        call.require_scope().fail(error)
+        raise
 
 
 async def _run[T](client: object, steps: Coroutine[Any, Any, T], limiter: anyio.CapacityLimiter | None = None) -> T:
@@ -181,6 +208,7 @@ class _BranchMiddleware:
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
         if scope["type"] != "http":
             return await self.app(scope, receive, send)
+        watch_overrides(scope["app"].dependency_overrides)
         headers = Headers(scope=scope)
         try:
             call = Call(scope["method"], lambda name: ", ".join(headers.getlist(name)) if name in headers else None)

@@ -7,13 +7,13 @@ the psycopg connections that a worker has inherited through a fork.
 import functools
 import re
 from collections.abc import Awaitable, Callable, Sequence
-from contextlib import AsyncExitStack, suppress
+from contextlib import AsyncExitStack, ExitStack, suppress
 from typing import Any
 from weakref import WeakKeyDictionary, WeakSet
 
 from sqlalchemy import Connection, Engine, Pool, event, exc
 from sqlalchemy.ext.asyncio import AsyncSession, async_sessionmaker
-from sqlalchemy.orm import Session, scoped_session, sessionmaker
+from sqlalchemy.orm import Session, SessionTransaction, scoped_session, sessionmaker
 from sqlalchemy.orm.attributes import instance_state
 
 from . import _statements
@@ -76,14 +76,23 @@ class SQLAlchemy[S: Session](BlockingDatabase[S]):
             cleanup.callback(session.close)
         return session
 
+    def can_adopt(self, db: object) -> bool:
+        return issubclass(type(db), Session)  # A mock passes `isinstance`.
+
     async def begin(self, scope: Scope, cleanup: AsyncExitStack) -> LocalTransaction[S]:
+        return await self._create(_Transaction, scope, cleanup).begin(cleanup)
+
+    async def begin_in_test(self, scope: Scope, cleanup: AsyncExitStack) -> LocalTransaction[S]:
+        return await self._create(_TestTransaction, scope, cleanup).begin(cleanup)
+
+    def _create(self, kind: "type[_Transaction[S]]", scope: Scope, cleanup: AsyncExitStack) -> "_Transaction[S]":
         shared = self._sessions() if self.thread_bound else take_loan(self, cleanup)
         session = self._sessions(close_resets_only=False) if shared is None else shared
 
         async def run(step: Callable[[Session], Any]) -> Any:
             return step(session)
 
-        return await _Transaction(session, run, scope, shared=shared is not None).begin(cleanup)
+        return kind(session, run, scope, shared=shared is not None)
 
 
 class AsyncSQLAlchemy[S: AsyncSession](AsyncDatabase[S]):
@@ -101,10 +110,19 @@ class AsyncSQLAlchemy[S: AsyncSession](AsyncDatabase[S]):
         cleanup.push_async_callback(session.close)
         return session
 
+    def can_adopt(self, db: object) -> bool:
+        return issubclass(type(db), AsyncSession)
+
     async def begin(self, scope: Scope, cleanup: AsyncExitStack) -> LocalTransaction[S]:
+        return await self._create(_Transaction, scope, cleanup).begin(cleanup)
+
+    async def begin_in_test(self, scope: Scope, cleanup: AsyncExitStack) -> LocalTransaction[S]:
+        return await self._create(_TestTransaction, scope, cleanup).begin(cleanup)
+
+    def _create(self, kind: "type[_Transaction[S]]", scope: Scope, cleanup: AsyncExitStack) -> "_Transaction[S]":
         shared = take_loan(self, cleanup)
         session = self._sessions(close_resets_only=False) if shared is None else shared
-        return await _Transaction(session, session.run_sync, scope, shared=shared is not None).begin(cleanup)
+        return kind(session, session.run_sync, scope, shared=shared is not None)
 
 
 class _Transaction[S](LocalTransaction[S]):
@@ -198,12 +216,15 @@ class _Transaction[S](LocalTransaction[S]):
 
     def _on_rollback(self, connection: Connection) -> None:
         if not self._closing:
-            self._scope.abort(
-                "The branch's session was rolled back or closed, by the application or by a failed flush. "
-                "Use `begin_nested()` to undo only part of the work."
-            )
+            self._abort_after_rollback()
         if not (self._prepared or connection.invalidated):
             run_blocking(discard(_statements.Session.of(connection.connection).execute, connection.invalidate))
+
+    def _abort_after_rollback(self) -> None:
+        self._scope.abort(
+            "The branch's session was rolled back or closed, by the application or by a failed flush. "
+            "Use `begin_nested()` to undo only part of the work."
+        )
 
     async def restore_settings(self) -> None:
         def step(session: Session) -> None:
@@ -246,13 +267,11 @@ class _Transaction[S](LocalTransaction[S]):
         if self._has_earlier_work:
             return
         self._closing = True
-        branch_sessions.pop(session, None)
-        for method in ("connection", "close"):
-            vars(session).pop(method, None)
+        self._detach(session)
         if self._close_requested or not self._shared:
             session.close()
         elif not self._prepared:
-            session.rollback()
+            self._roll_back(session)
         else:
             # The request goes on using the session. A rollback would make it forget the inserted objects.
             instances = list(session)
@@ -260,10 +279,93 @@ class _Transaction[S](LocalTransaction[S]):
             session.add_all(instances)
             self._expire(session)
 
+    def _detach(self, session: Session) -> None:
+        branch_sessions.pop(session, None)
+        for method in ("connection", "close"):
+            vars(session).pop(method, None)
+
+    def _roll_back(self, session: Session) -> None:
+        session.rollback()
+
     def _expire(self, session: Session) -> None:
         # An AsyncSession cannot load an expired attribute, and neither can an object that a teardown has detached.
         if session.expire_on_commit and not isinstance(self.db, AsyncSession):
             self._scope.after_teardown(session.expire_all)
+
+
+class _TestTransaction[S](_Transaction[S]):
+    """Runs in a savepoint if the test has a transaction of its own: on the session's bind, or with flushed fixtures."""
+
+    _savepoint: SessionTransaction | None = None
+
+    def _connect(self, session: Session) -> None:
+        self._has_earlier_work = self._shared
+        enclosed = isinstance(_default_bind(session), Connection) or (
+            session.in_transaction() and raw_value(session.connection(), f"SELECT {_WRITTEN}")
+        )
+        if not enclosed:
+            return super()._connect(session)
+        if has_changes(session):
+            raise _uncommitted_changes()
+        savepoint = session.begin_nested()
+        self._connection = session.connection()
+        self._savepoint = savepoint
+        self._has_earlier_work = False
+
+    def _attach(self, session: Session) -> None:
+        def reject() -> None:
+            raise ended_by_application(self._scope)
+
+        super()._attach(session)
+        if self._savepoint:
+            # The session's commit may never reach the connection.
+            vars(session)["commit"] = reject
+
+    def _check_connection(self) -> None:
+        super()._check_connection()
+        if self._savepoint and not self._savepoint.is_active:
+            self._abort_after_rollback()
+
+    async def restart_in_test(self) -> None:
+        if not self._savepoint:
+            await super().restart_in_test()
+
+    async def restore_settings(self) -> None:
+        if not self._savepoint:
+            await super().restore_settings()
+
+    async def commit_in_test(self) -> None:
+        await (self._run(self._commit) if self._savepoint else super().commit_in_test())
+
+    def _commit(self, session: Session) -> None:
+        """Commits as a local route does, so that the session's `join_transaction_mode` applies."""
+        self._detach(session)
+        with ExitStack() as restore:
+            # The client calls these listeners and expires the objects itself.
+            for owner, name, value in [
+                (session.dispatch, "before_commit", lambda _: None),
+                (session.dispatch, "after_commit", lambda _: None),
+                (session, "expire_on_commit", False),
+            ]:
+                restore.callback(setattr, owner, name, getattr(owner, name))
+                setattr(owner, name, value)
+            session.commit()
+        self._prepared = True
+
+    def _detach(self, session: Session) -> None:
+        super()._detach(session)
+        # The test goes on using the connection.
+        if self._savepoint and _owners.pop(self._connection, None):
+            del vars(session)["commit"]
+            event.remove(self._connection, "commit", self._on_commit)
+            event.remove(self._connection, "rollback", self._on_rollback)
+
+    def _roll_back(self, session: Session) -> None:
+        try:
+            (self._savepoint or session).rollback()
+        except exc.ResourceClosedError:  # The application or a failed commit has ended the savepoint.
+            session.rollback()
+        self._expire(session)
 
 
 def _check_bind(sessions: Any) -> None:

@@ -1,0 +1,46 @@
+"""Finds the session that an entry of FastAPI's `dependency_overrides` puts in the place of `db_dependency`."""
+
+from collections.abc import AsyncIterator, Callable
+from contextlib import AbstractAsyncContextManager
+from typing import Annotated, Any
+
+from fastapi import Depends
+from fastapi.dependencies.models import Dependant
+from fastapi.dependencies.utils import get_dependant
+from starlette.requests import HTTPConnection
+
+# Encloses the rest of a request, given the value of an override.
+type Adopter = Callable[[HTTPConnection, Any], AbstractAsyncContextManager[None]]
+
+_ADOPTER = "assent_adopter"
+_WATCHED = "assent_watched"
+
+
+def declare_adopter(dependency: object, adopt: Adopter) -> None:
+    setattr(dependency, _ADOPTER, adopt)
+
+
+def watch_overrides(overrides: dict[Callable[..., Any], Callable[..., Any]]) -> None:
+    """Wraps each override that replaces a `db_dependency`, or a dependency that uses one. Its value stays the same."""
+    for dependency, override in list(overrides.items()):
+        # FastAPI would apply the overrides again to the wrapper's own dependency.
+        if hasattr(override, _WATCHED) or override in overrides:
+            continue
+        if adopt := _find_adopter(get_dependant(path="", call=dependency, scope="function")):
+            overrides[dependency] = _watched(override, adopt)
+
+
+def _find_adopter(dependant: Dependant) -> Adopter | None:
+    own: Adopter | None = getattr(dependant.call, _ADOPTER, None)
+    return own or next(filter(None, map(_find_adopter, dependant.dependencies)), None)
+
+
+def _watched(override: Callable[..., Any], adopt: Adopter) -> Callable[..., Any]:
+    async def provide(
+        request: HTTPConnection, value: Annotated[Any, Depends(override, use_cache=False)]
+    ) -> AsyncIterator[Any]:
+        async with adopt(request, value):
+            yield value
+
+    setattr(provide, _WATCHED, True)
+    return provide
