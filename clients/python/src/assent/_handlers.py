@@ -17,8 +17,12 @@ def declare_branch(handler: object, client: Client[Any, Any]) -> None:
     setattr(handler, _DECLARATION, client)
 
 
+def declared_client(handler: object) -> Client[Any, Any] | None:
+    return getattr(handler, _DECLARATION, None)
+
+
 def is_branch(handler: object, client: Client[Any, Any]) -> bool:
-    return getattr(handler, _DECLARATION, None) is client
+    return declared_client(handler) is client
 
 
 def check_client(client: Any, kind: type = Client) -> None:

@@ -15,6 +15,10 @@ _OVERLAP = (
     "A savepoint rolled back after another task or thread had used the same connection, which can undo the wrong "
     "work. Use savepoints one at a time, and run no other statement beside them."
 )
+_VIEW_UNDONE = (
+    "Django rolled back the view's work, after an exception, `set_rollback` or a caught SQL error. "
+    "Use a savepoint (`atomic`) around a statement that may fail."
+)
 _LATE = (
     "A task or thread that was started in a savepoint continued its work after the rollback. "
     "Wait for it inside the savepoint, for example with asyncio.TaskGroup."
@@ -26,6 +30,7 @@ class Savepoint:
     name: str
     # A call that another service's branch has served since the savepoint was set.
     call: str | None = None
+    encloses_view: bool = False
 
 
 # The savepoints that the running code has set, or has inherited from the code that started it.
@@ -42,6 +47,7 @@ class Savepoints:
         self._open: list[Savepoint] = []
         self._shared: set[Savepoint] = set()
         self._undone: set[Savepoint] = set()
+        self._view_follows = False
 
     def record_statement(self, statement: str) -> None:
         """Records a successful statement, given in lowercase without quotes, comments or outer whitespace."""
@@ -73,10 +79,15 @@ class Savepoints:
 
         return joined
 
+    def expect_view(self) -> None:
+        """Declares that the next savepoint encloses the whole view, so that its rollback is that of the branch."""
+        self._view_follows = True
+
     def begin(self, name: str) -> Savepoint:
         with self._lock:
             self.record_use()
-            return self._push(Savepoint(name))
+            encloses_view, self._view_follows = self._view_follows, False
+            return self._push(Savepoint(name, encloses_view=encloses_view))
 
     def release(self, savepoint: Savepoint) -> None:
         with self._lock:
@@ -88,6 +99,8 @@ class Savepoints:
         with self._lock:
             if savepoint.call:
                 self._reject_call(savepoint.call)
+            if savepoint.encloses_view:
+                self._reject(_VIEW_UNDONE)
             if savepoint in self._shared:
                 self._reject(_OVERLAP)
             self.release(savepoint)

@@ -17,7 +17,7 @@ from ._client import Assent
 from ._database import BlockingDatabase, Callback, LocalTransaction, discard, no_connection, require_postgresql
 from ._errors import RejectedError, UsageError
 from ._forks import is_inherited, record_process, require_own_pool
-from ._handlers import await_handler, check_client, run_blocking_handler
+from ._handlers import await_handler, check_client, declare_branch, declared_client, run_blocking_handler
 from ._participant import PROBLEM_TYPE, Call, problem_body
 from ._runtime import run_blocking
 from ._scope import Scope, current_scope
@@ -25,6 +25,7 @@ from ._statements import Session, blocking_guard, ended_by_application, first_va
 
 __all__ = ["AssentMiddleware", "Django", "branch"]
 
+_SETUP = 'Add "assent.django.AssentMiddleware" to MIDDLEWARE.'
 _owners: WeakKeyDictionary[BaseDatabaseWrapper, Scope] = WeakKeyDictionary()
 
 
@@ -157,6 +158,29 @@ class AssentMiddleware:
             response["Assent-Branch"] = call.header
         return response
 
+    def process_view(self, request: HttpRequest, view: object, *_: object) -> HttpResponse | None:
+        """Opens the branch of a decorated method before ATOMIC_REQUESTS begins, which then only sets a savepoint."""
+        client = declared_client(_method_of(view, request.method.lower()))
+        if not (client and isinstance(database := client.require_participant().database, Django)):
+            return None
+        exempt = database.using in getattr(view, "_non_atomic_requests", ())
+        if connections.settings[database.using]["ATOMIC_REQUESTS"] and not exempt:
+            call = Call.current(_SETUP)
+            try:
+                run_blocking(call.join(client))
+            except RejectedError as error:
+                return _problem(error)
+            call.require_scope().savepoints.expect_view()
+        return None
+
+
+def _method_of(view: object, verb: str) -> object:
+    """Returns the method that serves a request, if the view is a class. A REST framework ViewSet has `actions`."""
+    view_class = getattr(view, "view_class", None) or getattr(view, "cls", None)
+    actions = getattr(view, "actions", None) or {}
+    method = getattr(view_class, actions.get(verb, verb), None)
+    return _method_of(view, "get") if method is None and verb == "head" else method
+
 
 def branch[F: Callable[..., Any]](assent: Assent[Any]) -> Callable[[F], F]:
     """Runs a view in its caller's transaction, which replaces that of ATOMIC_REQUESTS."""
@@ -167,16 +191,17 @@ def branch[F: Callable[..., Any]](assent: Assent[Any]) -> Callable[[F], F]:
         @functools.wraps(handler, updated=())
         def view(*args: Any, **kwargs: Any) -> Any:
             work = functools.partial(handler, *args, **kwargs)
-            if assent.active:
+            if assent.active and not Call.precedes_handler():
                 return work()
             if inspect.iscoroutinefunction(handler):
                 # The ORM's asynchronous methods then run on this thread, which has the branch's connection.
                 work = functools.partial(async_to_sync(await_handler), work)
-            call = Call.current('Add "assent.django.AssentMiddleware" to MIDDLEWARE.')
+            call = Call.current(_SETUP)
             return run_blocking_handler(call, assent, work, _problem)
 
         # The view is synchronous even if `as_view` has marked the handler as a coroutine function.
         vars(view).update({name: value for name, value in vars(handler).items() if "_is_coroutine" not in name})
+        declare_branch(view, assent)
         return cast(F, transaction.non_atomic_requests(database.using)(view) if isinstance(database, Django) else view)
 
     return decorate
