@@ -308,6 +308,21 @@ def test_search_path_without_the_routines_is_rejected_with_the_remedy() -> None:
         pass
 
 
+def test_participant_logs_why_its_branch_cannot_open(beta: Assent[Any], caplog: pytest.LogCaptureFixture) -> None:
+    misnamed: dict[str, Any] = identity("alpha") | {"participant": "alfa"}
+    app = FastAPI()
+    install(app)
+    app.post("/")(branch(Assent(COORDINATOR, database=SQLAlchemy(sessionmaker(ENGINE)), **misnamed))(lambda: None))
+    http = TestClient(app)
+    assert (http.post("/").status_code, caplog.text) == (428, "")
+    with beta.transaction() as tx:
+        assert http.post("/", headers={"Assent-Transaction": tx.id}).status_code == 500
+    [record] = [record for record in caplog.records if record.name == "assent"]
+    assert record.levelname == "ERROR"
+    assert record.message.startswith(f"No branch could open in transaction {tx.id}: ")
+    assert "belongs to participant 'alpha', not to 'alfa'" in record.message
+
+
 @pytest.mark.only("fastapi-sqlalchemy-psycopg")
 def test_dependency_that_uses_the_branch_is_rejected_with_the_remedy(service: Service, beta: Assent[Any]) -> None:
     errors = []
