@@ -5,6 +5,9 @@ import type { Deadline } from "./deadline.js";
 import { BranchRejectedError, messageOf, UsageError, warn } from "./errors.js";
 
 const BORROW_TIMEOUT = 5000;
+const EXHAUSTED =
+    "The pool provided none in time. If this code already holds a connection, for example in a local transaction, " +
+    "move that work inside the distributed transaction. Otherwise check the database, or enlarge the pool.";
 
 type Rows = unknown[][];
 
@@ -44,7 +47,7 @@ export class Connection<Db> {
     ): Promise<Connection<Db>> {
         const borrowing = detached(() => database.borrow());
         try {
-            const late = () => new Error("The pool provided none in time. Check the database, or enlarge the pool.");
+            const late = () => new Error(EXHAUSTED);
             return new Connection(await deadline.atMost(BORROW_TIMEOUT).race(borrowing, late), database.driver, onLost);
         } catch (cause) {
             borrowing.then((lease) => lease.release(false)).catch(() => {});

@@ -10,6 +10,8 @@ export interface Context {
     readonly independent?: Set<object>;
     /** The context of the enclosing branch, which belongs to another service. Other versions may omit it. */
     readonly outer?: Context | undefined;
+    /** The library's local transaction whose callback started the running code. Other versions may omit it. */
+    readonly local?: { open: boolean };
 }
 
 const KEY = Symbol.for("@assent/client.context");
@@ -46,4 +48,11 @@ export function outside<T>(work: () => T | PromiseLike<T>): Promise<T> {
     const result = within(undefined, work);
     independent?.add(result);
     return result.finally(() => independent?.delete(result));
+}
+
+/** Runs the callback of a library's local transaction, and keeps the rest of the current context. */
+export function withinLocalTransaction<T>(work: () => T | PromiseLike<T>): Promise<T> {
+    const local = { open: true };
+    const context: Context = { owner: local, reject: () => {}, ...currentContext(), local };
+    return within(context, work).finally(() => (local.open = false));
 }

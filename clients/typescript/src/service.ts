@@ -32,6 +32,9 @@ const POOL_WRITE =
 const INDEPENDENT_WORK =
     "For independent work, use assent.outside(). " +
     "If a shared queue started another request's job here, wrap each job in AsyncResource.bind() when you add it.";
+const INSIDE_LOCAL =
+    "A distributed transaction cannot begin inside a local one, which would commit separately. " +
+    "Move the local transaction inside it. For independent work, use assent.outside().";
 
 /** The configuration and the steps that an initiator and a participant share. */
 export class Service<Db> {
@@ -76,6 +79,7 @@ export class Service<Db> {
     }
 
     async enter(scope: Scope, isolation: string | undefined): Promise<LocalBranch<Db> | undefined> {
+        if (currentContext()?.local?.open) throw new UsageError(INSIDE_LOCAL);
         if (!this.participant) return undefined;
         scope.propagation.waiting.push(this.participant.id);
         return LocalBranch.enter(this.participant, scope, isolation);

@@ -299,6 +299,35 @@ it("applies TypeORM's isolation level and its hooks before and after the commit"
     assert.deepEqual(found, [true]);
 });
 
+it("rejects a transaction inside a local one of an ambient data source, without waiting for the pool", async (t) => {
+    const source = await dataSource(alpha).initialize();
+    t.after(() => source.destroy());
+    const assent = alpha.assent(typeorm(source, { ambient: true }));
+    const id = randomUUID();
+    await assert.rejects(
+        source.transaction(async (manager) => {
+            await manager.insert(Item, { id });
+            await assent.transaction(() => assert.fail("The callback ran"));
+        }),
+        { name: "UsageError", message: /inside a local one/ },
+    );
+    await alpha.assertAbsent(id);
+});
+
+it("commits a transaction that a local one starts in outside() or after its end", async (t) => {
+    const source = await dataSource(alpha, 2).initialize();
+    t.after(() => source.destroy());
+    const assent = alpha.assent(typeorm(source, { ambient: true }));
+    const add = () => assent.transaction(({ db, id }) => db.insert(Item, { id }).then(() => id));
+    const ended = signal();
+    const { independent, late } = await source.transaction(async () => ({
+        independent: await assent.outside(add),
+        late: ended.promise.then(add),
+    }));
+    ended.resolve();
+    for (const id of [independent, await late]) await alpha.assertPresent(id);
+});
+
 it("lets TypeORM's own pool write on a connection that a transaction has read from", async (t) => {
     const source = await dataSource(alpha, 2).initialize();
     t.after(() => source.destroy());

@@ -1,4 +1,5 @@
 import type { DataSource, EntityManager, QueryRunner } from "typeorm";
+import { withinLocalTransaction } from "../context.js";
 import type { Ambient, Database } from "../database.js";
 import { UsageError } from "../errors.js";
 import { type Method, replace } from "../intercept.js";
@@ -88,7 +89,13 @@ function joinTransactions(source: DataSource, ambient: Ambient): void {
     // The branch's own manager checks that nested transactions do not overlap.
     replace(source.manager, "transaction", (begin) => (...args) => {
         const db = current();
-        return db ? (db.transaction.bind(db) as Method)(...args) : begin.apply(source.manager, args);
+        if (db) return (db.transaction.bind(db) as Method)(...args);
+        const marked = args.map((arg) =>
+            typeof arg === "function"
+                ? (manager: unknown) => withinLocalTransaction(() => (arg as Method)(manager))
+                : arg,
+        );
+        return begin.apply(source.manager, marked);
     });
 }
 
