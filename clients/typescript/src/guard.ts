@@ -4,7 +4,7 @@ import { complete, type Method, replace } from "./intercept.js";
 import { explainRefusal } from "./refusals.js";
 import type { Savepoints } from "./savepoints.js";
 import type { Scope } from "./scope.js";
-import { sqlOf, statementsOf, transactionControl } from "./statements.js";
+import { onlySelects, sqlOf, statementsOf, transactionControl } from "./statements.js";
 
 const FORBIDDEN = ["beginTransaction", "commit", "rollback", "end", "close", "destroy", "changeUser", "reset"];
 const REMEDY = "Assent ends the transaction: return to commit, throw to roll back, or use a savepoint.";
@@ -57,7 +57,7 @@ export class Guard {
         let done: () => void;
         try {
             if (control) throw this.scope.misuse(`"${control}" is not allowed in a branch. ${REMEDY}`);
-            done = this.scope.track("A query");
+            done = this.scope.track("A query", onlySelects(statements));
         } catch (error) {
             if (typeof query === "object" && query.submit) throw error;
             return complete(args, error as Error);

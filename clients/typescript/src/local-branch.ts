@@ -101,6 +101,9 @@ export class LocalBranch<Db> {
 
     async flush(): Promise<void> {
         await this.connection.lease.flush?.();
+    }
+
+    rejectAbandoned(): void {
         this.savepoints.rejectAbandoned();
     }
 

@@ -94,6 +94,7 @@ export class Savepoints {
         const watched = args.map((arg) =>
             typeof arg === "function" ? (inner: unknown) => this.invoke(nested, arg as Method, inner) : arg,
         );
+        const end = this.scope.track("A nested transaction");
         this.running.add(nested);
         try {
             return await enclosing.run([...(enclosing.getStore() ?? []), nested], async () => await begin(...watched));
@@ -102,6 +103,7 @@ export class Savepoints {
             throw Object.assign(nested.failure, { cause: error });
         } finally {
             this.running.delete(nested);
+            end();
         }
     }
 

@@ -1,3 +1,4 @@
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { Branches } from "./branches.js";
 import type { Deadline } from "./deadline.js";
 import { TransactionAbortedError, UsageError, warn } from "./errors.js";
@@ -16,6 +17,14 @@ export interface Call {
     joined: boolean;
     /** Whether the application has rolled back to a savepoint that precedes the call. */
     undone: boolean;
+}
+
+/** A query, a call or a nested transaction that has not ended. */
+interface Operation {
+    description: string;
+    reads: boolean;
+    /** Wakes the scope if it waits for this operation. */
+    onEnd?: () => void;
 }
 
 /**
@@ -42,7 +51,9 @@ export class Scope {
     usedPool = false;
     /** Called for a query or a call that starts after the end. */
     onLateWork: ((message: string) => void) | undefined;
-    private readonly pending = new Set<{ description: string }>();
+    private readonly pending = new Set<Operation>();
+    /** Whether the callback has returned, and the scope waits for the reads that it left running. */
+    private draining = false;
 
     constructor(
         readonly id: string,
@@ -83,26 +94,48 @@ export class Scope {
     }
 
     /** Registers a query or a call, and returns the function that marks its end. */
-    track(description: string): () => void {
+    track(description: string, reads = false): () => void {
         if (this.state === "ended") {
             const message = `${description} was not executed, because the callback of transaction ${this.id} has ended. Await it inside the callback, or start independent work in assent.outside().`;
             throw this.reject(message);
         }
-        const operation = { description };
+        if (this.draining && !reads) throw this.rejectUnawaited(description);
+        const operation: Operation = { description, reads };
         this.pending.add(operation);
-        return () => this.pending.delete(operation);
+        return () => {
+            this.pending.delete(operation);
+            operation.onEnd?.();
+        };
+    }
+
+    /**
+     * Waits for the reads that the callback has left running, and for those that follow them at once.
+     *
+     * A write is not awaited. It can be the first of several, and nothing shows when the code that sent it has ended.
+     */
+    async drain(): Promise<void> {
+        for (;;) {
+            // A query that was not awaited needs this turn to travel through its ORM to the guard.
+            await nextTurn();
+            const [next] = this.pending;
+            if (!next || this.failure || [...this.pending].some(({ reads }) => !reads)) return;
+            this.draining = true;
+            await this.inTime(new Promise<void>((resolve) => (next.onEnd = resolve)));
+        }
+    }
+
+    private rejectUnawaited(description: string): Error {
+        return this.misuse(
+            `${description} was still running when the callback returned, so its work may be incomplete. Await it. ` +
+                "If an event listener started it, await the listener, or emit the event in assent.outside().",
+        );
     }
 
     /** Ends the scope after the callback has returned, and throws unless its work is complete. */
     finish(): void {
         this.state = "ended";
         const [operation] = this.pending;
-        if (operation) {
-            this.misuse(
-                `${operation.description} was still running when the callback returned. Await it. If an event ` +
-                    "listener started it, await the listener, or emit the event in assent.outside().",
-            );
-        }
+        if (operation) this.rejectUnawaited(operation.description);
         const call = this.calls.find(({ joined, undone }) => joined && undone);
         if (call) {
             this.misuse(

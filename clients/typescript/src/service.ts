@@ -1,4 +1,3 @@
-import { setImmediate as nextTurn } from "node:timers/promises";
 import { call, type CallInit, type Send } from "./calls.js";
 import { type Context, contextOf, currentContext, within } from "./context.js";
 import { type CoordinatorClient, Coordinators, refusal, type Reply } from "./coordinators.js";
@@ -119,8 +118,8 @@ export class Service<Db> {
                 }
             }),
         );
-        // A query that was not awaited needs this turn to travel through its ORM to the guard.
-        await nextTurn();
+        await scope.drain();
+        local?.rejectAbandoned();
         return result;
     }
 

@@ -19,6 +19,11 @@ export function mayOnlyRead(sql: string, postgres: boolean): boolean {
     return statementsOf(sql, postgres).every(([verb]) => verb === undefined || READ.test(verb));
 }
 
+/** Returns whether each statement is a SELECT, which can write only through a function. */
+export function onlySelects(statements: string[][]): boolean {
+    return statements.every(([verb]) => verb === undefined || verb.toLowerCase() === "select");
+}
+
 /** Returns the first five words of each statement in `sql`. */
 export function statementsOf(sql: string, postgres: boolean): string[][] {
     const pattern = new RegExp(postgres ? POSTGRES_TOKEN : MYSQL_TOKEN);

@@ -264,6 +264,48 @@ export function adapterContract<Db>(name: string, site: Site, open: (connections
                 });
             }));
 
+        it("commits after the reads of a listener that is not awaited", async () => {
+            const id = randomUUID();
+            const { listener } = await assent.transaction(async ({ db }) => {
+                await add(db, id);
+                const read = async () => {
+                    for (let count = 0; count < 3; count++) await raw(assent.db, "SELECT 1");
+                };
+                return { listener: read() };
+            });
+            await listener;
+            await site.assertPresent(id);
+        });
+
+        it("aborts if code that is not awaited writes after its read", async () => {
+            const late = randomUUID();
+            await assertAborts(/Await it/, (db) => {
+                void caught(async () => {
+                    await raw(db, site.postgres ? "SELECT pg_sleep(0.05)::text" : "SELECT sleep(0.05)");
+                    await add(db, late);
+                    for (;;) await add(db, randomUUID());
+                });
+            });
+            await site.assertAbsent(late);
+        });
+
+        it(
+            "aborts if a nested transaction is unfinished and has no query running",
+            { skip: library.manualSavepoints },
+            () =>
+                assertAborts(/nested transaction was still running/, async (db) => {
+                    const written = signal();
+                    void caught(() =>
+                        nested(db, async (inner) => {
+                            await add(inner, randomUUID());
+                            written.resolve();
+                            await signal().promise;
+                        }),
+                    );
+                    await written.promise;
+                }),
+        );
+
         it("commits if the callback returns a query without awaiting it", async () => {
             const id = randomUUID();
             await assent.transaction(({ db }) => add(db, id));
