@@ -65,15 +65,15 @@ export class Savepoints {
                 const value: unknown = Reflect.get(target, name);
                 if (typeof value !== "function" || !NESTING_METHODS.includes(name)) return value;
                 return (...args: unknown[]) => {
-                    const begin = () => this.begin((value as Method).bind(target), args);
+                    const start = () => this.start((value as Method).bind(target), args);
                     const level = args.map(isolationIn).find(Boolean);
-                    return level ? this.requireIsolation(level).then(begin) : begin();
+                    return level ? this.requireIsolation(level).then(start) : start();
                 };
             },
         }) as Db;
     }
 
-    private begin(begin: Method, args: unknown[]): unknown {
+    private start(begin: Method, args: unknown[]): unknown {
         const [queries, ...options] = args;
         // Prisma would send an array of queries through the pool, although they belong to this transaction.
         if (Array.isArray(queries)) return this.enqueue(begin, [() => inSequence(queries), ...options]);
@@ -83,7 +83,11 @@ export class Savepoints {
     /** Runs the nested transactions of one level in turn, because their savepoints cannot overlap. */
     private enqueue(begin: Method, args: unknown[]): Promise<unknown> {
         const level = enclosing.getStore()?.at(-1) ?? this;
-        const run = () => this.nest(begin, args);
+        this.scope.queued++;
+        const run = () => {
+            this.scope.queued--;
+            return this.nest(begin, args);
+        };
         const result = this.latest.get(level)?.then(run, run) ?? run();
         this.latest.set(level, result);
         return result;

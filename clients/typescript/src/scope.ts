@@ -49,6 +49,8 @@ export class Scope {
     shared = false;
     /** Whether the callback has asked the pool for another connection. */
     usedPool = false;
+    /** The number of nested transactions that wait for an earlier one. */
+    queued = 0;
     /** Called for a query or a call that starts after the end. */
     onLateWork: ((message: string) => void) | undefined;
     private readonly pending = new Set<Operation>();
@@ -156,6 +158,8 @@ export class Scope {
     private likelyObstacle(): string {
         if (this.cursors.size > 0)
             return " A cursor or stream was open, which blocks other queries and the commit. Close it first.";
+        if (this.queued > 0)
+            return " A nested transaction was waiting for an earlier one. They run in turn, so none may wait for a later one.";
         if (this.independent.size === 0)
             return this.usedPool
                 ? " The callback also used the pool, which may have had no free connection. Use db."

@@ -24,7 +24,7 @@ import { DataSource, EntitySchema } from "typeorm";
 import { adapterContract, type Library } from "./adapter-contract.mjs";
 import { PrismaClient as MysqlPrisma } from "./generated/mysql/client.mjs";
 import { PrismaClient } from "./generated/postgresql/client.mjs";
-import { ignore, insert, signal, Site } from "./support.mjs";
+import { eventually, ignore, insert, signal, Site } from "./support.mjs";
 
 const alpha = await Site.open("ALPHA");
 const gamma = await Site.open("GAMMA");
@@ -326,6 +326,23 @@ it("commits a transaction that a local one starts in outside() or after its end"
     }));
     ended.resolve();
     for (const id of [independent, await late]) await alpha.assertPresent(id);
+});
+
+it("aborts and names the cause if a nested transaction waits for a later one", { timeout: 120_000 }, async (t) => {
+    const source = await dataSource(alpha).initialize();
+    t.after(() => source.destroy());
+    const assent = alpha.assent(typeorm(source));
+    const [id, second] = [randomUUID(), signal()];
+    const attempt = () =>
+        assent.transaction({ timeout: 500 }, ({ db }) =>
+            Promise.all([
+                db.transaction((inner) => inner.insert(Item, { id }).then(() => second.promise)),
+                db.transaction(async () => second.resolve()),
+            ]),
+        );
+    // On a busy machine, the deadline can pass before the callback starts.
+    await eventually(() => assert.rejects(attempt(), /TIMEOUT.*none may wait for a later one/));
+    await alpha.assertAbsent(id);
 });
 
 it("lets TypeORM's own pool write on a connection that a transaction has read from", async (t) => {
