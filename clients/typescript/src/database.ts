@@ -7,7 +7,7 @@ export type Check = (hint?: string) => void;
 /** Forbids the commit because of a write through the pool, and returns the error. A hint extends its message. */
 export type RejectWrite = (hint?: string) => Error;
 
-/** Forbids the commit and rejects, unless the branch has at least this isolation level. */
+/** Gives the branch at least this isolation level. If it is too late for that, forbids the commit and rejects. */
 export type RequireIsolation = (level: string) => Promise<void>;
 
 /** Tells an adapter about the transaction of the running code. */

@@ -1,13 +1,15 @@
 import { AsyncResource } from "node:async_hooks";
 import { types } from "node:util";
+import type { RequireIsolation } from "./database.js";
 import { complete, type Method, replace } from "./intercept.js";
 import { explainRefusal } from "./refusals.js";
 import type { Savepoints } from "./savepoints.js";
-import type { Scope } from "./scope.js";
+import { handled, type Scope } from "./scope.js";
 import { onlySelects, sqlOf, statementsOf, transactionControl } from "./statements.js";
 
 const FORBIDDEN = ["beginTransaction", "commit", "rollback", "end", "close", "destroy", "changeUser", "reset"];
 const REMEDY = "Assent ends the transaction: return to commit, throw to roll back, or use a savepoint.";
+const SET_ISOLATION = /^\s*set\s+transaction\s+isolation\s+level\s+(repeatable read|serializable)[\s;]*$/i;
 
 /**
  * The view of a driver's connection that the application and its ORM receive.
@@ -20,12 +22,15 @@ export class Guard {
     used = false;
     /** The last error of a query, apart from those that only follow from an earlier one. */
     lastError: unknown;
+    /** The message with which queries are rejected while the connection is not in the branch's transaction. */
+    suspension: string | undefined;
 
     constructor(
         private readonly connection: object,
         private readonly postgres: boolean,
         private readonly scope: Scope,
         private readonly savepoints: Savepoints,
+        private readonly requireIsolation: RequireIsolation,
     ) {
         this.view = new Proxy(connection, { get: (_, name) => this.member(name) });
     }
@@ -45,7 +50,19 @@ export class Guard {
         return FORBIDDEN.includes(String(name)) ? forbid(REMEDY) : method;
     }
 
+    /** PostgreSQL lets the first statement of a transaction set its level, but the branch has already run its own. */
     private query(send: Method, args: unknown[]): unknown {
+        const first = this.postgres && !this.used && this.scope.state === "running";
+        const level = first ? SET_ISOLATION.exec(sqlOf(args[0]))?.[1] : undefined;
+        if (!level) return this.submit(send, args);
+        const result = this.requireIsolation(level).then(
+            () => this.submit(send, args),
+            (error: Error) => complete(args, error),
+        );
+        return typeof args.at(-1) === "function" ? undefined : handled(result);
+    }
+
+    private submit(send: Method, args: unknown[]): unknown {
         const query = args[0] as string | { submit?: unknown } | undefined;
         const sql = sqlOf(query);
         const statements = statementsOf(sql, this.postgres);
@@ -57,6 +74,7 @@ export class Guard {
         let done: () => void;
         try {
             if (control) throw this.scope.misuse(`"${control}" is not allowed in a branch. ${REMEDY}`);
+            if (this.suspension) throw this.scope.misuse(this.suspension);
             done = this.scope.track("A query", onlySelects(statements));
         } catch (error) {
             if (typeof query === "object" && query.submit) throw error;

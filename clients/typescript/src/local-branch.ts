@@ -26,6 +26,8 @@ export class LocalBranch<Db> {
     private readonly guard: Guard;
     private readonly savepoints: Savepoints;
     private readonly dialect: Dialect;
+    /** The latest request for an isolation level. */
+    private raising = Promise.resolve();
 
     private constructor(
         private readonly participant: Participant<Db>,
@@ -34,9 +36,10 @@ export class LocalBranch<Db> {
         private isolation: Isolation | undefined,
     ) {
         const postgres = participant.database.driver === "pg";
-        this.savepoints = new Savepoints(scope, (level) => this.requireIsolation(level));
+        const requireIsolation = (level: string) => this.requireIsolation(level);
+        this.savepoints = new Savepoints(scope, requireIsolation);
         connection.lease.onAbandon?.((error, canceling) => this.savepoints.abandon(error, canceling));
-        this.guard = new Guard(connection.lease.connection, postgres, scope, this.savepoints);
+        this.guard = new Guard(connection.lease.connection, postgres, scope, this.savepoints, requireIsolation);
         this.dialect =
             participant.dialect?.(connection, scope.id, participant.id, postgres) ??
             (postgres ? postgresDialect : mysqlDialect)((sql) => connection.query(sql), scope.id, participant.id);
@@ -53,12 +56,16 @@ export class LocalBranch<Db> {
         );
         const branch = new LocalBranch(participant, scope, connection, level);
         try {
-            await scope.inTime(branch.dialect.enter(level, Math.min(MAX_TIMEOUT, scope.deadline.left + SERVER_MARGIN)));
+            await scope.inTime(branch.begin(level));
             return branch;
         } catch (error) {
             await connection.release(true);
             throw entryFailure(error, participant.id);
         }
+    }
+
+    private begin(level: Isolation | undefined): Promise<void> {
+        return this.dialect.enter(level, Math.min(MAX_TIMEOUT, this.scope.deadline.left + SERVER_MARGIN));
     }
 
     get used(): boolean {
@@ -78,15 +85,32 @@ export class LocalBranch<Db> {
         return this.savepoints.watch(db);
     }
 
-    /** A nested transaction is only a savepoint, for which every library ignores the isolation level. */
+    /**
+     * Gives the branch at least this level. A nested transaction is only a savepoint, for which every library ignores
+     * the level. Concurrent requests are handled in turn.
+     */
     private async requireIsolation(level: string): Promise<void> {
         const required = oneOf("isolationLevel", level, ISOLATION_LEVELS);
+        const end = this.scope.track("A change of the isolation level");
+        const raise = () => this.raiseIsolation(required);
+        await (this.raising = this.raising.then(raise, raise)).finally(end);
+    }
+
+    private async raiseIsolation(required: Isolation): Promise<void> {
         const actual = (this.isolation ??= await this.defaultIsolation());
         if (ISOLATION_LEVELS.indexOf(required) <= ISOLATION_LEVELS.indexOf(actual)) return;
-        throw this.scope.misuse(
-            `A nested transaction requires the isolation level ${required}, but its branch has ${actual}. ` +
-                `Pass { isolation: "${required}" } to the branch or to assent.transaction.`,
-        );
+        this.scope.check();
+        if (this.guard.used || this.scope.state === "ended") throw this.scope.misuse(tooWeak(actual, required));
+        // The application has sent nothing, so the branch can begin again. After a failure, the guard stays suspended.
+        this.guard.suspension = tooWeak(actual, required);
+        try {
+            await this.dialect.rollBack();
+            await this.begin(required);
+        } catch (error) {
+            throw this.scope.fail(entryFailure(error, this.participant.id));
+        }
+        this.isolation = required;
+        this.guard.suspension = undefined;
     }
 
     private async defaultIsolation(): Promise<Isolation> {
@@ -94,8 +118,7 @@ export class LocalBranch<Db> {
             this.participant.database.driver === "pg"
                 ? "SHOW transaction_isolation"
                 : "SHOW VARIABLES WHERE Variable_name IN ('transaction_isolation', 'tx_isolation')";
-        const end = this.scope.track("A nested transaction");
-        const row = await this.connection.query(sql).finally(end);
+        const row = await this.connection.query(sql);
         return oneOf("The server's isolation level", String(row.at(-1)), ISOLATION_LEVELS);
     }
 
@@ -134,6 +157,8 @@ export class LocalBranch<Db> {
     async rollBack(): Promise<void> {
         this.scope.state = "ended";
         if (this.connection.released) return;
+        // A branch that is beginning again could otherwise open its transaction after the rollback.
+        if (this.guard.suspension) return this.connection.release(true);
         try {
             await new Deadline(ROLLBACK_TIMEOUT).race(
                 this.dialect.rollBack(),
@@ -144,4 +169,11 @@ export class LocalBranch<Db> {
             await this.connection.release(true);
         }
     }
+}
+
+function tooWeak(actual: Isolation, required: Isolation): string {
+    return (
+        `The code requires the isolation level ${required}, but its branch has run other queries at ${actual}. ` +
+        `Pass { isolation: "${required}" } to the branch or to assent.transaction.`
+    );
 }

@@ -90,7 +90,8 @@ export class LocalCoordinator {
         return {
             afterPrepare: "keep",
             async enter(isolation, millis) {
-                if (branches().get(participant)?.connection.released === false) throw secondCall(participant);
+                const earlier = branches().get(participant)?.connection;
+                if (earlier && earlier !== connection && !earlier.released) throw secondCall(participant);
                 branches().set(participant, { connection });
                 const level = isolation ? `ISOLATION LEVEL ${isolation}` : "";
                 if (postgres) return void (await query(`BEGIN ${level}; SET LOCAL statement_timeout = ${millis}`));

@@ -56,6 +56,17 @@ export function adapterContract<Db>(name: string, site: Site, open: (connections
         await site.assertAbsent(id);
     }
 
+    /** MariaDB does not report the level of a transaction, but only a serializable one locks the rows that it reads. */
+    async function assertSerializable(db: Db) {
+        if (site.postgres)
+            return raw(db, "DO $$ BEGIN ASSERT current_setting('transaction_isolation') = 'serializable'; END $$");
+        const id = randomUUID();
+        await site.query(insert(id));
+        const select = `SELECT id FROM ts_item WHERE id = '${id}'`;
+        await raw(db, select);
+        await assert.rejects(site.query(`${select} FOR UPDATE NOWAIT`), /Lock wait timeout/);
+    }
+
     describe(`${name} on ${site.postgres ? "PostgreSQL" : "MariaDB"}`, { timeout: 120_000 }, () => {
         before(() => Promise.all([library.ready, roomy.ready]));
         after(() => Promise.all([library.close(), roomy.close()]));
@@ -242,18 +253,39 @@ export function adapterContract<Db>(name: string, site: Site, open: (connections
         });
 
         library.serializable?.forEach((begin, index) => {
-            it(`runs serializable nested transaction ${index + 1} only in a serializable branch`, async () => {
+            // Without a level of its own, the branch has the server's.
+            const weak = library.database.isolation ? ({ isolation: "read committed" } as const) : {};
+
+            it(`runs serializable nested transaction ${index + 1} after a query only in a serializable branch`, async () => {
                 const [id, lost] = [randomUUID(), randomUUID()];
-                await assent.transaction({ isolation: "serializable" }, ({ db }) =>
-                    begin(db, (inner) => add(inner, id)),
-                );
-                // Without a level of its own, the branch has the server's.
-                const options = library.database.isolation ? ({ isolation: "read committed" } as const) : {};
+                await assent.transaction({ isolation: "serializable" }, async ({ db }) => {
+                    await raw(db, "SELECT 1");
+                    await begin(db, (inner) => add(inner, id));
+                });
                 await assert.rejects(
-                    assent.transaction(options, ({ db }) => caught(() => begin(db, (inner) => add(inner, lost)))),
+                    assent.transaction(weak, async ({ db }) => {
+                        await raw(db, "SELECT 1");
+                        await caught(() => begin(db, (inner) => add(inner, lost)));
+                    }),
                     /Pass { isolation: "serializable" }/,
                 );
                 await Promise.all([site.assertPresent(id), site.assertAbsent(lost)]);
+            });
+
+            it(`makes the branch serializable if it starts with serializable nested transaction ${index + 1}`, async () => {
+                const [id, undone] = [randomUUID(), randomUUID()];
+                await assent.transaction(weak, async ({ db }) => {
+                    await begin(db, (inner) => add(inner, id));
+                    await assertSerializable(db);
+                });
+                await assert.rejects(
+                    assent.transaction(weak, async ({ db }) => {
+                        await begin(db, (inner) => add(inner, undone));
+                        throw new Error("declined");
+                    }),
+                    /declined/,
+                );
+                await Promise.all([site.assertPresent(id), site.assertAbsent(undone)]);
             });
         });
 

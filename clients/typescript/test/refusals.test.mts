@@ -16,7 +16,7 @@ const [onPostgres, onMariaDb] = [alpha.assent(postgres(pgPool)), gamma.assent(my
 after(() => Promise.all([alpha.close(), gamma.close(), pgPool.end(), mysqlPool.end()]));
 
 for (const [sql, remedy] of [
-    ["SET TRANSACTION ISOLATION LEVEL SERIALIZABLE", /isolation option/],
+    ["SELECT 1; SET TRANSACTION ISOLATION LEVEL SERIALIZABLE", /isolation option/],
     ["NOTIFY ts_channel", /outbox/],
     ["CREATE TEMPORARY TABLE ts_scratch (id int) ON COMMIT DROP", /ordinary table/],
 ] as const) {
@@ -59,6 +59,32 @@ for (const [action, retries] of [
         );
     });
 }
+
+it("commits at the isolation level that the first statement sets on PostgreSQL", async () => {
+    const id = await onPostgres.transaction(async ({ db, id }) => {
+        await db.query("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ");
+        const { rows } = await db.query("SHOW transaction_isolation");
+        assert.deepEqual(rows, [{ transaction_isolation: "repeatable read" }]);
+        await db.query(insert(id));
+        return id;
+    });
+    await alpha.assertPresent(id);
+});
+
+it("aborts and keeps no write that is sent while the isolation level changes", async () => {
+    const id = randomUUID();
+    await assert.rejects(
+        onPostgres.transaction({ isolation: "read committed" }, async ({ db }) => {
+            const change = db.query("SET TRANSACTION ISOLATION LEVEL SERIALIZABLE");
+            // The change has then started, and cannot have received a response.
+            for (let step = 0; step < 10; step++) await Promise.resolve();
+            await Promise.allSettled([change, db.query(insert(id))]);
+        }),
+        /Pass { isolation: "serializable" }/,
+    );
+    await alpha.assertAbsent(id);
+    await onPostgres.transaction(ignore);
+});
 
 it("names an open cursor if the transaction times out behind it", () =>
     assert.rejects(

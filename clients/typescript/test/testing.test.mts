@@ -114,6 +114,16 @@ for (const { site, assent, url, local } of [
     });
 }
 
+it("raises the isolation level of a local transaction with its first statement", async (t) => {
+    const assent = alpha.assent(postgres(pgPool));
+    t.after(useLocalTransactions(assent).restore);
+    const { rows } = await assent.transaction(async ({ db }) => {
+        await db.query("SET TRANSACTION ISOLATION LEVEL SERIALIZABLE");
+        return db.query("SHOW transaction_isolation");
+    });
+    assert.deepEqual(rows, [{ transaction_isolation: "serializable" }]);
+});
+
 it("returns an instance to its coordinator", async () => {
     const assent = new Assent({ coordinators: coordinator });
     const isKnown = () =>
