@@ -2,7 +2,7 @@ import type { IncomingHttpHeaders, ServerResponse } from "node:http";
 import { type Member, vetoHeader } from "./branches.js";
 import { SAFE_METHODS } from "./calls.js";
 import { refusal } from "./coordinators.js";
-import { BranchRejectedError, messageOf } from "./errors.js";
+import { BranchRejectedError, messageOf, UsageError, warn } from "./errors.js";
 import { scopeOf } from "./incoming.js";
 import { replace } from "./intercept.js";
 import type { LocalBranch } from "./local-branch.js";
@@ -85,7 +85,7 @@ async function runBranch<Db, T>(
     let local: LocalBranch<Db> | undefined;
     try {
         // A rejection here requests no abort, because this can be a duplicate of a call that succeeded.
-        local = await service.enter(scope, options.isolation);
+        local = await service.enter(scope, options.isolation).catch(explainToCaller);
         const { method = "", headers } = response.req;
         report.vetoesServerError = SAFE_METHODS.includes(method) && headers["assent-optional"] !== "?1";
         scope.check();
@@ -116,6 +116,13 @@ async function runBranch<Db, T>(
         await report.fail(messageOf(error));
         throw error;
     }
+}
+
+/** Turns a mistake that keeps a branch from opening into a response, because an error handler would hide its message. */
+function explainToCaller(error: unknown): never {
+    if (!(error instanceof UsageError)) throw error;
+    warn(error.message);
+    throw new BranchRejectedError(500, "misconfigured", error.message, { cause: error });
 }
 
 async function enlist(service: Service<unknown>, scope: Scope, member: Member): Promise<void> {

@@ -45,6 +45,7 @@ export class Service<Db> {
     private warnedOfHooks = false;
 
     constructor(options: AssentOptions<Db>) {
+        if (!options) throw new UsageError("Assent needs its options. In NestJS, provide it with useFactory.");
         rejectUnknown(options, ["coordinators", "participant", "database", "name", "secret"]);
         this.coordinators = new Coordinators(options);
         this.participant = participantOf(options);

@@ -402,6 +402,16 @@ it("rejects a pool that is not the one of Kysely's dialect", async (t) => {
     await assert.rejects(alpha.assent(kysely(builder, other)).transaction(ignore), /another pool/);
 });
 
+it("names db.savepoint if a callback begins a transaction of Kysely", async (t) => {
+    const pool = pgPool();
+    t.after(() => pool.end());
+    const assent = alpha.assent(kysely(new Kysely({ dialect: new PostgresDialect({ pool }) }), pool));
+    await assert.rejects(
+        assent.transaction(() => assent.db.transaction()),
+        { name: "UsageError", message: /db\.savepoint/ },
+    );
+});
+
 it("rejects unsupported drivers at startup", () => {
     assert.throws(() => postgres(new pg.Client() as never), UsageError);
     assert.throws(() => knex(createKnex({ client: "cockroachdb", connection: alpha.url })), UsageError);

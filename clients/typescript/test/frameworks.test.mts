@@ -271,6 +271,19 @@ for (const [name, url, site, other, service] of [
     });
 }
 
+it("tells the caller and the service's log that the service has a wrong participant ID", async (t) => {
+    const participant = { ...beta.participant, id: "misspelled" };
+    const assent = new Assent({ coordinators: coordinator, participant, database: postgres(pgPool) });
+    const { url, close } = await serve(express().use(expressBranch(assent, () => ({}))));
+    t.after(close);
+    const warning = t.mock.method(process, "emitWarning", () => {});
+    await assert.rejects(
+        initiator.transaction((tx) => tx.fetch(url, POST)),
+        /responded with 500.*belongs to participant 'beta', not to 'misspelled'/,
+    );
+    assert.match(String(warning.mock.calls[0]?.arguments[0]), /wrong-participant/);
+});
+
 describe("A second call", { timeout: 120_000 }, () => {
     const twice = (url: string, init = {}) =>
         initiator.transaction(async (tx) => {

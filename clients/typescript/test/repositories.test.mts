@@ -112,6 +112,28 @@ it("runs an injected repository in the transaction of an initiator", async () =>
     await site.assertAbsent(id);
 });
 
+for (const [condition, providers, expected] of [
+    ["missing", [], /dependencies of the @Branch\(\) interceptor.*Assent/],
+    ["the bare class", [Assent], /useFactory/],
+] as const) {
+    it(`names the cause if NestJS's provider for Assent is ${condition}`, async () => {
+        @Controller()
+        class Routes {
+            @Post()
+            @Branch()
+            route() {}
+        }
+
+        @Module({ controllers: [Routes], providers: [...providers] })
+        class Incomplete {}
+
+        await assert.rejects(
+            NestFactory.createApplicationContext(Incomplete, { logger: false, abortOnError: false }),
+            expected,
+        );
+    });
+}
+
 async function assertProviderJoins<Db>(assent: Assent<Db>, add: (db: Db, id: string) => PromiseLike<unknown>) {
     @Module({
         providers: [

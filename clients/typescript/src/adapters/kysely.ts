@@ -5,6 +5,10 @@ import { complete, forwardTo, replace } from "../intercept.js";
 import { mysql } from "./mysql2.js";
 import { postgres } from "./pg.js";
 
+const NESTED =
+    "Kysely has no nested transactions, and db is already a transaction. " +
+    "Run the queries on db, and use db.savepoint() to undo a part of them.";
+
 /** Structural, because Kysely's ESM and CommonJS declarations are incompatible with each other. */
 interface Kysely<Tx> {
     startTransaction(): { execute(): Promise<Tx> };
@@ -38,6 +42,9 @@ export function kysely<Tx extends { rollback(): { execute(): Promise<unknown> } 
                 async open(guarded) {
                     const offered = [guarded];
                     const transaction = await handover.run(offered, () => instance.startTransaction().execute());
+                    replace(transaction, "transaction", () => () => {
+                        throw new UsageError(NESTED);
+                    });
                     // Kysely's methods use private fields, which they cannot reach through a plain proxy.
                     if (!offered.pop()) return forwardTo(() => transaction);
                     await transaction.rollback().execute();

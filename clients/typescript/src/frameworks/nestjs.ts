@@ -3,7 +3,7 @@ import {
     type ExecutionContext,
     HttpException,
     Inject,
-    mixin,
+    Injectable,
     type NestInterceptor,
     UseInterceptors,
 } from "@nestjs/common";
@@ -40,7 +40,10 @@ export function Branch(options?: BranchOptions): MethodDecorator & ClassDecorato
         }
     }
     Inject(Assent)(BranchInterceptor, undefined, 0);
-    return UseInterceptors(mixin(BranchInterceptor));
+    Injectable()(BranchInterceptor);
+    // Nest prints this name if the module has no provider for Assent.
+    Object.defineProperty(BranchInterceptor, "name", { value: "@Branch() interceptor" });
+    return UseInterceptors(BranchInterceptor);
 }
 
 async function serve(
