@@ -3,10 +3,12 @@ import { randomUUID } from "node:crypto";
 import { after, describe, it } from "node:test";
 import { Assent, type Database, TransactionAbortedError, TransactionAlreadyCommittedError } from "@assent/client";
 import { branch } from "@assent/client/express";
+import { branch as honoBranch } from "@assent/client/hono";
 import { mysql } from "@assent/client/mysql2";
 import { postgres } from "@assent/client/pg";
 import { useLocalTransactions } from "@assent/client/testing";
 import express from "express";
+import { Hono } from "hono";
 import mysql2 from "mysql2/promise";
 import pg from "pg";
 import { coordinator, ignore, insert, POST, serve, Site } from "./support.mjs";
@@ -122,6 +124,30 @@ it("raises the isolation level of a local transaction with its first statement",
         return db.query("SHOW transaction_isolation");
     });
     assert.deepEqual(rows, [{ transaction_isolation: "serializable" }]);
+});
+
+it("runs a Hono branch through app.request, but only with local transactions", async () => {
+    const assent = alpha.assent(postgres(pgPool));
+    const app = new Hono()
+        .onError((error, c) => c.text(error.message, 500))
+        .post(
+            "/:status/:id",
+            honoBranch(assent, async (c, db) => {
+                const { status, id = "" } = c.req.param();
+                await db.query(insert(id));
+                if (status === "500") throw new Error("Declined");
+                return c.json({}, Number(status) as 201);
+            }),
+        );
+    const local = useLocalTransactions(assent);
+    for (const status of [201, 422, 500]) {
+        const id = randomUUID();
+        const response = await local.call((headers) => app.request(`/${status}/${id}`, { ...POST, headers }));
+        assert.equal(response.status, status);
+        await (response.ok ? alpha.assertPresent(id) : alpha.assertAbsent(id));
+    }
+    local.restore();
+    assert.match(await (await app.request("/201/none", POST)).text(), /useLocalTransactions/);
 });
 
 it("returns an instance to its coordinator", async () => {

@@ -1,6 +1,8 @@
-import type { IncomingMessage, ServerResponse } from "node:http";
+import { IncomingMessage, ServerResponse } from "node:http";
+import { Socket } from "node:net";
 import type { Context } from "hono" with { "resolution-mode": "import" };
-import type { Assent } from "../assent.js";
+import { type Assent, serviceOf } from "../assent.js";
+import { Coordinators } from "../coordinators.js";
 import { BranchRejectedError, messageOf, UsageError, warn } from "../errors.js";
 import type { BranchOptions } from "../options.js";
 import type { Transaction } from "../service.js";
@@ -19,11 +21,7 @@ export function branch<Db, Ctx extends Context = Context>(
     options?: BranchOptions,
 ): (c: Ctx) => Promise<Response> {
     return async (c) => {
-        const { incoming, outgoing } = (c.env ?? {}) as { incoming?: IncomingMessage; outgoing?: ServerResponse };
-        if (!incoming || !outgoing)
-            throw new UsageError(
-                "A branch needs the request of node:http. Serve the application with @hono/node-server, also in tests.",
-            );
+        const { incoming, outgoing } = exchangeOf(assent, c);
         const serve = async (tx: Transaction<Db>) => {
             const result = await handler(c, tx.db, tx);
             if (result instanceof Error) throw result;
@@ -46,6 +44,23 @@ export function branch<Db, Ctx extends Context = Context>(
             return respond(c, new Response(problem(error), { status: error.status, headers }));
         }
     };
+}
+
+/**
+ * Returns the objects of `node:http`. `app.request()` has none, and only a unit test can do without them, because
+ * the client then cannot see or correct the status that later middleware sends.
+ */
+function exchangeOf(assent: Assent<unknown>, c: Context): { incoming: IncomingMessage; outgoing: ServerResponse } {
+    const { incoming, outgoing } = (c.env ?? {}) as { incoming?: IncomingMessage; outgoing?: ServerResponse };
+    if (incoming && outgoing) return { incoming, outgoing };
+    if (serviceOf(assent).coordinators instanceof Coordinators) {
+        throw new UsageError(
+            "A branch needs the request of node:http. Serve the application with @hono/node-server. " +
+                "To test it with app.request(), call useLocalTransactions() first.",
+        );
+    }
+    const request = Object.assign(new IncomingMessage(new Socket()), { method: c.req.method, headers: c.req.header() });
+    return { incoming: request, outgoing: new ServerResponse(request) };
 }
 
 /** Replaces a response that the handler has assigned. Without the reset, Hono would copy its headers. */
