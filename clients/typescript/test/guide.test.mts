@@ -210,14 +210,11 @@ for (const [name, program] of Object.entries({
             const app = new Hono(); ${block(/client\/hono/)} createAdaptorServer(app).${LISTEN};`),
     NestJS: () =>
         ts.transpile(
-            `import { NestFactory } from "@nestjs/core"; ${block(/client\/nestjs/)}
-            await (await NestFactory.create(AppModule, { logger: ["error"] })).${LISTEN};`,
-            {
-                target: ts.ScriptTarget.ES2022,
-                module: ts.ModuleKind.ES2022,
-                experimentalDecorators: true,
-                emitDecoratorMetadata: true,
-            },
+            block(/client\/nestjs/)
+                .replace("create(AppModule", 'create(AppModule, { logger: ["error"] }')
+                .replace(/listen\(.*\)/, LISTEN),
+            ts.convertCompilerOptionsFromJson(JSON.parse(block(/compilerOptions/)).compilerOptions, project).options,
+            "main.mts",
         ),
 })) {
     it(`runs the guide's ${name} route`, SLOW, async (t) => {
