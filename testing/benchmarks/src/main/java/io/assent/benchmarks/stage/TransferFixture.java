@@ -80,9 +80,11 @@ final class TransferFixture implements AutoCloseable {
         this.approaches = approaches;
         Path library = settings.bankLibrary();
         BankProgram plain = BankProgram.withoutSdk(settings.bankJar(), library, directory.resolve("jars"), pinning);
+        BankProgram sample = BankProgram.sample(settings.bankJar(), library, List.of(), pinning);
         Map<Approach, BankProgram> programs = new EnumMap<>(Approach.class);
-        programs.put(Approach.ASSENT, BankProgram.sample(settings.bankJar(), library, List.of(), pinning));
+        programs.put(Approach.ASSENT, sample);
         programs.put(Approach.LOCAL, plain);
+        programs.put(Approach.LOCAL_WITH_SDK, sample);
         if (settings.baseline() != null) {
             programs.put(Approach.BASELINE, BankProgram.sample(settings.baseline(), library, List.of(), pinning));
         }
@@ -106,30 +108,23 @@ final class TransferFixture implements AutoCloseable {
     }
 
     private BankPair pair(Approach approach) {
-        return Objects.requireNonNull(pairs.get(
-                switch (approach) {
-                    case LOCAL_WITH_SDK -> Approach.ASSENT;
-                    case JTA -> Approach.LOCAL;
-                    default -> approach;
-                }));
+        return Objects.requireNonNull(pairs.get(approach == Approach.JTA ? Approach.LOCAL : approach));
     }
 
     /**
-     * Warms up each coordinated approach for the given time. The others are faster and have less code to compile. The
-     * approaches alternate, so that the JIT compiler has seen both when it optimizes the code that two of them share.
+     * Warms up each coordinated approach for the given time. The two variants of the local transactions are faster and
+     * share that time, so that their code is equally well compiled.
      */
     void warmUp(Duration time) {
+        Duration half = time.dividedBy(2L * WARM_UP_CALLERS.size());
         for (int callers : WARM_UP_CALLERS) {
-            for (Approach approach : approaches) {
-                int divisor = switch (approach) {
-                    case LOCAL -> 2;
-                    case LOCAL_WITH_SDK -> 4;
-                    case JTA -> 10;
-                    default -> 1;
-                };
-                Duration share = time.dividedBy((long) divisor * WARM_UP_CALLERS.size());
-                slice(approach, new TransferLoad(callers, false), share.dividedBy(2), share.dividedBy(2));
-            }
+            approaches.stream()
+                    .filter(Approach::isCoordinated)
+                    .forEach(approach -> slice(approach, new TransferLoad(callers, false), half, half));
+            overheadOfSdk(half, half);
+        }
+        if (jta != null) {
+            jta.run(time.dividedBy(10));
         }
     }
 
