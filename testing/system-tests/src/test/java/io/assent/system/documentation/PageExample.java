@@ -21,8 +21,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.tools.ToolProvider;
 
-/** Compiles the code blocks of a page in {@code docs/developing} into an application, and sends requests to it. */
+/** Compiles the example of a page in {@code docs/developing} into an application, and sends requests to it. */
 final class PageExample {
+
+    /** The section "Example", up to the next heading. A single {@code #} begins a comment in a code block. */
+    private static final Pattern EXAMPLE = Pattern.compile("(?ms)^##+ Example$(.*?)^##+ ");
 
     private static final Pattern BLOCK = Pattern.compile("(?ms)^```(java|sql|properties)\n(.*?)^```");
 
@@ -40,10 +43,15 @@ final class PageExample {
      * @param libraries a regular expression for the optional libraries that the page lists, or an empty string
      */
     static List<String> compile(String page, ExtractedJar sample, String libraries, Path directory) throws IOException {
-        return compile(page, Files.readString(Repository.path("docs/developing", page)), sample, libraries, directory);
+        String example = EXAMPLE.matcher(Files.readString(Repository.path("docs/developing", page)))
+                .results()
+                .findFirst()
+                .orElseThrow()
+                .group(1);
+        return compile(page, example, sample, libraries, directory);
     }
 
-    /** Compiles the code blocks of {@code text} instead of those in the page's file. */
+    /** Compiles the code blocks of {@code text} instead of those in the page's example. */
     static List<String> compile(String page, String text, ExtractedJar sample, String libraries, Path directory)
             throws IOException {
         Path classes = Files.createDirectory(directory.resolve(page + ".classes"));

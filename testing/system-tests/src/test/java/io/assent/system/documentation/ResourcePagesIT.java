@@ -127,7 +127,7 @@ class ResourcePagesIT {
     @Test
     void anOrderChangesBothDatabasesOrNeither() throws IOException {
         start(
-                "several-databases",
+                "databases",
                 "",
                 "--stock.datasource.jdbc-url=" + database("stock"),
                 "--assent.security.require-signature=true");
