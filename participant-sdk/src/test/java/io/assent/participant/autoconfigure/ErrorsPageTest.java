@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Tests that {@code docs/developing/errors.md} lists every exception and startup failure. */
+/** Tests that {@code docs/reference/errors.md} lists every exception and startup failure. */
 class ErrorsPageTest {
 
     private static final Path SOURCES = Path.of("src/main/java/io/assent/participant");
@@ -21,7 +21,7 @@ class ErrorsPageTest {
     private static final Pattern REFUSAL = Pattern.compile("new StartupRefusedException\\(\\s*\"([^\"\\\\]+)");
 
     private static String page() throws IOException {
-        return Files.readString(Repository.path("docs/developing/errors.md"));
+        return Files.readString(Repository.path("docs/reference/errors.md"));
     }
 
     @Test
