@@ -1,4 +1,4 @@
-"""The counter service that the compliance kit tests. See docs/developing/compliance.md."""
+"""The counter service that the compliance kit tests. See docs/developing/other-languages.md."""
 
 import os
 from contextlib import suppress

@@ -1,4 +1,4 @@
-// The service that the compliance kit tests. See docs/developing/compliance.md.
+// The service that the compliance kit tests. See docs/developing/other-languages.md.
 import { Assent } from "@assent/client";
 import { branch } from "@assent/client/express";
 import { postgres } from "@assent/client/pg";

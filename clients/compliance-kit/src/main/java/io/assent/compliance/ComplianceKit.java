@@ -24,7 +24,7 @@ import picocli.CommandLine.TypeConversionException;
         name = "assent-compliance",
         sortOptions = false,
         sortSynopsis = false,
-        description = "Tests a participant against a real coordinator. See docs/developing/compliance.md.")
+        description = "Tests a participant against a real coordinator. See docs/developing/other-languages.md.")
 public final class ComplianceKit implements Callable<Integer> {
 
     private static final int FAILED = 1;

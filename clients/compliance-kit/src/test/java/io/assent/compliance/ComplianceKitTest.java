@@ -40,7 +40,7 @@ class ComplianceKitTest {
 
     @Test
     void manualListsEachScenarioWithItsRule() throws IOException {
-        assertThat(Files.readAllLines(Repository.path("docs/developing/compliance.md")))
+        assertThat(Files.readAllLines(Repository.path("docs/developing/other-languages.md")))
                 .containsAll(Stream.of(Scenario.values())
                         .map(scenario -> "| `" + scenario + "` | " + scenario.rule() + " |")
                         .toList());
