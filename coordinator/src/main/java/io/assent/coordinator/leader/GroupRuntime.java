@@ -32,8 +32,11 @@ public final class GroupRuntime implements Group, Log.Listener, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(GroupRuntime.class);
     private static final long MAX_WAIT_MILLIS = 1_000;
 
-    /** Above this number of open transactions, requests and replies tend to arrive in bursts, so the loop lingers. */
-    private static final int LINGER_THRESHOLD = 16;
+    /**
+     * While callers await the outcomes of more transactions than this, requests and replies tend to arrive in bursts,
+     * so the loop lingers. Other open transactions do not count, because they may be idle, as leased ones are.
+     */
+    private static final int LINGER_THRESHOLD = 8;
 
     private static final long LINGER_NANOS = 200_000;
     private static final long MAX_LINGER_MILLIS = 20;
@@ -116,7 +119,8 @@ public final class GroupRuntime implements Group, Log.Listener, AutoCloseable {
     private void run() {
         while (!closed) {
             boolean slept = mailbox.await(millisToWait());
-            if (slept && openTransactions() > LINGER_THRESHOLD) {
+            Leader current = leader;
+            if (slept && current != null && current.awaitedTransactions() > LINGER_THRESHOLD) {
                 linger();
             }
             mailbox.drain(this::handle, this::handle);

@@ -106,6 +106,11 @@ final class Leader {
         return table;
     }
 
+    /** Returns the number of transactions whose outcome a caller is waiting for. */
+    int awaitedTransactions() {
+        return waiters.transactionCount();
+    }
+
     Handover handover() {
         return handover;
     }

@@ -65,6 +65,11 @@ final class ResponseWaiters {
         }
     }
 
+    /** Returns the number of transactions for which a response is pending. */
+    int transactionCount() {
+        return waiters.size();
+    }
+
     /** Completes the waiters whose condition is met by the transaction's current phase. */
     void completeReached(TransactionTable.Entry entry) {
         List<Waiter> list = waiters.get(entry.role().id());

@@ -78,6 +78,21 @@ class LeaderTest {
         assertThat(transactionOf(response).outcome()).isEqualTo(Outcome.COMMITTED);
     }
 
+    /** The event loop lingers by this count, which would delay a lone caller if idle transactions were included. */
+    @Test
+    void countsATransactionAsAwaitedOnlyFromItsCommitRequestToTheResponse() {
+        TransactionId id = fixture.begin();
+        fixture.begin();
+        assertThat(fixture.leader().awaitedTransactions()).isZero();
+
+        assertThat(fixture.commit(id, prepared("a"))).isNotDone();
+        assertThat(fixture.leader().awaitedTransactions()).isOne();
+
+        fixture.applyNext();
+        fixture.acknowledge(fixture.takeSentMessages().getFirst());
+        assertThat(fixture.leader().awaitedTransactions()).isZero();
+    }
+
     @Test
     void measuresTheActivePhaseFromBeginToTheCommitRequest() {
         fixture.advanceTime(Duration.ofMinutes(5));
