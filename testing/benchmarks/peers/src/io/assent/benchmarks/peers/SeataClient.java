@@ -22,7 +22,7 @@ import org.springframework.web.servlet.config.annotation.InterceptorRegistry;
 import org.springframework.web.servlet.config.annotation.WebMvcConfigurer;
 
 /**
- * Adds Seata to a bank, in the mode that {@code seata.mode} names. Seata's starter is built for Spring Boot 2, so this
+ * Adds Seata to a bank, in the mode that {@code seata.mode} names. Seata's starter predates Spring Boot 4, so this
  * class installs the same parts through Seata's API: the data source proxy, a global transaction around the transfer,
  * and the header that carries its ID.
  */
