@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests the submission of record batches to the Raft log. Each batch gets exactly one result, and is reported as
- * refused only if it cannot be in the log.
+ * rejected only if it cannot be in the log.
  */
 class BatchSubmitterTest {
 
@@ -40,12 +40,12 @@ class BatchSubmitterTest {
     }
 
     @Test
-    void aBatchThatFailsBeforeItIsAppendedIsRefused() {
+    void aBatchThatFailsBeforeItIsAppendedIsRejected() {
         start();
         submitter.append(BATCH, 1, List.of());
         engine.submitted().response.completeExceptionally(new IOException("not the leader"));
 
-        eventually().untilAsserted(() -> assertThat(reported).containsExactly("refused 1001"));
+        eventually().untilAsserted(() -> assertThat(reported).containsExactly("rejected 1001"));
         eventually().untilAsserted(() -> assertThat(submitter.size()).isZero());
     }
 
@@ -61,24 +61,24 @@ class BatchSubmitterTest {
     }
 
     @Test
-    void aBatchThatTimesOutInTheQueueIsRefusedAndNeverSubmitted() {
+    void aBatchThatTimesOutInTheQueueIsRejectedAndNeverSubmitted() {
         submitter.append(BATCH, 1, List.of());
         submitter.abandonOlderThan(-1);
         start();
         submitter.append(new BatchId(1_002), 1, List.of());
 
-        assertThat(reported).containsExactly("refused 1001");
+        assertThat(reported).containsExactly("rejected 1001");
         assertThat(engine.submitted().number).isEqualTo(2);
     }
 
     @Test
-    void aSubmittedBatchThatTimesOutIsRefusedAndCanNoLongerBeAppended() {
+    void aSubmittedBatchThatTimesOutIsRejectedAndCanNoLongerBeAppended() {
         start();
         submitter.append(BATCH, 1, List.of());
         PendingBatch batch = submitter.findPending(engine.submitted().number);
         submitter.abandonOlderThan(-1);
 
-        assertThat(reported).containsExactly("refused 1001");
+        assertThat(reported).containsExactly("rejected 1001");
         assertThat(batch.markAppended()).isFalse();
     }
 
@@ -113,21 +113,21 @@ class BatchSubmitterTest {
     }
 
     @Test
-    void refusesABatchBeyondThePendingLimit() {
+    void rejectsABatchBeyondThePendingLimit() {
         submitter.append(new BatchId(1), 1, List.of());
         submitter.append(new BatchId(2), 1, List.of());
         submitter.append(new BatchId(3), 1, List.of());
 
-        assertThat(reported).containsExactly("refused 3");
+        assertThat(reported).containsExactly("rejected 3");
     }
 
     @Test
-    void closingRefusesQueuedAndLaterBatches() {
+    void closingRejectsQueuedAndLaterBatches() {
         submitter.append(new BatchId(1), 1, List.of());
         submitter.close();
         submitter.append(new BatchId(2), 1, List.of());
 
-        assertThat(reported).containsExactly("refused 1", "refused 2");
+        assertThat(reported).containsExactly("rejected 1", "rejected 2");
     }
 
     @Test
