@@ -36,8 +36,9 @@ public final class SeataServer {
                         "127.0.0.1",
                         "server.port",
                         arguments[2],
-                        "log.home",
-                        arguments[0] + "/logs",
+                        // Seata and its libraries write their logs below this directory.
+                        "user.home",
+                        arguments[0],
                         // By default, the server logs several lines for each transaction.
                         "logging.level.root",
                         "WARN")
