@@ -36,7 +36,7 @@ class FastPathTest {
         this.api = api;
     }
 
-    static Stream<LeaderResponse> byNode() {
+    static Stream<LeaderResponse> responses() {
         TransactionId id = TransactionId.parse("0000000000000000000000000000000000000000");
         Transaction committed = FakeGroup.transaction(id, Transaction.State.COMMITTED, Outcome.COMMITTED);
         Transaction aborted = FakeGroup.transaction(
@@ -57,7 +57,7 @@ class FastPathTest {
     }
 
     @ParameterizedTest
-    @MethodSource("answers")
+    @MethodSource("responses")
     void fastPathAndSpringMvcRespondAlikeToEachLeaderResult(LeaderResponse answer) {
         group.respondWith(answer);
         for (String path : paths()) {
