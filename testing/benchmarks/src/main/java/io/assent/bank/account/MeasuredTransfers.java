@@ -18,7 +18,9 @@ import org.springframework.web.client.RestClient;
 
 /**
  * Runs the same transfer with and without a distributed transaction. This bank updates its own account and calls the
- * other bank. It also runs in {@link PlainBank}, where the JVM ignores the SDK's annotation. Without a distributed transaction, a crash between the two commits loses money.
+ * other bank. Without a distributed transaction, a crash between the two commits loses money.
+ *
+ * <p>The class also runs in {@link PlainBank}, where the JVM ignores the SDK's annotation.
  */
 @RestController
 class MeasuredTransfers {

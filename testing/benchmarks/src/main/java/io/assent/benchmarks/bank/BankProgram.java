@@ -9,6 +9,7 @@ import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -21,35 +22,34 @@ import org.jspecify.annotations.Nullable;
 public record BankProgram(List<Path> classPath, String mainClass, List<String> jvm, Pinning pinning) {
 
     /**
-     * Returns the sample bank.
+     * Extracts the sample bank into a new directory, so that all variants load their classes in the same way.
      *
      * @param jar the executable sample bank
      * @param library a jar with additional classes, or null
      */
-    public static BankProgram sample(Path jar, @Nullable Path library, List<String> jvm, Pinning pinning) {
-        return new BankProgram(List.of(jar), "org.springframework.boot.loader.launch.PropertiesLauncher", jvm, pinning)
-                .with(List.of(), library == null ? List.of() : List.of("-Dloader.path=" + library.toAbsolutePath()));
-    }
-
-    /** Extracts the sample bank into the directory, deletes Assent's libraries, and returns the bank without them. */
-    public static BankProgram withoutSdk(Path jar, Path library, Path directory, Pinning pinning) throws IOException {
+    public static BankProgram sample(Path jar, @Nullable Path library, Path directory, Pinning pinning) {
         List<String> extract = List.of("extract", "--launcher", "--destination", directory.toString());
         Command.of(Java.jar(List.of("-Djarmode=tools"), jar, extract)).output();
-        Path libraries = directory.resolve("BOOT-INF/lib");
-        try (DirectoryStream<Path> ours = Files.newDirectoryStream(libraries, "assent-*")) {
+        List<Path> classPath = Stream.of(
+                        directory.resolve("BOOT-INF/classes"), library, directory.resolve("BOOT-INF/lib/*"))
+                .filter(Objects::nonNull)
+                .toList();
+        return new BankProgram(classPath, "io.assent.bank.BankApplication", List.of(), pinning);
+    }
+
+    /** Extracts the sample bank into a new directory, and deletes Assent's libraries from it. */
+    public static BankProgram withoutSdk(Path jar, Path library, Path directory, Pinning pinning) throws IOException {
+        List<Path> classPath = sample(jar, library, directory, pinning).classPath();
+        try (DirectoryStream<Path> ours = Files.newDirectoryStream(directory.resolve("BOOT-INF/lib"), "assent-*")) {
             for (Path file : ours) {
                 Files.delete(file);
             }
         }
-        return new BankProgram(
-                List.of(directory.resolve("BOOT-INF/classes"), library, libraries.resolve("*")),
-                "io.assent.bank.account.PlainBank",
-                List.of(),
-                pinning);
+        return new BankProgram(classPath, "io.assent.bank.account.PlainBank", List.of(), pinning);
     }
 
     /** Returns this program with additional class path entries and JVM options. */
-    BankProgram with(List<Path> entries, List<String> options) {
+    public BankProgram with(List<Path> entries, List<String> options) {
         return new BankProgram(
                 Stream.concat(classPath.stream(), entries.stream()).toList(),
                 mainClass,

@@ -13,7 +13,7 @@ import java.util.List;
 public final class Seata implements AutoCloseable {
 
     /** The output directory of that project. */
-    public static final Path BUILD = Path.of("testing/benchmarks/target/seata");
+    private static final Path BUILD = Path.of("testing/benchmarks/target/seata");
 
     private static final Duration START = Duration.ofMinutes(3);
 

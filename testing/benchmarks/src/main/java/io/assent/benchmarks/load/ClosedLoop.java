@@ -70,14 +70,14 @@ public final class ClosedLoop implements AutoCloseable {
 
     /** Measures a window that starts now and ends when the given action returns. */
     Measured measureDuring(Runnable awaitEnd, Probe probe) {
-        Map<String, Double> before = probe.read(true);
+        Map<String, Double> before = probe.read();
         tally = new Tally();
         long begin = System.nanoTime();
         awaitEnd.run();
         Tally counted = tally;
         tally = new Tally();
         long nanos = System.nanoTime() - begin;
-        return Measured.between(counted, nanos, before, probe.read(false));
+        return Measured.between(counted, nanos, before, probe.read());
     }
 
     /** Runs a loop for the given duration without measuring it. */

@@ -6,13 +6,8 @@ import java.util.Map;
 public interface Probe {
 
     /** A probe that reads nothing. */
-    Probe NONE = beginning -> Map.of();
+    Probe NONE = Map::of;
 
-    /**
-     * Reads all counters.
-     *
-     * @param beginning true at the start of a window. CPU times are read last at the start and first at the end, to
-     *     exclude the cost of the other readings
-     */
-    Map<String, Double> read(boolean beginning);
+    /** Reads all counters. */
+    Map<String, Double> read();
 }

@@ -66,7 +66,7 @@ final class ClientFixture implements AutoCloseable {
     /** Starts two sample banks. */
     static ClientFixture ofSdk(Settings settings, CoordinatorCluster cluster, Pinning pinning, Path directory) {
         List<BankDatabase> databases = startDatabases("spring", pinning, directory);
-        BankProgram program = BankProgram.sample(settings.bankJar(), null, List.of(), pinning);
+        BankProgram program = BankProgram.sample(settings.bankJar(), null, directory.resolve("sample"), pinning);
         Banks banks = Banks.start(program, databases, cluster.urls(), new Control(), directory);
         return new ClientFixture("Spring", cluster, databases, List.of(), banks);
     }
@@ -109,7 +109,7 @@ final class ClientFixture implements AutoCloseable {
     Measured measure(int callers, Duration ramp, Duration window) {
         try (ClosedLoop loop = new ClosedLoop(transfers(), callers, ClosedLoop.Observer.NONE)) {
             loop.runFor(ramp);
-            return loop.window(window, beginning -> cpu());
+            return loop.window(window, () -> cpu());
         }
     }
 

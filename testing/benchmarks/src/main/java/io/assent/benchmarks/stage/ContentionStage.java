@@ -8,6 +8,7 @@ import io.assent.benchmarks.load.Callers;
 import io.assent.benchmarks.load.ClosedLoop;
 import io.assent.benchmarks.load.HttpCalls;
 import io.assent.benchmarks.load.Measured;
+import io.assent.benchmarks.load.Probe;
 import io.assent.benchmarks.load.Workload;
 import io.assent.benchmarks.process.Control;
 import io.assent.benchmarks.process.CoordinatorCluster;
@@ -25,7 +26,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ThreadLocalRandom;
@@ -71,10 +71,11 @@ public final class ContentionStage {
         TransferStage.makeTraversable(directory);
         TransferStage.makeTraversable(data);
         BankProgram program = BankProgram.sample(
-                settings.bankJar(),
-                settings.bankLibrary(),
-                Stream.concat(DEFAULTS.stream(), settings.jvm().stream()).toList(),
-                pinning);
+                        settings.bankJar(), settings.bankLibrary(), data.resolve("sample"), pinning)
+                .with(
+                        List.of(),
+                        Stream.concat(DEFAULTS.stream(), settings.jvm().stream())
+                                .toList());
         try (CoordinatorCluster cluster = CoordinatorCluster.start(settings.cluster(pinning), new Control(), data);
                 BankDatabase first = Databases.start(Engine.POSTGRES, Banks.NAMES.getFirst(), pinning, data);
                 BankDatabase second = Databases.start(Engine.POSTGRES, Banks.NAMES.getLast(), pinning, data);
@@ -112,7 +113,7 @@ public final class ContentionStage {
             slowest.accumulate(System.nanoTime() - begin);
             return attempt;
         };
-        Measured measured = ClosedLoop.run(timed, callers, settings.ramp(), settings.window(), beginning -> Map.of());
+        Measured measured = ClosedLoop.run(timed, callers, settings.ramp(), settings.window(), Probe.NONE);
         table.row(name, measured.rate(), slowest.get() / 1e9, measured.tally().describeFailures());
         return measured.rate();
     }

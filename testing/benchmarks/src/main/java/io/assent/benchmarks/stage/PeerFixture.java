@@ -89,8 +89,7 @@ final class PeerFixture implements AutoCloseable {
 
     /** Starts the callers and measures one window. */
     Measured window(PeerFigures.Cell cell, Duration ramp, Duration time) {
-        return ClosedLoop.run(
-                workload(cell.approach()), cell.callers(), ramp, time, beginning -> figures(cell.approach()));
+        return ClosedLoop.run(workload(cell.approach()), cell.callers(), ramp, time, () -> figures(cell.approach()));
     }
 
     private Workload workload(Approach approach) {

@@ -165,6 +165,6 @@ public final class SagaStage {
                 callers,
                 ramp,
                 window,
-                beginning -> Map.of(CPU, subject.cpu().get().toNanos() / 1e3));
+                () -> Map.of(CPU, subject.cpu().get().toNanos() / 1e3));
     }
 }

@@ -79,14 +79,16 @@ final class TransferFixture implements AutoCloseable {
         this.cluster = cluster;
         this.approaches = approaches;
         Path library = settings.bankLibrary();
-        BankProgram plain = BankProgram.withoutSdk(settings.bankJar(), library, directory.resolve("jars"), pinning);
-        BankProgram sample = BankProgram.sample(settings.bankJar(), library, List.of(), pinning);
+        BankProgram plain = BankProgram.withoutSdk(settings.bankJar(), library, directory.resolve("plain"), pinning);
+        BankProgram sample = BankProgram.sample(settings.bankJar(), library, directory.resolve("sample"), pinning);
         Map<Approach, BankProgram> programs = new EnumMap<>(Approach.class);
         programs.put(Approach.ASSENT, sample);
         programs.put(Approach.LOCAL, plain);
         programs.put(Approach.LOCAL_WITH_SDK, sample);
         if (settings.baseline() != null) {
-            programs.put(Approach.BASELINE, BankProgram.sample(settings.baseline(), library, List.of(), pinning));
+            programs.put(
+                    Approach.BASELINE,
+                    BankProgram.sample(settings.baseline(), library, directory.resolve("other-build"), pinning));
         }
         if (approaches.contains(Approach.SEATA_XA)) {
             seata = new Seata(pinning, directory);
@@ -139,7 +141,7 @@ final class TransferFixture implements AutoCloseable {
         }
         try (ClosedLoop loop = start(approach, load)) {
             loop.runFor(ramp);
-            return TransferSlice.of(loop.window(window, beginning -> cpu(approach)));
+            return TransferSlice.of(loop.window(window, () -> cpu(approach)));
         }
     }
 
@@ -166,8 +168,8 @@ final class TransferFixture implements AutoCloseable {
                 ClosedLoop without = start(Approach.LOCAL, half)) {
             with.runFor(ramp);
             CompletableFuture<Measured> reference = CompletableFuture.supplyAsync(
-                    () -> without.window(window, beginning -> cpu(Approach.LOCAL)), Thread.ofPlatform()::start);
-            Measured measured = with.window(window, beginning -> cpu(Approach.LOCAL_WITH_SDK));
+                    () -> without.window(window, () -> cpu(Approach.LOCAL)), Thread.ofPlatform()::start);
+            Measured measured = with.window(window, () -> cpu(Approach.LOCAL_WITH_SDK));
             return measured.perTransaction(TransferSlice.SERVICES)
                     / reference.join().perTransaction(TransferSlice.SERVICES);
         }

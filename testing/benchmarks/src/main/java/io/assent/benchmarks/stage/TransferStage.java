@@ -1,10 +1,8 @@
 package io.assent.benchmarks.stage;
 
 import io.assent.benchmarks.bank.Databases;
-import io.assent.benchmarks.bank.Seata;
 import io.assent.benchmarks.process.Control;
 import io.assent.benchmarks.process.CoordinatorCluster;
-import io.assent.benchmarks.process.PeerProgram;
 import io.assent.benchmarks.process.Pinning;
 import io.assent.benchmarks.report.Report;
 import io.assent.benchmarks.stage.TransferFixture.Approach;
@@ -56,15 +54,12 @@ public final class TransferStage {
     }
 
     private Set<Approach> approaches(Engine engine) {
-        Set<Approach> approaches = EnumSet.of(Approach.ASSENT, Approach.LOCAL, Approach.LOCAL_WITH_SDK);
+        Set<Approach> approaches = EnumSet.of(Approach.ASSENT, Approach.LOCAL, Approach.LOCAL_WITH_SDK, Approach.JTA);
         if (settings.baseline() != null) {
             approaches.add(Approach.BASELINE);
         }
-        if (new PeerProgram(settings.peers()).exists()) {
-            approaches.add(Approach.JTA);
-        }
         // Seata's XA mode supports neither H2 nor the current MariaDB driver.
-        if (engine == Engine.POSTGRES && Files.isDirectory(Seata.BUILD)) {
+        if (engine == Engine.POSTGRES) {
             approaches.addAll(List.of(Approach.SEATA_XA, Approach.SEATA_AT));
         }
         return approaches;

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.launcher.Polling;
 import java.time.Duration;
+import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -68,12 +70,12 @@ class LoadLoopTest {
             return COMMITTED;
         };
 
+        Iterator<Double> readings = List.of(1.0, 4.0).iterator();
         Measured measured;
         try (ClosedLoop loop = new ClosedLoop(workload, 3, (attempt, at) -> ended.incrementAndGet())) {
             await(allStarted);
             // Each caller may still report one attempt from before the window, so a fourth lies within it.
-            measured = loop.measureDuring(
-                    () -> awaitIncrease(ended, 4), beginning -> Map.of("figure", beginning ? 1.0 : 4.0));
+            measured = loop.measureDuring(() -> awaitIncrease(ended, 4), () -> Map.of("figure", readings.next()));
         }
 
         assertThat(maxActive).hasValue(3);
