@@ -2,6 +2,7 @@ package io.assent.participant.internal.jdbc;
 
 import io.assent.participant.StartupRefusedException;
 import io.assent.participant.facts.Dialect;
+import io.assent.participant.internal.jdbc.dialect.BuiltInDialect;
 import io.assent.participant.internal.jdbc.sql.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -61,7 +62,7 @@ public enum Schema {
                 }
                 return;
             } catch (ScriptException e) {
-                if (tablesExist(connection, tables)) {
+                if (tablesExist(connection, dialect, tables)) {
                     return; // Another instance was faster, or the tables are there and the user may not create any.
                 }
                 if (left == 0) {
@@ -75,9 +76,12 @@ public enum Schema {
     }
 
     /** Returns whether the action journal exists. */
-    public static boolean actionsExistIn(DataSource dataSource) throws SQLException {
+    public static boolean actionsExistIn(DataSource dataSource, Dialect dialect) throws SQLException {
         try (Connection connection = dataSource.getConnection()) {
             try {
+                if (BuiltInDialect.of(dialect).lacksTable(connection, "assent_action")) {
+                    return false;
+                }
                 probe(connection, "assent_action");
                 return true;
             } catch (SQLException e) {
@@ -92,18 +96,21 @@ public enum Schema {
     }
 
     /** Returns whether all tables exist, because a participant or a migration tool has created them. */
-    public static boolean existsIn(DataSource dataSource) throws SQLException {
+    public static boolean existsIn(DataSource dataSource, Dialect dialect) throws SQLException {
         try (Connection connection = dataSource.getConnection()) {
-            boolean found = tablesExist(connection, BRANCH_TABLES);
+            boolean found = tablesExist(connection, dialect, BRANCH_TABLES);
             rollBack(connection);
             return found;
         }
     }
 
-    private static boolean tablesExist(Connection connection, Tables tables) throws SQLException {
+    private static boolean tablesExist(Connection connection, Dialect dialect, Tables tables) throws SQLException {
         rollBack(connection);
         try {
             for (String table : tables.names()) {
+                if (BuiltInDialect.of(dialect).lacksTable(connection, table)) {
+                    return false;
+                }
                 probe(connection, table);
             }
             return true;

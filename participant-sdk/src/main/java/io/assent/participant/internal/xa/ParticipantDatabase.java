@@ -160,12 +160,12 @@ public final class ParticipantDatabase implements AutoCloseable {
 
     /** Returns whether the participant's tables exist. */
     public boolean hasTables() throws SQLException {
-        return Schema.existsIn(pool.spares());
+        return Schema.existsIn(pool.spares(), dialect);
     }
 
     /** Returns whether the tables of the action journal exist. */
     public boolean hasJournal() throws SQLException {
-        return Schema.actionsExistIn(pool.spares());
+        return Schema.actionsExistIn(pool.spares(), dialect);
     }
 
     /**

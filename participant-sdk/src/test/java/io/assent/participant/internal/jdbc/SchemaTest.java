@@ -3,6 +3,7 @@ package io.assent.participant.internal.jdbc;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.assent.participant.facts.Dialect;
 import io.assent.participant.internal.jdbc.sql.Sql;
 import io.assent.participant.server.DatabaseServer;
 import io.assent.protocol.SystemTest;
@@ -16,11 +17,13 @@ import java.util.concurrent.Future;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 
-/** Tests the creation of the participant tables when two instances start at the same time. */
+/** Tests the creation and the lookup of the participant tables on PostgreSQL. */
 @SystemTest
 class SchemaTest {
 
+    private final Dialect dialect = RegisteredDialects.create("PostgresDialect");
     private final DataSource database = new DriverManagerDataSource(
             DatabaseServer.postgres().newDatabase(), DatabaseServer.USER, DatabaseServer.PASSWORD);
 
@@ -33,14 +36,29 @@ class SchemaTest {
             other.setAutoCommit(false);
             create.execute("CREATE TABLE assent_branch (fact VARCHAR(1))");
             Future<?> instance = threads.submit(() -> {
-                Schema.CREATE.apply(database, RegisteredDialects.create("PostgresDialect"), Schema.BRANCH_TABLES);
+                Schema.CREATE.apply(database, dialect, Schema.BRANCH_TABLES);
                 return null;
             });
             await().atMost(Duration.ofMinutes(1)).until(this::isASessionWaitingForALock);
             other.commit();
             instance.get();
         }
-        assertThat(Schema.existsIn(database)).isTrue();
+        assertThat(Schema.existsIn(database, dialect)).isTrue();
+    }
+
+    /** PostgreSQL logs every error. With {@code exit_on_error}, an error also ends the session. */
+    @Test
+    void lookupOfMissingTablesCausesNoErrorOnTheServer() throws SQLException {
+        try (Connection connection = database.getConnection()) {
+            Sql.execute(connection, "SET exit_on_error = on");
+            DataSource session = new SingleConnectionDataSource(connection, true);
+
+            assertThat(Schema.existsIn(session, dialect)).isFalse();
+            assertThat(Schema.actionsExistIn(session, dialect)).isFalse();
+            Schema.CREATE.apply(session, dialect, Schema.ACTION_TABLES);
+
+            assertThat(Schema.actionsExistIn(session, dialect)).isTrue();
+        }
     }
 
     private boolean isASessionWaitingForALock() throws SQLException {

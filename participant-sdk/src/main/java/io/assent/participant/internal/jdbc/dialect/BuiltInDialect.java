@@ -20,6 +20,11 @@ public interface BuiltInDialect {
         return DatabaseTraits.standard(DatabaseTraits.prefix(connection, connection.getSchema()));
     }
 
+    /** Returns whether the catalog shows that the table is missing, which avoids an error in the server's log. */
+    default boolean lacksTable(Connection connection, String table) throws SQLException {
+        return false;
+    }
+
     /** Returns whether the driver can reconnect by itself, after which it would commit each statement separately. */
     default boolean mayReconnect() {
         return false;

@@ -162,6 +162,12 @@ final class PostgresDialect implements Dialect, BuiltInDialect, PipelinedInsert 
     }
 
     @Override
+    public boolean lacksTable(Connection connection, String table) throws SQLException {
+        return Sql.text(connection, "SELECT 1 WHERE to_regclass(?) IS NULL", table)
+                .isPresent();
+    }
+
+    @Override
     public Isolation isolationAgainstLostUpdates() {
         return Isolation.REPEATABLE_READ;
     }
