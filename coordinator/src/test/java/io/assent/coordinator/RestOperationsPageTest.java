@@ -189,7 +189,6 @@ class RestOperationsPageTest {
     }
 
     private static String link(String heading) {
-        return "[" + heading + "](#"
-                + heading.toLowerCase(Locale.ROOT).replace("'", "").replace(' ', '-') + ")";
+        return "[" + heading + "](#" + GeneratedPage.anchor(heading) + ")";
     }
 }

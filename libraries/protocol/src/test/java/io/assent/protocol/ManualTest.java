@@ -8,9 +8,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Set;
-import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -121,13 +119,10 @@ class ManualTest {
     }
 
     private static Set<String> anchors(Path page) {
-        return HEADING.matcher(text(page)).results().map(ManualTest::anchor).collect(Collectors.toSet());
-    }
-
-    /** Returns the anchor that GitHub generates for a heading. */
-    private static String anchor(MatchResult heading) {
-        String words = heading.group(1).strip().toLowerCase(Locale.ROOT);
-        return words.replaceAll("[^\\p{L}\\p{N} _-]", "").replace(' ', '-');
+        return HEADING.matcher(text(page))
+                .results()
+                .map(heading -> GeneratedPage.anchor(heading.group(1)))
+                .collect(Collectors.toSet());
     }
 
     private static String text(Path page) {

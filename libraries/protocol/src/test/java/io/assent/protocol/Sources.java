@@ -8,12 +8,12 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /** Reads the project's Java files for tests that compare the documentation with the code. */
-final class Sources {
+public final class Sources {
 
     private Sources() {}
 
     /** Returns the content of each Java file below a module's directory. */
-    static List<String> of(String module, String directory) throws IOException {
+    public static List<String> of(String module, String directory) throws IOException {
         return files(module, directory).stream().map(Sources::read).toList();
     }
 
@@ -30,7 +30,7 @@ final class Sources {
         }
     }
 
-    static String read(Path file) {
+    public static String read(Path file) {
         try {
             return Files.readString(file);
         } catch (IOException e) {

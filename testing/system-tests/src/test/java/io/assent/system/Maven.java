@@ -1,7 +1,9 @@
 package io.assent.system;
 
 import io.assent.launcher.Command;
+import java.io.IOException;
 import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.stream.Stream;
@@ -23,6 +25,23 @@ public final class Maven {
                     // Replaces the inherited options, which may name a local repository.
                     variables.put("MAVEN_OPTS", "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC");
                 });
+    }
+
+    /**
+     * Writes {@code settings.xml} for a build with its own local repository, {@code repository}, into the directory.
+     * That build takes its libraries from the files that this one has downloaded, and never from the network. Only a
+     * repository with the ID {@code assent} is used as declared.
+     */
+    public static void writeSettings(Path directory) throws IOException {
+        Files.writeString(directory.resolve("settings.xml"), """
+                <settings>
+                    <localRepository>%s</localRepository>
+                    <mirrors>
+                        <mirror><id>fetched</id><mirrorOf>*,!assent</mirrorOf><url>%s</url></mirror>
+                    </mirrors>
+                </settings>
+                """.formatted(
+                        directory.resolve("repository"), localRepository().toUri()));
     }
 
     /** Returns the local repository of this build, derived from the location of one of its libraries. */

@@ -5,14 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.assent.protocol.Repository;
 import io.assent.system.Maven;
 import java.io.IOException;
-import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Properties;
 import java.util.jar.JarFile;
 import java.util.stream.Stream;
 import org.springframework.boot.SpringBootVersion;
-import org.springframework.web.client.RestClient;
 
 /**
  * Runs Maven as an external user would, with a separate local repository. That repository holds the artifacts that
@@ -32,19 +30,7 @@ record ExternalBuild(Path directory, String version) {
         build.installModule("libraries/transport", "assent-transport");
         build.installModule("participant-sdk", "assent-participant-sdk");
         build.installModule("libraries/test-support", "assent-test");
-        Files.writeString(
-                directory.resolve("settings.xml"), """
-                <settings>
-                    <localRepository>%s</localRepository>
-                    <mirrors>
-                        <mirror>
-                            <id>fetched</id>
-                            <mirrorOf>*</mirrorOf>
-                            <url>%s</url>
-                        </mirror>
-                    </mirrors>
-                </settings>
-                """.formatted(directory.resolve("repository"), sourceRepository()));
+        Maven.writeSettings(directory);
         return build;
     }
 
@@ -74,16 +60,6 @@ record ExternalBuild(Path directory, String version) {
     private void install(String artifact, String extension, Path file) throws IOException {
         Path folder = directory.resolve(Path.of("repository", "io", "assent", artifact, version));
         Files.copy(file, Files.createDirectories(folder).resolve(artifact + "-" + version + extension));
-    }
-
-    /** Returns the local repository from which this project's own build resolved its libraries. */
-    private static URI sourceRepository() {
-        String jar = RestClient.class
-                .getProtectionDomain()
-                .getCodeSource()
-                .getLocation()
-                .toString();
-        return URI.create(jar).resolve("../../../../");
     }
 
     /** Builds and tests the project, and returns its jar, which is named after the project. */

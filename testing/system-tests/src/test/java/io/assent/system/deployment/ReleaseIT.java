@@ -201,15 +201,7 @@ class ReleaseIT {
                         .replace("@repository@", release.file("maven").toUri().toString()));
         assertThat(Maven.localRepository().resolve("io/assent/assent-protocol/" + VERSION))
                 .doesNotExist();
-        Files.writeString(project.resolve("settings.xml"), """
-                <settings>
-                    <localRepository>%s</localRepository>
-                    <mirrors>
-                        <mirror><id>fetched</id><mirrorOf>*,!assent</mirrorOf><url>%s</url></mirror>
-                    </mirrors>
-                </settings>
-                """.formatted(
-                        project.resolve("repository"), Maven.localRepository().toUri()));
+        Maven.writeSettings(project);
         List<String> arguments = new ArrayList<>(List.of(
                 "--settings=settings.xml",
                 // Only this version has been downloaded.

@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.assent.protocol.GeneratedPage;
 import io.assent.protocol.ReferencePage;
 import io.assent.protocol.Repository;
+import io.assent.protocol.Sources;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -27,8 +27,9 @@ import org.junit.jupiter.api.Test;
 class MetricsPageTest {
 
     private static final String PAGE = "metrics.md";
-    private static final String COORDINATOR = "coordinator/src/main/java";
-    private static final String SDK = "participant-sdk/src/main/java";
+    private static final String COORDINATOR = "coordinator";
+    private static final String SDK = "participant-sdk";
+    private static final String MAIN = "src/main/java";
     private static final String RELEASES = "testing/system-tests/src/test/resources/released";
 
     /** Observations have no descriptions, so their table is written by hand. */
@@ -44,9 +45,14 @@ class MetricsPageTest {
             documented.add(meter);
             Stream.of(row.get(2).split(", ", -1)).forEach(tag -> documented.add(meter + " " + tag));
         }
-        assertThat(read(RELEASES, ".txt").flatMap(String::lines).filter(line -> line.startsWith("meter ")))
-                .isNotEmpty()
-                .isSubsetOf(documented);
+        try (Stream<Path> files = Files.list(Repository.path(RELEASES))) {
+            assertThat(files.filter(file -> file.toString().endsWith(".txt"))
+                            .map(Sources::read)
+                            .flatMap(String::lines))
+                    .filteredOn(line -> line.startsWith("meter "))
+                    .isNotEmpty()
+                    .isSubsetOf(documented);
+        }
     }
 
     @Test
@@ -55,14 +61,14 @@ class MetricsPageTest {
                 .map(List::getFirst)
                 .toList();
 
-        assertThat(read(SDK, ".java")
+        assertThat(sourcesOf(SDK)
                         .flatMap(source -> OBSERVATION.matcher(source).results().map(name -> name.group(1))))
                 .isNotEmpty()
                 .isSubsetOf(documented);
     }
 
-    private static String table(String sources) throws IOException {
-        List<DeclaredMeter> meters = read(sources, ".java")
+    private static String table(String module) throws IOException {
+        List<DeclaredMeter> meters = sourcesOf(module)
                 .flatMap(DeclaredMeter::in)
                 .filter(meter -> meter.name().startsWith("assent."))
                 .distinct()
@@ -81,14 +87,8 @@ class MetricsPageTest {
                 meter.description() + ".");
     }
 
-    private static Stream<String> read(String directory, String extension) throws IOException {
-        List<String> contents = new ArrayList<>();
-        try (Stream<Path> files = Files.walk(Repository.path(directory))) {
-            for (Path file :
-                    files.filter(each -> each.toString().endsWith(extension)).toList()) {
-                contents.add(Files.readString(file));
-            }
-        }
-        return contents.stream();
+    /** Returns the main sources of the module and of the library that both modules use. */
+    private static Stream<String> sourcesOf(String module) throws IOException {
+        return Stream.concat(Sources.of(module, MAIN).stream(), Sources.of("libraries/transport", MAIN).stream());
     }
 }
