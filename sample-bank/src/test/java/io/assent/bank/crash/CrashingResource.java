@@ -125,5 +125,10 @@ final class CrashingResource implements BranchResource {
         public FactsRead readFacts() {
             return branch.readFacts();
         }
+
+        @Override
+        public FactsRead readFactsAgain() {
+            return branch.readFactsAgain();
+        }
     }
 }
