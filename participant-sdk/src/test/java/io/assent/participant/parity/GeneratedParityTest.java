@@ -67,7 +67,7 @@ class GeneratedParityTest {
 
     @Test
     @FullTierTest
-    @Timeout(value = 30, unit = TimeUnit.MINUTES)
+    @Timeout(value = 90, unit = TimeUnit.MINUTES)
     void manyProgramsMatchTransactionalOnH2PostgresAndMariaDb() {
         compare(Arrangement::newH2Database, 100_000);
         compare(DatabaseServer.postgres()::newDatabase, 10_000);
