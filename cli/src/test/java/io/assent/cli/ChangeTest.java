@@ -76,6 +76,18 @@ class ChangeTest {
     }
 
     @Test
+    void waitsUntilANamedNodeResponds() {
+        node.respond(Responses.LAYOUT, 200, Responses.layout("ACTIVE"));
+        node.respond(
+                Responses.CLUSTER,
+                200,
+                Responses.cluster(node.url(), "UNKNOWN"),
+                Responses.cluster(node.url(), "LEADER"));
+
+        assertThat(node.run("wait n1").expect(ExitCode.OK).err()).contains("[n1] do not respond yet");
+    }
+
+    @Test
     void failsIfAnotherOperatorCancelsTheDrain() {
         node.respond(Responses.LAYOUT, 200, Responses.layout("ACTIVE"));
 

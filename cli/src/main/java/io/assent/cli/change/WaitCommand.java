@@ -2,6 +2,7 @@ package io.assent.cli.change;
 
 import io.assent.cli.options.GlobalOptions;
 import io.assent.cli.output.ExitCode;
+import io.assent.protocol.api.ClusterView;
 import io.assent.protocol.api.LayoutView;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -18,7 +19,7 @@ public final class WaitCommand implements Callable<Integer> {
     @Parameters(
             paramLabel = "NODE",
             converter = NodeIdConverter.class,
-            description = "New nodes that must have joined.")
+            description = "Nodes that must have joined and be running.")
     List<String> nodes = new ArrayList<>();
 
     @Option(names = "--timeout", paramLabel = "DURATION", description = "How long to wait. Default: 1h.")
@@ -42,8 +43,18 @@ public final class WaitCommand implements Callable<Integer> {
         List<String> absent = nodes.stream()
                 .filter(node -> LayoutProgress.stateOf(layout, node).isEmpty())
                 .toList();
-        return absent.isEmpty()
+        if (!absent.isEmpty()) {
+            return Progress.pending("The nodes " + absent + " have not joined yet.");
+        }
+        List<String> down = nodes.isEmpty()
+                ? List.of()
+                : options.client().cluster().nodes().stream()
+                        .filter(node ->
+                                nodes.contains(node.id()) && node.state().equals("DOWN"))
+                        .map(ClusterView.Node::id)
+                        .toList();
+        return down.isEmpty()
                 ? new LayoutProgress(options.client()).of(layout, "The layout is settled.")
-                : Progress.pending("The nodes " + absent + " have not joined yet.");
+                : Progress.pending("The nodes " + down + " do not respond yet.");
     }
 }

@@ -49,8 +49,8 @@ record HealthRules(long maxLag, Duration maxSkew) {
             // A removal needs a quorum.
             return groups.stream().anyMatch(HealthRules::lacksQuorum)
                     ? List.of("does not respond. Start it, or check the network.")
-                    : List.of("does not respond. Start it, or run \"assent remove " + node.id()
-                            + " --force\" if it will never return.");
+                    : List.of("does not respond. Start it, with assent.cluster.join if it has lost its data, or run"
+                            + " \"assent remove " + node.id() + " --force\" if it will never return.");
         }
         List<String> problems = new ArrayList<>();
         if (Boolean.FALSE.equals(node.ready())) {
