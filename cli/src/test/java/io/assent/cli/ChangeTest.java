@@ -3,8 +3,10 @@ package io.assent.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.cli.output.ExitCode;
+import io.assent.protocol.api.ClusterView;
 import io.assent.protocol.api.PlanView;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -85,6 +87,28 @@ class ChangeTest {
                 Responses.cluster(node.url(), "LEADER"));
 
         assertThat(node.run("wait n1").expect(ExitCode.OK).err()).contains("[n1] do not respond yet");
+    }
+
+    @Test
+    void repeatsATransferIfAnotherNodeWinsTheElection() {
+        String transfer = "POST /v1/cluster/groups/0/leader";
+        ClusterView before = Responses.cluster(node.url(), "LEADER", "FOLLOWER");
+        AtomicInteger term = new AtomicInteger(1);
+        node.handle(transfer, exchange -> {
+            term.incrementAndGet();
+            ScriptedNode.send(exchange, 202, new byte[0]);
+        });
+        node.handle(Responses.CLUSTER, exchange -> {
+            List<ClusterView.Replica> replicas = before.groups().getFirst().replicas();
+            ClusterView.Group group =
+                    new ClusterView.Group(0, null, term.get() < 3 ? "n1" : "n2", term.get(), replicas, 1);
+            ScriptedNode.send(exchange, 200, new ClusterView(before.nodes(), List.of(group), "accept"));
+        });
+
+        assertThat(node.run("transfer-leader n2").expect(ExitCode.OK).out()).contains("n2 leads group 0");
+        assertThat(node.requests)
+                .filteredOn(request -> request.startsWith(transfer))
+                .hasSize(2);
     }
 
     @Test

@@ -19,11 +19,17 @@ import picocli.CommandLine.Parameters;
 @Command(name = "transfer-leader", description = "Transfer the leadership of a group to a node.")
 public final class TransferLeaderCommand extends ChangeCommand {
 
+    /** Each attempt pauses the group, so there are only a few. */
+    private static final int MAX_REQUESTS = 3;
+
     @Parameters(paramLabel = "NODE", converter = NodeIdConverter.class, description = "The ID of the new leader.")
     String node = "";
 
     @Option(names = "--group", paramLabel = "N", description = "The number of the group. Default: 0.")
     int number;
+
+    private long requestedInTerm;
+    private int requests;
 
     public TransferLeaderCommand(GlobalOptions options) {
         super(options, Duration.ofMinutes(1));
@@ -60,10 +66,24 @@ public final class TransferLeaderCommand extends ChangeCommand {
 
     @Override
     Supplier<Progress> start(ApiClient client) {
+        request(client, group(client));
+        return () -> {
+            ClusterView.Group group = group(client);
+            if (node.equals(group.leader())) {
+                return Progress.done("Node " + node + " leads group " + number + ".");
+            }
+            // Another node has won the election, which ends the transfer.
+            if (group.leader() != null && group.term() > requestedInTerm && requests < MAX_REQUESTS) {
+                request(client, group);
+            }
+            return Progress.pending("Node " + node + " does not lead group " + number + " yet.");
+        };
+    }
+
+    private void request(ApiClient client, ClusterView.Group group) {
         client.send(Request.change("POST", "/v1/cluster/groups/" + number + "/leader", Map.of("node", node)));
-        return () -> node.equals(group(client).leader())
-                ? Progress.done("Node " + node + " leads group " + number + ".")
-                : Progress.pending("Node " + node + " does not lead group " + number + " yet.");
+        requestedInTerm = group.term();
+        requests++;
     }
 
     private ClusterView.Group group(ApiClient client) {
