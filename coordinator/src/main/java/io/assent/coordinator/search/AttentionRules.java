@@ -135,8 +135,9 @@ final class AttentionRules {
                         + (votes
                                 ? endOfVoting(situation)
                                 : "The coordinator retries the commit until it is acknowledged. If the"
-                                        + " participant is permanently lost, apply the outcome to its data"
-                                        + " manually. " + resolutionAdvice(situation.transaction())));
+                                        + " participant is permanently lost, commit its prepared branch in its database, or apply"
+                                        + " the changes manually if that branch is lost too. "
+                                        + resolutionAdvice(situation.transaction())));
     }
 
     private static String endOfVoting(Situation situation) {
@@ -192,8 +193,8 @@ final class AttentionRules {
     }
 
     private static String resolutionAdvice(Transaction transaction) {
-        return "Then record the branch's actual outcome with POST /v1/transactions/" + transaction.id()
-                + "/resolution.";
+        return "Then record the branch's actual outcome with \"assent transactions resolve\" or POST /v1/transactions/"
+                + transaction.id() + "/resolution.";
     }
 
     private Attention slow(Situation situation, Branch slowest) {
