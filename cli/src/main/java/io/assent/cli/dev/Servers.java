@@ -53,7 +53,11 @@ final class Servers implements AutoCloseable {
                 "coordinator",
                 jar,
                 url,
-                Map.of("assent.node.data-dir", data.coordinator().toString()));
+                Map.of(
+                        "assent.node.data-dir",
+                        data.coordinator().toString(),
+                        "assent.lra.url",
+                        url.resolve("/lra-coordinator").toString()));
     }
 
     void startResolver(Path jar, URI url, URI coordinator, Participant participant) throws IOException {

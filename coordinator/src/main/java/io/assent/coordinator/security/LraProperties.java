@@ -12,7 +12,8 @@ import org.springframework.util.Assert;
  * Configuration properties for sagas and their MicroProfile LRA routes.
  *
  * @param url URL under which clients reach the LRA routes, ending in /lra-coordinator. Setting it turns the routes on.
- *     In a cluster it must name a load balancer and be the same on every node. Port 0 stands for this node's own port.
+ *     In a cluster it must be the same on every node, and name a load balancer if other LRA clients use it.
+ *     Port 0 stands for this node's own port.
  * @param allowedUrls URL prefixes that this node may call as links of LRA participants, such as
  *     https://*.shop.internal/orders, or none to accept only services that use Assent's SDK. Defaults to loopback if
  *     this node listens on loopback, and is required otherwise.

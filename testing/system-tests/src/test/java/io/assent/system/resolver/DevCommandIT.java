@@ -53,6 +53,8 @@ class DevCommandIT {
         String branches = prepare(wallet, "wallet", id) + "," + prepare(shop, "shop", id);
         JsonNode committed = post("/v1/transactions/" + id + "/commit", "{\"branches\": [" + branches + "]}");
         assertThat(committed.path("outcome").asString()).as("%s", committed).isEqualTo("COMMITTED");
+        String sagas = setting("assent.coordinators=(\\S+)") + "/lra-coordinator/";
+        assertThat(PlainHttp.post(sagas + "start", "").body()).contains(sagas);
 
         try (ContractClient migration = new ContractClient(wallet)) {
             migration.run("DROP SCHEMA public CASCADE; CREATE SCHEMA public");
