@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.cli.output.ExitCode;
 import io.assent.protocol.api.ConfirmationView;
+import io.assent.protocol.api.EventsView;
 import io.assent.protocol.api.MissingNodeView;
 import io.assent.protocol.api.TransactionsView;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AutoClose;
@@ -71,6 +73,27 @@ class TransactionsTest {
                         .expect(ExitCode.DEGRADED)
                         .err())
                 .contains("do not assume");
+    }
+
+    @Test
+    void showsTheLeadersDetailsOfAFinishedTransactionOrElseTheFollowersOutcome() {
+        Map<String, Object> finished = new HashMap<>(TRANSACTION);
+        finished.putAll(Map.of("state", "COMMITTED", "outcome", "COMMITTED"));
+        Map<String, Object> detailed = new HashMap<>(finished);
+        detailed.put("initiator", "shop");
+        node.respond("GET /v1/transactions/" + ID, 200, finished);
+        node.respond("GET /v1/transactions/" + ID + "/events", 200, new EventsView(List.of(), true));
+        try (ScriptedNode leader = new ScriptedNode()) {
+            leader.respond("GET /v1/transactions/" + ID, 200, detailed);
+            node.respond(Responses.CLUSTER, 200, Responses.cluster(leader.url(), "LEADER"));
+
+            assertThat(node.run("transactions show", ID).expect(ExitCode.OK).out())
+                    .containsPattern("Initiator +shop");
+
+            leader.respond("GET /v1/transactions/" + ID, 503, Map.of());
+            assertThat(node.run("transactions show", ID).expect(ExitCode.OK).out())
+                    .containsPattern("Outcome +COMMITTED");
+        }
     }
 
     @Test

@@ -127,6 +127,21 @@ public final class ApiClient implements AutoCloseable {
         throw new CommandException(ExitCode.UNAVAILABLE, String.join(" ", failures.values()) + effect);
     }
 
+    /** Sends a request to the leader of a group. Returns empty if there is none, or if the request fails. */
+    public Optional<Response> trySendToLeader(int group, Request request) {
+        try {
+            ClusterView cluster = cluster();
+            return cluster.groups().stream()
+                    .filter(each -> each.id() == group)
+                    .flatMap(each ->
+                            cluster.nodes().stream().filter(node -> node.id().equals(each.leader())))
+                    .findFirst()
+                    .map(leader -> sendTo(endpoints.admit(leader.url()), request));
+        } catch (CommandException e) {
+            return Optional.empty();
+        }
+    }
+
     private Response sendTo(String url, Request request) {
         ByteArrayOutputStream body = new ByteArrayOutputStream();
         TransferLimits limits =

@@ -34,6 +34,13 @@ public final class ShowCommand implements Callable<Integer> {
         TransactionView transaction = options.client()
                 .send(Request.get(path + (local ? "?consistency=local" : "")))
                 .as(TransactionView.class);
+        if (!local && transaction.outcome() != null && transaction.createdAt() == null) {
+            // A follower knows the outcome of a finished transaction, but only the leader keeps its details.
+            transaction = options.client()
+                    .trySendToLeader(transaction.group(), Request.get(path))
+                    .map(response -> response.as(TransactionView.class))
+                    .orElse(transaction);
+        }
         List<String> warnings = new ArrayList<>();
         if (transaction.state().equals("PENDING")) {
             warnings.add("The node cannot determine the state. Retry, and do not assume an outcome.");
