@@ -4,10 +4,12 @@ import asyncio
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from typing import Any
+from unittest import mock
 
 import httpx
 import pytest
 from fastapi import Depends, FastAPI, HTTPException
+from fastapi.dependencies.utils import get_dependant
 from fastapi.testclient import TestClient
 from services import URL, Row, Service
 from sqlalchemy import NullPool, create_engine, event, exc, text
@@ -112,6 +114,13 @@ def test_override_of_an_unrelated_dependency_still_cannot_write(wallet: Wallet, 
     with local_transactions(wallet.client) as headers, pytest.raises(Exception, match="outside the branch"):
         TestClient(wallet.app).post("/own", headers=headers)
     assert counter.values() == [0, 0]
+
+
+def test_unrelated_override_is_inspected_once_for_all_requests(wallet: Wallet) -> None:
+    wallet.app.dependency_overrides[lambda: "user"] = lambda: "tester"
+    with mock.patch("assent._overrides.get_dependant", wraps=get_dependant) as inspection:
+        assert [wallet.post(), wallet.post()] == [200, 200]
+    assert inspection.call_count == 1
 
 
 @pytest.mark.parametrize("overrides", [False, True])

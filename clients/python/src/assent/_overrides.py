@@ -1,5 +1,6 @@
 """Finds the session that an entry of FastAPI's `dependency_overrides` puts in the place of `db_dependency`."""
 
+import functools
 from collections.abc import AsyncIterator, Callable
 from contextlib import AbstractAsyncContextManager
 from typing import Annotated, Any
@@ -26,8 +27,14 @@ def watch_overrides(overrides: dict[Callable[..., Any], Callable[..., Any]]) -> 
         # FastAPI would apply the overrides again to the wrapper's own dependency.
         if hasattr(override, _WATCHED) or override in overrides:
             continue
-        if adopt := _find_adopter(get_dependant(path="", call=dependency, scope="function")):
+        if adopt := _adopter_of(dependency):
             overrides[dependency] = _watched(override, adopt)
+
+
+@functools.lru_cache(maxsize=256)
+def _adopter_of(dependency: Callable[..., Any]) -> Adopter | None:
+    """Remembers the result, because every request asks again for each override that is not wrapped."""
+    return _find_adopter(get_dependant(path="", call=dependency, scope="function"))
 
 
 def _find_adopter(dependant: Dependant) -> Adopter | None:
