@@ -6,6 +6,7 @@ const CONTROL =
     /^(?:begin(?! not )|start transaction|commit|rollback(?! (?:work |transaction )?to )|abort|prepare transaction|xa) /i;
 const SAVEPOINT = /^(?:savepoint|(release|rollback(?: work| transaction)? to)(?: savepoint)?) ["`]?([^"`]+)/;
 const READ = /^(?:select|with|values|table|show|explain|describe|desc|set)$/i;
+const WRITE = /^(?:insert|update|delete|merge)$/i;
 
 /** Returns the text of the first argument of a driver's `query` or `execute`, or that of a stream's cursor. */
 export function sqlOf(query: unknown): string {
@@ -19,12 +20,20 @@ export function mayOnlyRead(sql: string, postgres: boolean): boolean {
     return statementsOf(sql, postgres).every(([verb]) => verb === undefined || READ.test(verb));
 }
 
-/** Returns whether each statement is a SELECT, which can write only through a function. */
+/**
+ * Returns whether each statement is a SELECT, which can write only through a function.
+ *
+ * The result of a statement cannot tell: PostgreSQL also reports `WITH added AS (INSERT …) SELECT …` as a SELECT.
+ */
 export function onlySelects(statements: string[][]): boolean {
-    return statements.every(([verb]) => verb === undefined || verb.toLowerCase() === "select");
+    return statements.every((words) =>
+        beginsWithCte(words) ? !words.some((word) => WRITE.test(word)) : /^select$/i.test(words[0] ?? "select"),
+    );
 }
 
-/** Returns the first five words of each statement in `sql`. */
+const beginsWithCte = ([verb = ""]: string[]) => /^with$/i.test(verb);
+
+/** Returns the first five words of each statement in `sql`, or all of them if the first is WITH. */
 export function statementsOf(sql: string, postgres: boolean): string[][] {
     const pattern = new RegExp(postgres ? POSTGRES_TOKEN : MYSQL_TOKEN);
     let words: string[] = [];
@@ -34,7 +43,7 @@ export function statementsOf(sql: string, postgres: boolean): string[][] {
         if (token === undefined) return statements;
         if (token === ";") statements.push((words = []));
         else if (token === "/*") pattern.lastIndex = endOfNestedComment(sql, pattern.lastIndex);
-        else if (words.length < 5 && !/^[-#/]/.test(token)) words.push(token);
+        else if ((words.length < 5 || beginsWithCte(words)) && !/^[-#/]/.test(token)) words.push(token);
     }
 }
 

@@ -302,6 +302,7 @@ export function adapterContract<Db>(name: string, site: Site, open: (connections
                 await add(db, id);
                 const read = async () => {
                     for (let count = 0; count < 3; count++) await raw(assent.db, "SELECT 1");
+                    await raw(assent.db, "WITH kinds AS (SELECT 'delete' AS kind) SELECT * FROM kinds /* update */");
                 };
                 return { listener: read() };
             });

@@ -15,6 +15,24 @@ const mysqlPool = mysql2.createPool(gamma.url);
 const [onPostgres, onMariaDb] = [alpha.assent(postgres(pgPool)), gamma.assent(mysql(mysqlPool))];
 after(() => Promise.all([alpha.close(), gamma.close(), pgPool.end(), mysqlPool.end()]));
 
+for (const sql of [
+    "WITH added AS (INSERT INTO ts_item SELECT 'none' WHERE false) SELECT 1",
+    "WITH ids AS (SELECT 'none' AS id) update ts_item SET id = id WHERE id IN (TABLE ids)",
+    "WITH ids AS (SELECT 'none' AS id), gone AS (DELETE FROM ts_item WHERE id IN (TABLE ids)) SELECT 1",
+    "WITH ids AS (SELECT 'none' AS id) MERGE INTO ts_item USING ids ON false WHEN MATCHED THEN DO NOTHING",
+]) {
+    it(`aborts if the ${/insert|update|delete|merge/i.exec(sql)?.[0]} in a WITH statement is not awaited`, () =>
+        assert.rejects(
+            onPostgres.transaction(({ db }) => {
+                const repeat = async () => {
+                    for (let count = 0; count < 100; count++) await db.query(sql);
+                };
+                repeat().catch(ignore);
+            }),
+            /Await it/,
+        ));
+}
+
 for (const [sql, remedy] of [
     ["SELECT 1; SET TRANSACTION ISOLATION LEVEL SERIALIZABLE", /isolation option/],
     ["NOTIFY ts_channel", /outbox/],
