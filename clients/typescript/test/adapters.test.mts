@@ -314,6 +314,22 @@ it("rejects a transaction inside a local one of an ambient data source, without 
     await alpha.assertAbsent(id);
 });
 
+it("rejects a transaction inside a local one that has only read, and could write afterwards", async (t) => {
+    const source = await dataSource(alpha, 2).initialize();
+    t.after(() => source.destroy());
+    const assent = alpha.assent(typeorm(source, { ambient: true }));
+    const [distributed, local] = [randomUUID(), randomUUID()];
+    await assert.rejects(
+        source.transaction(async (manager) => {
+            await manager.existsBy(Item, { id: local });
+            await assent.transaction(({ db }) => db.insert(Item, { id: distributed }));
+            await manager.insert(Item, { id: local });
+        }),
+        { name: "UsageError", message: /inside a local one/ },
+    );
+    await Promise.all([alpha.assertAbsent(distributed), alpha.assertAbsent(local)]);
+});
+
 it("commits a transaction that a local one starts in outside() or after its end", async (t) => {
     const source = await dataSource(alpha, 2).initialize();
     t.after(() => source.destroy());
