@@ -17,16 +17,14 @@ import io.assent.system.ServerGroup;
 import io.assent.system.TestJars;
 import io.assent.system.Timeouts;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.regex.Pattern;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the README's examples for Spring Boot and curl. The tests of the clients' guides run its other examples. */
+/** Runs the README's examples for Spring Boot and curl. {@link ReadmeTest} names the tests of its other blocks. */
 @SystemTest
 class ReadmeIT {
 
@@ -168,13 +166,7 @@ class ReadmeIT {
         }
     }
 
-    private static String block(String start) throws IOException {
-        return Pattern.compile("(?ms)^```\\w+\n(.*?)^```")
-                .matcher(Files.readString(Repository.path("README.md")))
-                .results()
-                .map(block -> block.group(1).strip())
-                .filter(code -> code.startsWith(start))
-                .findFirst()
-                .orElseThrow();
+    private static String block(String text) throws IOException {
+        return CodeBlocks.containing("README.md", text);
     }
 }
