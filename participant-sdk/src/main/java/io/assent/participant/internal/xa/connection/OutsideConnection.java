@@ -3,6 +3,7 @@ package io.assent.participant.internal.xa.connection;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.jdbc.WriteConfinement;
 import io.assent.participant.internal.jdbc.sql.JdbcProxies;
+import io.assent.participant.internal.jdbc.sql.PartialProxies;
 import io.assent.participant.internal.jdbc.sql.ReadOnlySession;
 import io.assent.participant.internal.jdbc.sql.SqlEffect;
 import io.assent.participant.internal.jdbc.sql.SqlText;
@@ -12,6 +13,7 @@ import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
@@ -22,6 +24,13 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * connection and enter a distributed transaction later.
  */
 final class OutsideConnection {
+
+    private static final Set<String> WATCHED =
+            Set.of("unwrap", "isWrapperFor", "setSavepoint", "commit", "rollback", "close");
+    private static final PartialProxies CONNECTIONS = new PartialProxies(
+            method -> WATCHED.contains(method.getName()) || Statement.class.isAssignableFrom(method.getReturnType()));
+    private static final PartialProxies STATEMENTS =
+            new PartialProxies(method -> method.getName().matches("execute.*|addBatch|getConnection"));
 
     private final Connection target;
     private final ReadOnlySession session;
@@ -43,7 +52,7 @@ final class OutsideConnection {
 
     /** Returns a guarded proxy for a connection of the given data source. */
     static Connection watch(Connection connection, WatchedDataSource dataSource) {
-        return JdbcProxies.of(
+        return CONNECTIONS.of(
                 Connection.class, connection, new OutsideConnection(connection, dataSource)::onConnection);
     }
 
@@ -72,7 +81,7 @@ final class OutsideConnection {
             return result;
         }
         String prepared = args != null && args[0] instanceof String sql ? sql : "";
-        return JdbcProxies.of(
+        return STATEMENTS.of(
                 method.getReturnType().asSubclass(Statement.class),
                 statement,
                 (self, called, arguments) -> "getConnection".equals(called.getName())
@@ -82,9 +91,6 @@ final class OutsideConnection {
 
     private @Nullable Object onStatement(Statement statement, String prepared, Method method, Object @Nullable [] args)
             throws Throwable {
-        if (!method.getName().startsWith("execute") && !"addBatch".equals(method.getName())) {
-            return JdbcProxies.forward(statement, method, args);
-        }
         String sql = args != null && args[0] instanceof String given ? given : prepared;
         if (TransactionContext.current() == null) {
             WriteConfinement.check(target, sql, dataSource.name(), dataSource::mayChange);
