@@ -135,8 +135,8 @@ final class AttentionRules {
                         + (votes
                                 ? endOfVoting(situation)
                                 : "The coordinator retries the commit until it is acknowledged. If the"
-                                        + " participant is permanently lost, commit its prepared branch in its database, or apply"
-                                        + " the changes manually if that branch is lost too. "
+                                        + " participant is permanently lost, commit its branch if that is still"
+                                        + " prepared in its database, and then apply any missing changes manually. "
                                         + resolutionAdvice(situation.transaction())));
     }
 
