@@ -13,8 +13,11 @@ final class CatchUpTracker {
 
     private final AtomicLong announced = new AtomicLong(-1);
     private long lastTarget = Long.MAX_VALUE;
-    private long lastApplied = -1;
-    private long lastProgressAt = System.nanoTime();
+
+    /** Differs from every index at first, so that the time before the first sample does not count as a stall. */
+    private long lastApplied = Long.MIN_VALUE;
+
+    private long lastProgressAt;
     private boolean stuck;
     private boolean upToDate;
     private boolean caughtUp;
@@ -33,10 +36,10 @@ final class CatchUpTracker {
      * Records the replica's current progress.
      *
      * @param followsLeader whether a leader is known and an entry of its term has been applied
+     * @param now the value of {@link System#nanoTime}
      * @return whether the replica has applied all committed entries at least once since startup
      */
-    boolean sample(long applied, long committed, boolean followsLeader) {
-        long now = System.nanoTime();
+    boolean sample(long applied, long committed, boolean followsLeader, long now) {
         if (applied != lastApplied || applied >= committed) {
             lastApplied = applied;
             lastProgressAt = now;

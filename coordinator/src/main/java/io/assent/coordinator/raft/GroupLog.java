@@ -168,7 +168,7 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
         long committed = current.getRaftLog().getLastCommittedIndex();
         boolean followsLeader = current.getInfo().getLeaderId() != null
                 && applied.getTerm() == current.getInfo().getCurrentTerm();
-        caughtUp = progress.sample(applied.getIndex(), committed, followsLeader);
+        caughtUp = progress.sample(applied.getIndex(), committed, followsLeader, System.nanoTime());
         if (progress.isStuck() && machine.getLifeCycleState().isRunning()) {
             LOG.error(
                     "The replica has stopped applying entries: group={} appliedIndex={} commitIndex={}",
