@@ -95,7 +95,7 @@ final class IncomingRaftCalls implements ServerInterceptor {
             }
             RaftMessage message = new RaftMessage((Message) request);
             GroupLog log = groups.get(message.group());
-            // Until the group is open, its incarnation is unknown.
+            // Until the group is open, its incarnation is unknown, and a snapshot chunk would fail the start.
             if (log == null || log.division() == null) {
                 close(Status.UNAVAILABLE.withDescription("Group " + message.group() + " is not open on this node"));
                 return;
