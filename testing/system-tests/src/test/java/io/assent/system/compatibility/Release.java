@@ -54,6 +54,11 @@ public record Release(String commit) {
         return List.of("92eda31", "79a2395").contains(commit);
     }
 
+    /** Returns whether a coordinator of this release fails to start if a snapshot arrives while it opens a group. */
+    boolean failsOnSnapshotDuringStart() {
+        return isEarly() || commit.equals("a4a63a82");
+    }
+
     /** Returns the file of the release's public Java signatures. */
     Path signaturesFile() {
         return RECORDS.resolve(commit + ".api");

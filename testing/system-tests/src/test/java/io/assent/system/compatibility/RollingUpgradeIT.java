@@ -12,6 +12,9 @@ import io.assent.system.Timeouts;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -21,6 +24,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.ResponseEntity;
 import org.springframework.util.FileSystemUtils;
+import org.springframework.util.function.ThrowingConsumer;
 
 /**
  * Tests that an upgrade under load loses no outcome. Each test upgrades the coordinators of a release, rolls back,
@@ -81,7 +85,7 @@ class RollingUpgradeIT {
         int first = (last + 1) % 3;
         int second = (last + 2) % 3;
 
-        stopUntilSnapshotIsNeeded(first, last);
+        stopUntilSnapshotIsNeeded(first);
         cluster.start(first, current);
         cluster.awaitLog(first, INSTALLED_BY_CURRENT);
         assertRejected(cluster.raiseVersion(first), "node n" + last + " supports only version 0");
@@ -89,7 +93,7 @@ class RollingUpgradeIT {
         cluster.start(last, current);
         cluster.awaitLog(last, NOT_RAISED);
 
-        rollBack(second, last);
+        rollBack(second, release, last);
         cluster.start(second, current);
         raiseWithACrash(first, last);
         replaceLostNode(second, last);
@@ -111,26 +115,29 @@ class RollingUpgradeIT {
         cluster.awaitVersion(
                 0, cluster.status(0).at("/nodes/0/supportedClusterVersion").asInt());
 
-        for (List<String> program : List.of(current, released)) {
-            // The first node to be replaced installs a snapshot that the other program wrote.
-            cluster.lead(2);
-            stopUntilSnapshotIsNeeded(0, 2);
-            cluster.start(0, program);
-            cluster.awaitLog(0, INSTALLED_BY_CURRENT);
-            cluster.start(1, program);
-            cluster.start(2, program);
-            load.awaitCommits();
-            load.verify();
-        }
+        replaceAll(node -> cluster.start(node, current));
+        replaceAll(node -> cluster.rollBack(node, release));
+    }
+
+    /** The first node to be replaced installs a snapshot that the other program wrote. */
+    private void replaceAll(ThrowingConsumer<Integer> replace) {
+        cluster.lead(2);
+        stopUntilSnapshotIsNeeded(0);
+        replace.accept(0);
+        cluster.awaitLog(0, INSTALLED_BY_CURRENT);
+        replace.accept(1);
+        replace.accept(2);
+        load.awaitCommits();
+        load.verify();
     }
 
     /** Has the release open data that this build wrote, receive its snapshot, and then serve every key and outcome. */
-    private void rollBack(int node, int upgraded) {
+    private void rollBack(int node, Release release, int upgraded) throws IOException {
         cluster.lead(upgraded);
         cluster.awaitSnapshot(node);
-        stopUntilSnapshotIsNeeded(node, upgraded);
+        stopUntilSnapshotIsNeeded(node);
         assertRejected(cluster.raiseVersion(upgraded), "node n" + node + " did not respond");
-        cluster.start(node, released);
+        cluster.rollBack(node, release);
         cluster.awaitLog(node, INSTALLED_BY_RELEASE);
         cluster.lead(node);
         load.awaitCommits();
@@ -148,16 +155,19 @@ class RollingUpgradeIT {
     }
 
     /**
-     * Stops a follower until the leader has purged an entry that it lacks. The load pauses for the stop, so that the
-     * very first such purge ends the wait. A leader postpones further purges while it tries to send a snapshot.
+     * Stops a follower until both other nodes have purged an entry that it lacks, because either may lead when it
+     * returns. The load pauses for the stop, so that the very first such purge ends the wait. A leader postpones further
+     * purges while it tries to send a snapshot.
      */
-    private void stopUntilSnapshotIsNeeded(int follower, int leader) {
+    private void stopUntilSnapshotIsNeeded(int follower) {
         load.stop();
         cluster.process(follower).close();
         load.runNext();
-        long segment = cluster.newestSegment(leader);
+        Map<Integer, Long> segments = Stream.of(0, 1, 2)
+                .filter(node -> node != follower)
+                .collect(Collectors.toMap(node -> node, cluster::newestSegment));
         load.start();
-        cluster.awaitPurge(leader, segment);
+        segments.forEach(cluster::awaitPurge);
     }
 
     /** The release can neither open the node's data nor join without it. This build then completes the join. */

@@ -1,6 +1,7 @@
 package io.assent.system.compatibility;
 
 import io.assent.demo.cluster.ClusterClient;
+import io.assent.launcher.Jvm;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Server;
 import io.assent.protocol.state.ClusterVersion;
@@ -83,6 +84,26 @@ final class UpgradeCluster implements AutoCloseable {
     /** Starts or restarts a node with the given program, and waits until it is ready. */
     void start(int node, List<String> program, String... arguments) {
         client.awaitReady(launch(node, program, arguments));
+    }
+
+    /**
+     * Restarts a node with a release, and waits until it is ready. If an early snapshot would make the release fail, the
+     * other nodes are paused until this one opens its HTTP port, which it does after it has opened its group.
+     */
+    void rollBack(int node, Release release) throws IOException {
+        List<String> program = Jvm.jar(release.coordinatorJar());
+        process(node).close();
+        List<Server> paused = nodes.members().stream()
+                .filter(other -> release.failsOnSnapshotDuringStart() && other.isAlive())
+                .toList();
+        paused.forEach(other -> other.signal("STOP"));
+        try {
+            Server server = launch(node, program);
+            server.awaitReady(Timeouts.CONDITION, () -> !server.isStarting());
+        } finally {
+            paused.forEach(other -> other.signal("CONT"));
+        }
+        client.awaitReady(process(node));
     }
 
     /** Returns the node's most recent process. */
