@@ -18,7 +18,6 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -32,7 +31,6 @@ import org.junit.jupiter.api.io.TempDir;
 class ClusterPageIT {
 
     private static final Path PAGE = Repository.path("docs/operating/cluster.md");
-    private static final Pattern CODE_BLOCK = Pattern.compile("(?ms)^```\\w+\\n(.*?)^```$");
     private static final String LAUNCH = "java -jar assent-coordinator.jar ";
 
     private final List<Node> nodes = Stream.of("n1", "n2", "n3")
@@ -129,10 +127,8 @@ class ClusterPageIT {
         String page = Files.readString(PAGE);
         int start = page.indexOf("### " + heading + "\n");
         assertThat(start).as("position of the heading \"%s\"", heading).isPositive();
-        return CODE_BLOCK
-                .matcher(page.substring(start, page.indexOf("\n##", start)))
-                .results()
-                .map(block -> block.group(1))
+        return CodeBlocks.in(page.substring(start, page.indexOf("\n##", start))).stream()
+                .map(CodeBlocks.Block::code)
                 .toList();
     }
 }

@@ -8,17 +8,25 @@ import java.nio.file.Files;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** Reads the fenced code blocks of a page, given its path in the repository. */
+/** Reads the fenced code blocks of the manual. A page is named by its path in the repository. */
 final class CodeBlocks {
 
-    private static final Pattern BLOCK = Pattern.compile("(?ms)^ *```\\w*\n(.*?)^ *```");
+    private static final Pattern BLOCK = Pattern.compile("(?ms)^ *```(\\w*)\n(.*?)^ *```");
+
+    record Block(String language, String code) {}
 
     private CodeBlocks() {}
 
-    static List<String> of(String page) throws IOException {
-        return BLOCK.matcher(Files.readString(Repository.path(page)))
+    static List<Block> in(String markdown) {
+        return BLOCK.matcher(markdown)
                 .results()
-                .map(block -> block.group(1).strip())
+                .map(block -> new Block(block.group(1), block.group(2)))
+                .toList();
+    }
+
+    static List<String> of(String page) throws IOException {
+        return in(Files.readString(Repository.path(page))).stream()
+                .map(block -> block.code().strip())
                 .toList();
     }
 

@@ -14,8 +14,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Predicate;
-import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -26,8 +26,6 @@ final class PageExample {
 
     /** The section "Example", up to the next heading. A single {@code #} begins a comment in a code block. */
     private static final Pattern EXAMPLE = Pattern.compile("(?ms)^##+ Example$(.*?)^##+ ");
-
-    private static final Pattern BLOCK = Pattern.compile("(?ms)^```(java|sql|properties)\n(.*?)^```");
 
     /** The libraries of the samples that an example has only if it lists them. */
     private static final Pattern OPTIONAL = Pattern.compile(
@@ -68,13 +66,16 @@ final class PageExample {
         }
         List<String> arguments =
                 new ArrayList<>(List.of("-parameters", "-proc:none", "-cp", classPath, "-d", classes.toString()));
-        for (MatchResult block : BLOCK.matcher(text).results().toList()) {
-            String name = switch (block.group(1)) {
-                case "java" -> block.group(2).replaceFirst("(?s).*?\\bclass (\\w+).*", "$1.java");
+        for (CodeBlocks.Block block : CodeBlocks.in(text)) {
+            if (!Set.of("java", "sql", "properties").contains(block.language())) {
+                continue;
+            }
+            String name = switch (block.language()) {
+                case "java" -> block.code().replaceFirst("(?s).*?\\bclass (\\w+).*", "$1.java");
                 case "sql" -> "schema.sql";
                 default -> "application.properties";
             };
-            Path file = Files.writeString(classes.resolve(name), block.group(2), StandardOpenOption.CREATE_NEW);
+            Path file = Files.writeString(classes.resolve(name), block.code(), StandardOpenOption.CREATE_NEW);
             if (name.endsWith(".java")) {
                 arguments.add(file.toString());
             }

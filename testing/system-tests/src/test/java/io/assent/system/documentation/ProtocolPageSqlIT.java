@@ -15,7 +15,6 @@ import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
-import java.util.regex.Pattern;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -26,7 +25,6 @@ import org.junit.jupiter.api.io.TempDir;
 @SystemTest
 class ProtocolPageSqlIT {
 
-    private static final Pattern SQL = Pattern.compile("(?ms)^```sql\n(.*?)^```");
     private static final String DUPLICATE_KEY = "error 23505";
     private static final String LOCK_TIMEOUT = "error 55P03";
     private static final String FAILED_TRANSACTION = "error 25P02";
@@ -61,7 +59,10 @@ class ProtocolPageSqlIT {
     @BeforeAll
     static void createTables() throws Exception {
         String page = Files.readString(Repository.path("docs/reference/participant-protocol.md"));
-        blocks = SQL.matcher(page).results().map(block -> block.group(1)).toList();
+        blocks = CodeBlocks.in(page).stream()
+                .filter(block -> block.language().equals("sql"))
+                .map(CodeBlocks.Block::code)
+                .toList();
         assertThat(blocks).hasSameSizeAs(Block.values());
         database = TestDatabases.startPostgres(directory);
         try (Connection connection = database.connect()) {
