@@ -79,11 +79,7 @@ public enum Schema {
     public static boolean actionsExistIn(DataSource dataSource, Dialect dialect) throws SQLException {
         try (Connection connection = dataSource.getConnection()) {
             try {
-                if (BuiltInDialect.of(dialect).lacksTable(connection, "assent_action")) {
-                    return false;
-                }
-                probe(connection, "assent_action");
-                return true;
+                return exists(connection, dialect, "assent_action");
             } catch (SQLException e) {
                 if (!String.valueOf(e.getSQLState()).startsWith("42")) {
                     throw e; // Only class 42 reports a table that is missing or not accessible.
@@ -108,16 +104,24 @@ public enum Schema {
         rollBack(connection);
         try {
             for (String table : tables.names()) {
-                if (BuiltInDialect.of(dialect).lacksTable(connection, table)) {
+                if (!exists(connection, dialect, table)) {
                     return false;
                 }
-                probe(connection, table);
             }
             return true;
         } catch (SQLException e) {
             rollBack(connection);
             return false;
         }
+    }
+
+    /** Returns false if the catalog lacks the table. Otherwise reads the table, which may still fail. */
+    private static boolean exists(Connection connection, Dialect dialect, String table) throws SQLException {
+        if (BuiltInDialect.of(dialect).lacksTable(connection, table)) {
+            return false;
+        }
+        probe(connection, table);
+        return true;
     }
 
     private static void rollBack(Connection connection) throws SQLException {
