@@ -25,8 +25,10 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  */
 final class OutsideConnection {
 
+    /** {@link #onConnection} receives only these methods, and those that return a statement. */
     private static final Set<String> WATCHED =
             Set.of("unwrap", "isWrapperFor", "setSavepoint", "commit", "rollback", "close");
+
     private static final PartialProxies CONNECTIONS = new PartialProxies(
             method -> WATCHED.contains(method.getName()) || Statement.class.isAssignableFrom(method.getReturnType()));
     private static final PartialProxies STATEMENTS =
