@@ -46,15 +46,16 @@ public final class WaitCommand implements Callable<Integer> {
         if (!absent.isEmpty()) {
             return Progress.pending("The nodes " + absent + " have not joined yet.");
         }
-        List<String> down = nodes.isEmpty()
-                ? List.of()
-                : options.client().cluster().nodes().stream()
-                        .filter(node ->
-                                nodes.contains(node.id()) && node.state().equals("DOWN"))
-                        .map(ClusterView.Node::id)
-                        .toList();
+        List<String> down = nodes.isEmpty() ? List.of() : nodesThatAreDown();
         return down.isEmpty()
                 ? new LayoutProgress(options.client()).of(layout, "The layout is settled.")
                 : Progress.pending("The nodes " + down + " do not respond yet.");
+    }
+
+    private List<String> nodesThatAreDown() {
+        return options.client().cluster().nodes().stream()
+                .filter(node -> nodes.contains(node.id()) && node.state().equals("DOWN"))
+                .map(ClusterView.Node::id)
+                .toList();
     }
 }
