@@ -8,6 +8,9 @@ import java.util.stream.Stream;
 /** Builds command lines for the JDK that runs this process. */
 public final class Jvm {
 
+    /** An option for a program that must detect classes that no longer fit their libraries. */
+    public static final String VERIFY_CLASSES = "-XX:+BytecodeVerificationRemote";
+
     /** Favours startup time and a small footprint over peak throughput. The benchmarks choose their own options. */
     private static final List<String> FAST_START = List.of(
             "-XX:TieredStopAtLevel=1",
@@ -17,6 +20,9 @@ public final class Jvm {
             // Saves page faults, which are expensive in virtual machines. The option exists only on Linux.
             "-XX:+IgnoreUnrecognizedVMOptions",
             "-XX:+UseTransparentHugePages",
+            // Verifying its classes takes about a sixth of a Spring Boot application's startup time.
+            "-XX:+UnlockDiagnosticVMOptions",
+            "-XX:-BytecodeVerificationRemote",
             "--enable-native-access=ALL-UNNAMED",
             "-Dsun.misc.unsafe.memory.access=allow");
 

@@ -112,7 +112,8 @@ public final class TestJars {
 
     private static List<String> trainingProgram(Path executable) {
         String option = (AOT ? "-XX:AOTCacheOutput=" : "-XX:ArchiveClassesAtExit=") + cacheOf(executable);
-        return ExtractedJar.extract(executable, directoryOf(executable)).program(withoutMachineCode(option));
+        Path jar = ExtractedJar.extract(executable, directoryOf(executable)).jar();
+        return new ExtractedJar(jar, List.of(Jvm.VERIFY_CLASSES)).program(withoutMachineCode(option));
     }
 
     private static ExtractedJar withCache(Path executable) {

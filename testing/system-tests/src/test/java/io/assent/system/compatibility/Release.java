@@ -1,6 +1,7 @@
 package io.assent.system.compatibility;
 
 import io.assent.launcher.Command;
+import io.assent.launcher.Jvm;
 import io.assent.protocol.Repository;
 import io.assent.system.ExtractedJar;
 import io.assent.system.Maven;
@@ -134,6 +135,7 @@ public record Release(String commit) {
     List<String> bankOnCurrentSdk() throws IOException {
         Path classes = checkout().resolve("sample-bank/target/classes");
         return List.of(
+                Jvm.VERIFY_CLASSES,
                 "-cp",
                 classes + File.pathSeparator + TestJars.bank().libraries() + File.separator + "*",
                 "io.assent.bank.BankApplication");
