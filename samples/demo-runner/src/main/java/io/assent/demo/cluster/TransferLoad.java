@@ -6,6 +6,7 @@ import io.assent.protocol.Protocol;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.net.ConnectException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -18,9 +19,11 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.springframework.http.MediaType;
+import org.springframework.http.client.ClientHttpResponse;
 import org.springframework.web.client.RestClient;
-import org.springframework.web.client.RestClient.RequestHeadersSpec.ConvertibleClientHttpResponse;
 import org.springframework.web.client.RestClientException;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.json.JsonMapper;
 
 /** Concurrent clients that transfer money between banks, in all directions, until they are stopped. */
 public final class TransferLoad {
@@ -40,6 +43,7 @@ public final class TransferLoad {
     private final Runnable throttle;
     private final List<Protocol> protocols;
     private final Queue<Attempt> attempts = new ConcurrentLinkedQueue<>();
+    private final Queue<String> failures = new ConcurrentLinkedQueue<>();
     private final AtomicInteger committed = new AtomicInteger();
     private final CommitGaps gaps = new CommitGaps(System::nanoTime);
     private final CountDownLatch stopped = new CountDownLatch(1);
@@ -51,7 +55,7 @@ public final class TransferLoad {
     }
 
     /**
-     * Creates a load on two or more banks.
+     * Creates a load on two or more banks. A bank that is listed twice also gets transfers between its own accounts.
      *
      * @param throttle runs after each transfer, and may pause the client
      */
@@ -92,9 +96,13 @@ public final class TransferLoad {
 
     private Attempt transfer(Random random) {
         int from = random.nextInt(banks.size());
-        int to = (from + 1 + random.nextInt(banks.size() - 1)) % banks.size();
+        int to = another(from, banks.size(), random);
         Server initiator = banks.get(random.nextInt(banks.size()));
         return transfer(initiator, banks.get(from), banks.get(to), random);
+    }
+
+    private static int another(int index, int count, Random random) {
+        return (index + 1 + random.nextInt(count - 1)) % count;
     }
 
     /** Sends one transfer beside those of the clients, and records it with theirs. */
@@ -105,9 +113,10 @@ public final class TransferLoad {
     }
 
     private Attempt transfer(Server initiator, Server from, Server to, Random random) {
+        int payer = random.nextInt(ACCOUNTS);
         Map<String, Object> body = Map.of(
-                "from", randomAccount(from, random),
-                "to", randomAccount(to, random),
+                "from", reference(from, payer),
+                "to", reference(to, another(payer, ACCOUNTS, random)),
                 "amount", BigDecimal.valueOf(1 + random.nextInt(MAX_CENTS), 2),
                 "protocol", protocols.get(random.nextInt(protocols.size())).name());
         try {
@@ -117,18 +126,31 @@ public final class TransferLoad {
                     .body(body)
                     .exchangeForRequiredValue((request, response) -> read(response));
         } catch (RestClientException e) {
+            failures.add(e.toString());
             boolean refused = e.getCause() instanceof ConnectException;
             return new Attempt(null, refused ? Attempt.Result.NOT_SENT : Attempt.Result.UNKNOWN);
         }
     }
 
-    private static Map<String, String> randomAccount(Server bank, Random random) {
-        return Map.of("bank", bank.url().toString(), "account", account(random.nextInt(ACCOUNTS)));
+    private static Map<String, String> reference(Server bank, int number) {
+        return Map.of("bank", bank.url().toString(), "account", account(number));
     }
 
-    private static Attempt read(ConvertibleClientHttpResponse response) throws IOException {
-        Attempt.Response body = response.bodyTo(Attempt.Response.class);
-        return body == null ? new Attempt(null, Attempt.Result.UNKNOWN) : body.toAttempt();
+    private Attempt read(ClientHttpResponse response) throws IOException {
+        String body = new String(response.getBody().readAllBytes(), StandardCharsets.UTF_8);
+        Attempt attempt = parse(body);
+        if (attempt.result() != Attempt.Result.COMMITTED) {
+            failures.add(response.getStatusCode() + " " + body);
+        }
+        return attempt;
+    }
+
+    private static Attempt parse(String body) {
+        try {
+            return JsonMapper.shared().readValue(body, Attempt.Response.class).toAttempt();
+        } catch (JacksonException e) {
+            return new Attempt(null, Attempt.Result.UNKNOWN);
+        }
     }
 
     /** Returns the number of transfers reported as committed so far. */
@@ -149,6 +171,11 @@ public final class TransferLoad {
 
     public List<Attempt> attempts() {
         return List.copyOf(attempts);
+    }
+
+    /** Returns the response or the error of each transfer that was not reported as committed. */
+    public List<String> failures() {
+        return List.copyOf(failures);
     }
 
     /** Stops sending requests and waits for the outstanding responses. */

@@ -6,10 +6,12 @@ import io.assent.demo.cluster.Attempt;
 import io.assent.demo.cluster.LedgerAudit;
 import io.assent.demo.cluster.LocalCluster;
 import io.assent.demo.cluster.ScriptedTransfers;
+import io.assent.demo.cluster.TransferLoad;
 import io.assent.launcher.BankDatabase;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Server;
 import io.assent.protocol.FullTierTest;
+import io.assent.protocol.Protocol;
 import io.assent.system.TestDatabases;
 import io.assent.system.TestJars;
 import io.assent.system.Timeouts;
@@ -17,6 +19,7 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -42,6 +45,9 @@ class SeveralInstancesIT {
     private static final int MAX_FAILED_PERCENT = 5;
 
     private static final int COMMITS_AFTER_FAULT = 10;
+
+    /** The time that a customer waits between two transfers. */
+    private static final Duration PAUSE = Duration.ofMillis(400);
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path directory;
@@ -87,19 +93,27 @@ class SeveralInstancesIT {
     void noTransferIsLostWhenInstancesRestartOrFailPermanently() throws Exception {
         startCluster();
         Attempt scripted;
-        SteadyTransfers transfers = new SteadyTransfers(cluster.banks());
-        try (transfers) {
+        // Each bank is listed twice, so that some transfers call one bank twice and may reach both of its instances.
+        TransferLoad load = new TransferLoad(
+                List.of(cluster.bankA(), cluster.bankA(), cluster.bankB(), cluster.bankB()),
+                () -> Polling.pause(PAUSE),
+                List.of(Protocol.TWO_PHASE));
+        load.start();
+        try {
             for (int restart = 0; restart < RESTARTS; restart++) {
                 performRollingRestart();
-                transfers.awaitCommitted(COMMITS_AFTER_FAULT);
+                awaitCommits(load);
             }
-            assertFewFailures(transfers.results());
+            assertThat(load.failures())
+                    .allMatch(response -> response.contains("\"detail\":\""), "is a problem with a detail")
+                    .hasSizeLessThanOrEqualTo(load.attempts().size() * MAX_FAILED_PERCENT / 100);
             scripted = killInstancesAfterVote();
-            transfers.awaitCommitted(COMMITS_AFTER_FAULT);
+            awaitCommits(load);
+        } finally {
+            load.stop();
         }
-        verifyFinalState(Stream.concat(
-                        Stream.of(scripted), transfers.results().stream().map(SteadyTransfers.TransferResult::attempt))
-                .toList());
+        verifyFinalState(
+                Stream.concat(Stream.of(scripted), load.attempts().stream()).toList());
     }
 
     /** Restarts the instances of both banks concurrently, as two independent teams might. */
@@ -110,12 +124,9 @@ class SeveralInstancesIT {
         }
     }
 
-    private static void assertFewFailures(List<SteadyTransfers.TransferResult> results) {
-        List<SteadyTransfers.TransferResult> failed =
-                results.stream().filter(result -> !result.isCommitted()).toList();
-        assertThat(failed)
-                .allMatch(SteadyTransfers.TransferResult::hasProblemDetail)
-                .hasSizeLessThanOrEqualTo(results.size() * MAX_FAILED_PERCENT / 100);
+    private static void awaitCommits(TransferLoad load) {
+        int wanted = load.committed() + COMMITS_AFTER_FAULT;
+        Polling.until("more transfers commit", Timeouts.CONDITION, () -> load.committed() >= wanted);
     }
 
     /** Kills one instance of each bank after it has voted for a transfer, which then commits. */
