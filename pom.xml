@@ -46,10 +46,11 @@
         <module>libraries/protocol</module>
         <module>testing/launcher</module>
         <module>libraries/transport</module>
+        <!-- These two take longest, so they start first. -->
+        <module>participant-sdk</module>
         <module>coordinator</module>
         <module>cli</module>
         <module>clients/compliance-kit</module>
-        <module>participant-sdk</module>
         <module>resolver</module>
         <module>libraries/test-support</module>
         <module>libraries/boot3</module>
@@ -124,14 +125,16 @@
         <test.jvm>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=512m -XX:-UseCodeCacheFlushing -XX:+UseSerialGC -Xms1g -XX:MetaspaceSize=512m</test.jvm>
         <!-- Saves page faults, which are expensive in virtual machines. The option exists only on Linux. -->
         <test.hugePages>-XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages</test.hugePages>
-        <!-- Loading classes dominates many tests. The servers that tests start as processes still verify theirs. -->
+        <!-- Loading classes dominates many tests. The training run in TestJars verifies those of the servers. -->
         <test.classes>-XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</test.classes>
         <test.argLine>-Xmx1500m ${test.jvm} ${test.classes} ${test.hugePages} --enable-native-access=ALL-UNNAMED ${test.agent}</test.argLine>
         <test.forks>1</test.forks>
         <test.timeoutSeconds>1800</test.timeoutSeconds>
 
-        <!-- The default tier leaves out the tests marked @SystemTest or @FullTierTest. See the profiles "system" and "full". -->
-        <excludedGroups>system,full</excludedGroups>
+        <!-- The first tier leaves out the tests marked @SystemTest or @FullTierTest, and without -Dlint also the rules for
+             package dependencies. See the profiles "system" and "full". -->
+        <test.firstTierExcludes>system,full,architecture</test.firstTierExcludes>
+        <excludedGroups>${test.firstTierExcludes}</excludedGroups>
 
         <!-- Set by deploy/release. -->
         <release.url/>
@@ -412,6 +415,8 @@
                             <arg>-J-XX:MetaspaceSize=256m</arg>
                             <arg>-J-XX:+IgnoreUnrecognizedVMOptions</arg>
                             <arg>-J-XX:+UseTransparentHugePages</arg>
+                            <arg>-J-XX:+UnlockDiagnosticVMOptions</arg>
+                            <arg>-J-XX:-BytecodeVerificationRemote</arg>
                         </compilerArgs>
                     </configuration>
                 </plugin>
@@ -614,10 +619,10 @@
             </properties>
         </profile>
         <profile>
-            <!-- The second test tier: only the tests marked @SystemTest. -->
+            <!-- The second test tier: only the tests marked @SystemTest, and the rules for package dependencies. -->
             <id>system</id>
             <properties>
-                <groups>system</groups>
+                <groups>system,architecture</groups>
                 <!-- A class may have tests in both tiers. Its second report must not replace the first. -->
                 <surefire.reportNameSuffix>system</surefire.reportNameSuffix>
                 <excludedGroups>full</excludedGroups>
@@ -666,13 +671,16 @@
             </build>
         </profile>
         <profile>
-            <!-- With -Dlint: Error Prone, NullAway and Checkstyle. Other profiles add the formatter. -->
+            <!-- With -Dlint: Error Prone, NullAway, Checkstyle and ArchUnit. Other profiles add the formatter. -->
             <id>lint</id>
             <activation>
                 <property>
                     <name>lint</name>
                 </property>
             </activation>
+            <properties>
+                <test.firstTierExcludes>system,full</test.firstTierExcludes>
+            </properties>
             <build>
                 <pluginManagement>
                     <plugins>

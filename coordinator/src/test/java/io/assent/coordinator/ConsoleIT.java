@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.assent.protocol.FullTierTest;
 import io.assent.protocol.SystemTest;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -155,6 +156,7 @@ class ConsoleIT {
     }
 
     @Test
+    @FullTierTest
     void waitsPageOfAFollowerShowsADeadlockAndLinksToItsVictim() throws IOException {
         startAll();
         Api follower = nodes.api(findFollower());
@@ -190,6 +192,7 @@ class ConsoleIT {
     }
 
     @Test
+    @FullTierTest
     void overviewOfAFollowerLeadsToAFailedCancellationAndItsTransaction() throws IOException {
         startAll();
         Api follower = nodes.api(findFollower());
@@ -282,6 +285,7 @@ class ConsoleIT {
     }
 
     @Test
+    @FullTierTest
     void resolutionFormUsesTheNameOfTheAuthenticatedOperator() throws IOException {
         try (ScriptedParticipant participant = new ScriptedParticipant()) {
             startAll();
@@ -371,6 +375,7 @@ class ConsoleIT {
     }
 
     @Test
+    @FullTierTest
     void warnsOfIncompleteOrStaleDataWhenNodesAreUnreachable() throws IOException {
         nodes.start(1);
         browser.open(nodes.api(1).url() + "/console/");

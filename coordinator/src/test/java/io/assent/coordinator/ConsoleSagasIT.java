@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.assent.launcher.Ports;
-import io.assent.protocol.SystemTest;
+import io.assent.protocol.FullTierTest;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -28,7 +28,7 @@ import org.springframework.context.ConfigurableApplicationContext;
  * Tests the console's saga pages by keyboard in a real browser, against one real node. {@code
  * -Dassent.pictures=<directory>} saves screenshots.
  */
-@SystemTest
+@FullTierTest
 class ConsoleSagasIT {
 
     private static final String SECRET_OF_ANNA = "anna-0123456789abcdef0123456789abcdef";

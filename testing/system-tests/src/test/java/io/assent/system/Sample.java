@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 
 /**
- * Selects the variants that an exhaustive test covers, such as its crash points: a fixed sample in CI, and all of them in
- * the full tier.
+ * Selects the variants that an exhaustive test covers, such as its crash points: a fixed sample in CI and under
+ * {@code .ci/test}, and all of them in the full tier.
  */
 public final class Sample {
 

@@ -2,9 +2,9 @@ package io.assent.protocol.paxoscommit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.assent.protocol.FullTierTest;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.Sampled;
-import io.assent.protocol.SystemTest;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Tag;
@@ -62,8 +62,8 @@ class AcceptorSimulationTest {
     }
 
     @ParameterizedTest
-    @SystemTest
     @EnumSource
+    @FullTierTest
     void detectsEveryMutantThatBreaksAProtocolRule(Mutant mutant) {
         Map<String, Integer> caught = new TreeMap<>();
         long first = 0;

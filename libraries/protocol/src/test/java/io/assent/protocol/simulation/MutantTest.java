@@ -3,7 +3,7 @@ package io.assent.protocol.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.assent.protocol.SystemTest;
+import io.assent.protocol.FullTierTest;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * <p>The search stops soon after the first violation. {@code -Dassent.sim.mutants.seeds=2000} instead counts the
  * violations in that many seeds. {@code -Dassent.sim.mutant=M7.} selects mutants by a regular expression.
  */
-@SystemTest
+@FullTierTest
 class MutantTest {
 
     private static final int BATCH_SIZE = 50;

@@ -11,12 +11,11 @@ import io.assent.launcher.BankDatabase;
 import io.assent.launcher.ClientLibrary;
 import io.assent.launcher.Command;
 import io.assent.launcher.Jvm;
+import io.assent.protocol.FullTierTest;
 import io.assent.protocol.Repository;
-import io.assent.protocol.Sampled;
 import io.assent.protocol.SystemTest;
 import io.assent.system.ExtractedJar;
 import io.assent.system.RequiredProgram;
-import io.assent.system.Sample;
 import io.assent.system.TestDatabases;
 import io.assent.system.TestJars;
 import io.assent.system.Timeouts;
@@ -31,11 +30,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Tests that the SDK, both clients and the manual's example pass every scenario of the compliance kit. The Python client
- * runs only in the full tier.
+ * Tests that the SDK, both clients and the manual's example pass every scenario of the compliance kit. The clients run
+ * only in the full tier.
  */
 @SystemTest
 class CompliantParticipantsIT {
@@ -72,13 +71,9 @@ class CompliantParticipantsIT {
         }
     }
 
-    static List<ClientLibrary> clients() {
-        return Sample.of(List.of(ClientLibrary.values()), List.of(ClientLibrary.TYPESCRIPT));
-    }
-
-    @Sampled
     @ParameterizedTest
-    @MethodSource("clients")
+    @EnumSource
+    @FullTierTest
     void clientPassesWithAResolver(ClientLibrary client) throws IOException {
         client.install(CLIENTS);
         try (BankDatabase database = TestDatabases.startPostgres(directory)) {

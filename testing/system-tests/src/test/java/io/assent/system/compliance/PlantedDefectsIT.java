@@ -7,7 +7,7 @@ import io.assent.compliance.Scenario;
 import io.assent.compliance.ScenarioRunner;
 import io.assent.compliance.ServiceUnderTest;
 import io.assent.compliance.Testbed;
-import io.assent.protocol.SystemTest;
+import io.assent.protocol.FullTierTest;
 import io.assent.system.RequiredProgram;
 import io.assent.system.TestJars;
 import io.assent.system.Timeouts;
@@ -31,7 +31,7 @@ import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that each scenario of the compliance kit detects its {@link Defect}. The services share one coordinator. */
-@SystemTest
+@FullTierTest
 class PlantedDefectsIT {
 
     private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(15);

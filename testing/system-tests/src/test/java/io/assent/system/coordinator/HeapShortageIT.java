@@ -11,7 +11,6 @@ import io.assent.participant.CoordinatorUnavailableException;
 import io.assent.participant.Deadline;
 import io.assent.participant.internal.http.coordinator.RestCoordinatorClient;
 import io.assent.protocol.FullTierTest;
-import io.assent.protocol.SystemTest;
 import io.assent.protocol.api.BeginRequest;
 import io.assent.protocol.api.Headers;
 import io.assent.system.PlainHttp;
@@ -37,6 +36,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Tests that a coordinator rejects new transactions while it is short of heap memory, and then recovers. The tests fill
  * the heap with open transactions that have the largest labels allowed.
  */
+@FullTierTest
 class HeapShortageIT {
 
     private static final String SHORTAGE = "short of heap memory";
@@ -53,13 +53,11 @@ class HeapShortageIT {
     private URI url;
 
     @Test
-    @SystemTest
     void rejectsNewTransactionsOnLowHeapUntilTheOpenOnesHaveFinished() throws IOException {
         fillAndRecover("G1", 128);
     }
 
     @ParameterizedTest
-    @FullTierTest
     @CsvSource({"Serial, 192", "Parallel, 192", "Z, 256"})
     void rejectsNewTransactionsOnLowHeapAndRecoversWithNonG1Collectors(String collector, int megabytes)
             throws IOException {

@@ -7,8 +7,8 @@ import io.assent.demo.cluster.ClusterClient;
 import io.assent.launcher.Command;
 import io.assent.launcher.Jvm;
 import io.assent.launcher.Server;
+import io.assent.protocol.FullTierTest;
 import io.assent.protocol.Protocol;
-import io.assent.protocol.SystemTest;
 import io.assent.system.BankRequests;
 import io.assent.system.BankRequests.Account;
 import io.assent.system.ServerGroup;
@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the sample bank after Spring AOT has generated its bean definitions. */
-@SystemTest
+@FullTierTest
 class SpringAotIT {
 
     @TempDir

@@ -7,7 +7,7 @@ import io.assent.launcher.Command;
 import io.assent.launcher.Jvm;
 import io.assent.launcher.Ports;
 import io.assent.launcher.Server;
-import io.assent.protocol.SystemTest;
+import io.assent.protocol.FullTierTest;
 import io.assent.system.PlainHttp;
 import io.assent.system.RequiredProgram;
 import io.assent.system.ServerGroup;
@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>The projects declare only Spring Boot's starters, H2, the SDK and its test support. Maven builds them offline. It
  * can resolve only the artifacts that this project's build has downloaded and those that {@code mvn install} would add.
  */
-@SystemTest
+@FullTierTest
 class TutorialIT {
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)

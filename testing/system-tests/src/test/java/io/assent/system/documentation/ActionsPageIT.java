@@ -9,8 +9,8 @@ import io.assent.demo.cluster.PaymentProvider.State;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Ports;
 import io.assent.launcher.Server;
+import io.assent.protocol.FullTierTest;
 import io.assent.protocol.Protocol;
-import io.assent.protocol.SystemTest;
 import io.assent.system.PlainHttp;
 import io.assent.system.ServerGroup;
 import io.assent.system.TestJars;
@@ -34,7 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
  * example is a shop that takes card payments. It is compiled from the page, and runs with a coordinator and an
  * unreliable payment provider.
  */
-@SystemTest
+@FullTierTest
 class ActionsPageIT {
 
     @TempDir

@@ -3,11 +3,9 @@ package io.assent.system.documentation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.launcher.Command;
+import io.assent.protocol.FullTierTest;
 import io.assent.protocol.Repository;
-import io.assent.protocol.Sampled;
-import io.assent.protocol.SystemTest;
 import io.assent.system.RequiredProgram;
-import io.assent.system.Sample;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,21 +16,17 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Tests the protocol models in {@code docs/internals/models} with the Spin model checker. */
-@SystemTest
-@Sampled
+@FullTierTest
 class ModelsTest {
 
     private static final Path MODELS = Repository.path("docs/internals/models");
-
-    /** One model of each commit protocol. */
-    private static final List<String> SAMPLE = List.of("intent-log", "three-phase", "paxos-commit");
 
     @Test
     void everyModelSatisfiesItsInvariantsAndEveryMutatedModelViolatesThem() throws IOException {
         new RequiredProgram("spin", "spin").assumeInstalled();
         new RequiredProgram("gcc", "build-essential").assumeInstalled();
 
-        List<String> command = new ArrayList<>(Sample.of(allModels(), SAMPLE));
+        List<String> command = new ArrayList<>(allModels());
         command.addFirst(MODELS.resolve("check").toString());
 
         Command.Result check =

@@ -7,7 +7,7 @@ import io.assent.launcher.Polling;
 import io.assent.launcher.Ports;
 import io.assent.launcher.RedisServer;
 import io.assent.launcher.Server;
-import io.assent.protocol.SystemTest;
+import io.assent.protocol.FullTierTest;
 import io.assent.system.ExtractedJar;
 import io.assent.system.KafkaBroker;
 import io.assent.system.PlainHttp;
@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the manual's examples for files, caches, messages and several databases by compiling and running them. */
-@SystemTest
+@FullTierTest
 class ResourcePagesIT {
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)

@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.assent.demo.cluster.LocalCluster;
 import io.assent.launcher.Server;
 import io.assent.protocol.FullTierTest;
-import io.assent.protocol.Sampled;
-import io.assent.protocol.SystemTest;
 import io.assent.protocol.api.LayoutView;
 import io.assent.system.Sample;
 import io.assent.system.TestJars;
@@ -28,10 +26,10 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Tests that scaling loses no transfer and no idempotency key. Each test grows a cluster from one node to three and
  * five, doubles its groups, and replaces its first nodes, while banks transfer money under all protocols and
- * coordinators are killed after the durable steps of each change. CI runs two of the kills, and replaces one node.
+ * coordinators are killed after the durable steps of each change. The {@link Sample} has two of the kills, and replaces
+ * one node.
  */
-@SystemTest
-@Sampled
+@FullTierTest
 class ScalingIT {
 
     /** Not a crash point in the process: the test kills the node that logs a committed change of the voters. */
@@ -96,7 +94,6 @@ class ScalingIT {
 
     /** The source, the target and the planner all lose their memory, whichever of them has executed the step. */
     @Test
-    @FullTierTest
     void scalingPreservesBalancesAndIdempotencyKeysWhenAllNodesCrashAtOnce() throws Exception {
         killsAll = true;
         changeUnderLoad();

@@ -8,7 +8,7 @@ import io.assent.launcher.Jvm;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Ports;
 import io.assent.participant.server.DatabaseServer;
-import io.assent.protocol.SystemTest;
+import io.assent.protocol.FullTierTest;
 import io.assent.system.PlainHttp;
 import io.assent.system.TestJars;
 import io.assent.system.Timeouts;
@@ -29,7 +29,7 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /** Tests {@code assent dev} as a process, with real databases. The test acts as the client. */
-@SystemTest
+@FullTierTest
 class DevCommandIT {
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
