@@ -15,8 +15,6 @@
 
     <properties>
         <test.agent>-javaagent:@{org.mockito:mockito-core:jar}</test.agent>
-        <!-- Most of the time of these tests is spent waiting for elections, timeouts and retries. -->
-        <test.forks>2</test.forks>
         <uplot.version>1.6.30</uplot.version>
         <release.skip.repository>false</release.skip.repository>
         <release.skip.archive>false</release.skip.archive>

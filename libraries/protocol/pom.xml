@@ -15,8 +15,6 @@
     <description>The commit protocols as pure functions: no framework, clock, thread or I/O. Only the packages io.assent.protocol and io.assent.protocol.api are API.</description>
 
     <properties>
-        <!-- The simulation and the exhaustive searches compute for long enough to benefit from the optimising compiler. -->
-        <test.jvm>-XX:+UseParallelGC</test.jvm>
         <!-- Most other modules wait for this one. -->
         <test.forks>2</test.forks>
         <release.skip.repository>false</release.skip.repository>
@@ -74,6 +72,19 @@
     </build>
 
     <profiles>
+        <!-- In these tiers, the simulations and searches compute for long enough to repay the optimising compiler. -->
+        <profile>
+            <id>system</id>
+            <properties>
+                <test.jvm>-XX:+UseParallelGC</test.jvm>
+            </properties>
+        </profile>
+        <profile>
+            <id>full</id>
+            <properties>
+                <test.jvm>-XX:+UseParallelGC</test.jvm>
+            </properties>
+        </profile>
         <profile>
             <!-- A build with -Dmaven.test.skip, such as that of ./demo, downloads none of this. -->
             <id>tests</id>

@@ -5,6 +5,7 @@ import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPac
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
 import com.tngtech.archunit.junit.AnalyzeClasses;
+import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.junit.ArchTests;
 import com.tngtech.archunit.lang.ArchRule;
@@ -12,6 +13,7 @@ import io.assent.protocol.HouseRules;
 
 /** Tests that each package of the coordinator depends only on the packages that it is allowed to use. */
 @AnalyzeClasses(packages = "io.assent.coordinator")
+@ArchTag("architecture")
 class ArchitectureTest {
 
     private static final String PROTOCOL = "io.assent.protocol..";

@@ -10,6 +10,7 @@ import static org.awaitility.Awaitility.await;
 import com.github.tomakehurst.wiremock.WireMockServer;
 import io.assent.coordinator.cluster.scaling.CatalogTasks;
 import io.assent.coordinator.leader.Log;
+import io.assent.protocol.SystemTest;
 import io.assent.protocol.api.LayoutView;
 import io.assent.protocol.api.MeasurementsView;
 import io.assent.protocol.api.ProblemType;
@@ -45,6 +46,7 @@ import tools.jackson.databind.json.JsonMapper;
  * Tests the routes that change the nodes, replicas and groups. WireMock simulates the node that joins. The tests share
  * the catalog (the cluster's record of its nodes and groups), so each test removes the node that it has added.
  */
+@SystemTest
 @SpringBootTest(
         classes = FakeCoordinator.class,
         webEnvironment = SpringBootTest.WebEnvironment.RANDOM_PORT,

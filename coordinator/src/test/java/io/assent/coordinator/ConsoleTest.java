@@ -2,6 +2,7 @@ package io.assent.coordinator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.assent.protocol.SystemTest;
 import io.assent.protocol.api.ProblemType;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -19,6 +20,7 @@ import org.springframework.core.io.support.PathMatchingResourcePatternResolver;
 import org.springframework.test.context.TestConstructor;
 
 /** Tests how a node that requires a secret serves the console's files. */
+@SystemTest
 @SpringBootTest(
         classes = FakeCoordinator.class,
         webEnvironment = SpringBootTest.WebEnvironment.RANDOM_PORT,

@@ -2,6 +2,7 @@ package io.assent.coordinator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.assent.protocol.SystemTest;
 import io.assent.protocol.api.ProblemType;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -17,6 +18,7 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /** Tests that requests rejected by the servlet container get a problem detail that reveals no server internals. */
+@SystemTest
 @ApiTest
 class ContainerErrorsTest {
 

@@ -20,6 +20,7 @@ import com.github.tomakehurst.wiremock.WireMockServer;
 import com.github.tomakehurst.wiremock.http.Fault;
 import io.assent.coordinator.leader.LeaderResponse;
 import io.assent.coordinator.leader.Transaction;
+import io.assent.protocol.SystemTest;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.MissingNodeView;
 import io.assent.protocol.api.ProblemType;
@@ -36,6 +37,7 @@ import org.springframework.test.context.DynamicPropertySource;
 import org.springframework.test.context.TestConstructor;
 
 /** Tests that a follower forwards requests to the leader, at most one hop. WireMock simulates the leader. */
+@SystemTest
 @SpringBootTest(
         classes = FakeCoordinator.class,
         webEnvironment = SpringBootTest.WebEnvironment.RANDOM_PORT,

@@ -7,6 +7,7 @@ import io.assent.coordinator.leader.LiveEvents;
 import io.assent.coordinator.leader.Timeline;
 import io.assent.coordinator.leader.Transaction;
 import io.assent.protocol.Outcome;
+import io.assent.protocol.SystemTest;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.ProblemType;
 import java.io.IOException;
@@ -21,6 +22,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Tests {@code GET /v1/events}, which streams transaction events as they occur. */
+@SystemTest
 @ApiTest
 class LiveEventsTest {
 

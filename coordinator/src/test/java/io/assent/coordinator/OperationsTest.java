@@ -7,6 +7,7 @@ import io.assent.coordinator.leader.Transaction;
 import io.assent.protocol.AbortReason;
 import io.assent.protocol.Member;
 import io.assent.protocol.Outcome;
+import io.assent.protocol.SystemTest;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.Vote;
 import io.assent.protocol.coordinator.Phase;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.springframework.boot.micrometer.metrics.test.autoconfigure.AutoConfigureMetrics;
 
 /** Tests the routes for health, metrics, cluster status and the OpenAPI document. */
+@SystemTest
 @ApiTest
 @AutoConfigureMetrics
 class OperationsTest {

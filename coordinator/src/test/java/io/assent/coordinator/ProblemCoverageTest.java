@@ -6,6 +6,7 @@ import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaMethod;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
+import io.assent.protocol.SystemTest;
 import io.assent.protocol.api.ProblemType;
 import java.util.EnumSet;
 import java.util.Set;
@@ -14,6 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests that every problem type that a coordinator can return is expected by an API test. */
+@SystemTest
 class ProblemCoverageTest {
 
     /** Only participants return these types, and the SDK's tests cover them. */

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.coordinator.leader.LeaderResponse;
 import io.assent.coordinator.security.Role;
+import io.assent.protocol.SystemTest;
 import io.assent.protocol.api.ProblemType;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -27,6 +28,7 @@ import org.springframework.web.servlet.mvc.method.RequestMappingInfo;
 import org.springframework.web.servlet.mvc.method.RequestMappingInfoHandlerMapping;
 
 /** Tests which roles may call each route. A route that is missing from the table of expected roles fails the test. */
+@SystemTest
 @ApiTest
 @AutoConfigureMetrics
 @TestPropertySource(

@@ -2,6 +2,7 @@ package io.assent.coordinator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.assent.protocol.SystemTest;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
 import java.util.Locale;
@@ -12,6 +13,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.web.server.LocalServerPort;
 
 /** Tests Assent's extensions of the LRA protocol on one real node with an adjustable clock. */
+@SystemTest
 class SagaExtensionsTest extends SagaNodeFixture {
 
     private static final String ROW = "0f".repeat(32);

@@ -20,6 +20,7 @@ import io.assent.coordinator.leader.LeaderResponse;
 import io.assent.coordinator.security.CallerAuthenticator;
 import io.assent.coordinator.security.SecurityProperties;
 import io.assent.coordinator.security.TestSecurity;
+import io.assent.protocol.SystemTest;
 import io.assent.protocol.api.ProblemType;
 import java.time.Instant;
 import java.util.Date;
@@ -40,6 +41,7 @@ import org.springframework.test.context.DynamicPropertySource;
 import org.springframework.test.context.TestPropertySource;
 
 /** Tests authentication with JSON Web Tokens. WireMock simulates the identity provider. */
+@SystemTest
 @ApiTest
 @TestPropertySource(
         properties = {

@@ -6,6 +6,7 @@ import io.assent.coordinator.leader.Group;
 import io.assent.coordinator.leader.LeaderResponse;
 import io.assent.coordinator.leader.Transaction;
 import io.assent.protocol.Outcome;
+import io.assent.protocol.SystemTest;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.ProblemType;
 import java.time.Instant;
@@ -15,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.springframework.test.context.TestPropertySource;
 
 /** Tests the two-person rule, under which a second operator must confirm the resolution of a branch. */
+@SystemTest
 @ApiTest
 @TestPropertySource(
         properties = {

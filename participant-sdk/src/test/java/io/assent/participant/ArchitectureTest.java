@@ -8,6 +8,7 @@ import static com.tngtech.archunit.lang.conditions.ArchPredicates.are;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
 import com.tngtech.archunit.junit.AnalyzeClasses;
+import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.junit.ArchTests;
 import com.tngtech.archunit.lang.ArchRule;
@@ -16,6 +17,7 @@ import java.sql.Connection;
 
 /** Tests that the SDK's packages depend on each other only in the permitted directions. */
 @AnalyzeClasses(packages = "io.assent.participant")
+@ArchTag("architecture")
 class ArchitectureTest {
 
     private static final String IDS = "io.assent.protocol";

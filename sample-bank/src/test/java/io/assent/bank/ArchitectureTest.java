@@ -1,6 +1,7 @@
 package io.assent.bank;
 
 import com.tngtech.archunit.junit.AnalyzeClasses;
+import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.junit.ArchTests;
 import com.tngtech.archunit.lang.ArchRule;
@@ -8,6 +9,7 @@ import io.assent.protocol.HouseRules;
 
 /** Tests that the sample bank follows the project's architecture rules and uses only Assent's public API. */
 @AnalyzeClasses(packages = "io.assent.bank")
+@ArchTag("architecture")
 class ArchitectureTest {
 
     @ArchTest

@@ -1,6 +1,7 @@
 package io.assent.compliance;
 
 import com.tngtech.archunit.junit.AnalyzeClasses;
+import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.junit.ArchTests;
 import com.tngtech.archunit.lang.ArchRule;
@@ -8,6 +9,7 @@ import io.assent.protocol.HouseRules;
 
 /** Tests that the kit follows the project's architecture rules. */
 @AnalyzeClasses(packages = "io.assent.compliance")
+@ArchTag("architecture")
 class ArchitectureTest {
 
     @ArchTest

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.coordinator.leader.Delivery;
 import io.assent.launcher.Ports;
+import io.assent.protocol.SystemTest;
 import io.assent.protocol.message.Message;
 import io.assent.protocol.message.MessageForm;
 import io.assent.protocol.message.Reply;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests the limits on the size and the number of endpoint queues, and the withdrawal of messages. */
+@SystemTest
 class DeliveryCapacityTest {
 
     private final FakeParticipant participant = new FakeParticipant();

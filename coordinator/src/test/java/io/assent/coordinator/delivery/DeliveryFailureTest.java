@@ -13,6 +13,7 @@ import com.github.tomakehurst.wiremock.client.ResponseDefinitionBuilder;
 import com.github.tomakehurst.wiremock.http.Fault;
 import io.assent.coordinator.security.TestSecurity;
 import io.assent.launcher.Ports;
+import io.assent.protocol.SystemTest;
 import io.assent.protocol.message.MessageForm;
 import io.github.resilience4j.circuitbreaker.CircuitBreaker;
 import io.github.resilience4j.circuitbreaker.CircuitBreaker.StateTransition;
@@ -26,6 +27,7 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
 /** Tests that failed requests are retried, are reported with their cause, and do not delay other messages. */
+@SystemTest
 class DeliveryFailureTest {
 
     private final FakeParticipant participant = new FakeParticipant();

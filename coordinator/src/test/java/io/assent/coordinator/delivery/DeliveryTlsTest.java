@@ -5,6 +5,7 @@ import static io.assent.coordinator.delivery.DeliveryFixture.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.coordinator.security.Credentials;
+import io.assent.protocol.SystemTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -18,6 +19,7 @@ import org.springframework.boot.ssl.jks.JksSslStoreBundle;
 import org.springframework.boot.ssl.jks.JksSslStoreDetails;
 
 /** Tests that messages are delivered to an HTTPS endpoint only if its certificate is trusted. */
+@SystemTest
 class DeliveryTlsTest {
 
     private static final String PASSWORD = "changeit";

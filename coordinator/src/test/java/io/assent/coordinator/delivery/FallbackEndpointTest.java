@@ -5,6 +5,7 @@ import static io.assent.coordinator.delivery.DeliveryFixture.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.launcher.Ports;
+import io.assent.protocol.SystemTest;
 import io.assent.protocol.message.Message;
 import io.assent.protocol.message.MessageForm;
 import java.util.List;
@@ -15,6 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that second-phase messages go to the fallback endpoint while the primary endpoint is down (rule P9). */
+@SystemTest
 @Tag("P9")
 class FallbackEndpointTest {
 

@@ -4,6 +4,7 @@ import static io.assent.coordinator.delivery.DeliveryFixture.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.github.tomakehurst.wiremock.client.WireMock;
+import io.assent.protocol.SystemTest;
 import io.assent.protocol.message.Message;
 import io.assent.protocol.message.MessageForm;
 import io.assent.protocol.message.Reply;
@@ -19,6 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests how messages are batched, sent and matched with replies when the participant is reachable (rule P5). */
+@SystemTest
 class QueuedDeliveryTest {
 
     private final FakeParticipant participant = new FakeParticipant();

@@ -16,6 +16,7 @@ import io.assent.protocol.HeuristicKind;
 import io.assent.protocol.IncarnationKey;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.Protocol;
+import io.assent.protocol.SystemTest;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.Vote;
 import io.assent.protocol.state.HeuristicOutcome;
@@ -40,6 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.springframework.util.unit.DataSize;
 
 /** Tests that finished transactions stay readable, and that storage failures never reach the caller. */
+@SystemTest
 class HistoryTest {
 
     private static final Duration TIMEOUT = Duration.ofMinutes(1);

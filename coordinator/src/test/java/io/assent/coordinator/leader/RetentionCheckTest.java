@@ -2,6 +2,7 @@ package io.assent.coordinator.leader;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.assent.protocol.SystemTest;
 import io.assent.protocol.state.BirthMark;
 import io.assent.protocol.state.Horizon;
 import io.assent.protocol.state.LogRecord;
@@ -10,6 +11,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that an outcome is retained for the whole period, whatever the clocks of successive leaders show. */
+@SystemTest
 class RetentionCheckTest {
 
     private static final Duration RETENTION = LeaderFixture.LIMITS.retention();

@@ -2,6 +2,7 @@ package io.assent.coordinator.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.assent.protocol.SystemTest;
 import io.assent.protocol.state.LogRecord;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that the directories of a log are synced before it acknowledges. Flight Recorder observes the file operations. */
+@SystemTest
 class DirectorySyncTest {
 
     private static final Map<String, String> SMALL_SEGMENTS =

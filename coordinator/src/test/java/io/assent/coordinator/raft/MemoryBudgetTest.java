@@ -3,6 +3,7 @@ package io.assent.coordinator.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.coordinator.store.DiskFacts;
+import io.assent.protocol.SystemTest;
 import io.assent.protocol.state.LogRecord;
 import io.assent.protocol.state.LogRecordCodec;
 import java.io.IOException;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that the replicas of a node share its budgets for memory. */
+@SystemTest
 class MemoryBudgetTest {
 
     @TempDir

@@ -3,6 +3,7 @@ package io.assent.coordinator.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import io.assent.protocol.SystemTest;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
@@ -19,6 +20,7 @@ import org.springframework.boot.context.properties.bind.BindException;
 import org.springframework.util.unit.DataSize;
 
 /** Tests the defaults, binding and validation of the {@code assent.raft} properties. */
+@SystemTest
 class RaftNodePropertiesTest {
 
     @Test

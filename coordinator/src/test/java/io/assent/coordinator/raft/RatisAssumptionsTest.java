@@ -7,6 +7,7 @@ import static org.mockito.Mockito.mock;
 import static org.mockito.Mockito.verify;
 import static org.mockito.Mockito.when;
 
+import io.assent.protocol.SystemTest;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -28,6 +29,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.beans.BeanUtils;
 
 /** Tests the assumptions in {@code docs/internals/ratis.md} that no test of a feature would reveal as broken. */
+@SystemTest
 class RatisAssumptionsTest {
 
     @TempDir

@@ -19,6 +19,7 @@ import com.nimbusds.jose.jwk.JWKSet;
 import com.nimbusds.jose.jwk.gen.ECKeyGenerator;
 import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.SignedJWT;
+import io.assent.protocol.SystemTest;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Date;
@@ -31,6 +32,7 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.web.server.ResponseStatusException;
 
 /** Tests token validation while the identity provider is down or misconfigured, or unknown key IDs arrive. */
+@SystemTest
 @ExtendWith(OutputCaptureExtension.class)
 class IssuerOutageTest {
 

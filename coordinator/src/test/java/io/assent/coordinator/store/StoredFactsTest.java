@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatIOException;
 import io.assent.protocol.Member;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.Protocol;
+import io.assent.protocol.SystemTest;
 import io.assent.protocol.TestIds;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.Vote;
@@ -58,6 +59,7 @@ import org.mockito.Mockito;
  * Tests the storage of outcomes and idempotency keys, with the write buffer in front of the database as in a
  * coordinator.
  */
+@SystemTest
 @Tag("U1")
 @Tag("D2")
 class StoredFactsTest {

@@ -12,6 +12,7 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.junit.AnalyzeClasses;
+import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.junit.ArchTests;
 import com.tngtech.archunit.lang.ArchRule;
@@ -23,6 +24,7 @@ import java.util.stream.Stream;
 
 /** Tests that the protocol module is deterministic plain Java, and that its packages use only allowed packages. */
 @AnalyzeClasses(packages = "io.assent.protocol")
+@ArchTag("architecture")
 class ArchitectureTest {
 
     private static final String COORDINATOR = "io.assent.protocol.coordinator";

@@ -3,6 +3,7 @@ package io.assent.test;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 
 import com.tngtech.archunit.junit.AnalyzeClasses;
+import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.junit.ArchTests;
 import com.tngtech.archunit.lang.ArchRule;
@@ -10,6 +11,7 @@ import io.assent.protocol.HouseRules;
 
 /** Tests that the test support follows the project's architecture rules and has only the intended public types. */
 @AnalyzeClasses(packages = "io.assent.test")
+@ArchTag("architecture")
 class ArchitectureTest {
 
     @ArchTest

@@ -2,6 +2,7 @@ package io.assent.participant.autoconfigure;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.assent.protocol.SystemTest;
 import io.micrometer.observation.ObservationRegistry;
 import io.micrometer.tracing.Tracer;
 import org.junit.jupiter.api.Test;
@@ -11,6 +12,7 @@ import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 
 /** Tests that the SDK traces only if there is a tracer. Actuator's observation registry alone is not enough. */
+@SystemTest
 class TracingAutoConfigurationTest {
 
     private final ApplicationContextRunner application = new ApplicationContextRunner()

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.assent.participant.CleanThread;
 import io.assent.participant.parity.ProgramRunner.Form;
+import io.assent.protocol.SystemTest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -22,6 +23,7 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /** Tests that state which a callback cleans up after the transaction never stays on the thread. */
+@SystemTest
 class CallbackStateTest {
 
     private static final ThreadLocal<String> PENDING = new ThreadLocal<>();

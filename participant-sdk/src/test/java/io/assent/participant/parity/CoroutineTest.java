@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.assent.participant.Branch;
 import io.assent.participant.BranchOutside;
 import io.assent.participant.WorkOutsideBranchException;
+import io.assent.protocol.SystemTest;
 import java.util.concurrent.Callable;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
@@ -24,6 +25,7 @@ import org.springframework.web.bind.annotation.RestController;
 import reactor.core.publisher.Mono;
 
 /** Tests a controller's suspending function that continues on another dispatcher. */
+@SystemTest
 class CoroutineTest {
 
     @Metadata // Spring 6 looks for suspending functions only in classes that Kotlin has compiled.

@@ -3,6 +3,7 @@ package io.assent.participant.parity;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.zaxxer.hikari.HikariDataSource;
+import io.assent.protocol.SystemTest;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -43,6 +44,7 @@ import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
  * Tests that connection pools and data source wrappers work alike in distributed and local transactions. An
  * unsupported setup must fail at startup.
  */
+@SystemTest
 class DataSourceArrangementsTest {
 
     private static final ThreadLocal<@Nullable String> TENANT = new ThreadLocal<>();

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import io.assent.participant.CleanThread;
 import io.assent.participant.parity.Program.Declaration;
 import io.assent.participant.parity.ProgramRunner.Form;
+import io.assent.protocol.SystemTest;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
@@ -29,6 +30,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * Throws an exception at each call that a transaction makes to the application's data source, connections and
  * callbacks. The transaction must be atomic, and must leave its thread clean.
  */
+@SystemTest
 class InjectedFailureTest {
 
     /** Spring itself leaves the thread unusable after a failure in these, also under {@code @Transactional}. */

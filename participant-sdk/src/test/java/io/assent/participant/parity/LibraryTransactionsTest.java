@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.assent.participant.WorkOutsideBranchException;
+import io.assent.protocol.SystemTest;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.UUID;
@@ -24,6 +25,7 @@ import org.springframework.session.SessionRepository;
 import org.springframework.session.jdbc.config.annotation.web.http.EnableJdbcHttpSession;
 
 /** Tests libraries that run their own transactions, wherever a distributed one calls them. */
+@SystemTest
 class LibraryTransactionsTest {
 
     private static final int PLACES = 6;

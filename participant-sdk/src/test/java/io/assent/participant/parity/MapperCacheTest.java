@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.assent.participant.StartupRefusedException;
+import io.assent.protocol.SystemTest;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
 import javax.sql.DataSource;
@@ -18,6 +19,7 @@ import org.springframework.context.ApplicationContext;
 import org.springframework.context.support.GenericApplicationContext;
 
 /** Tests that a MyBatis mapper cache never holds a value from a distributed transaction. */
+@SystemTest
 class MapperCacheTest {
 
     @CacheNamespace

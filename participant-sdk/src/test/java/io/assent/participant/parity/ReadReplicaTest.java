@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.zaxxer.hikari.HikariDataSource;
+import io.assent.protocol.SystemTest;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -17,6 +18,7 @@ import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.context.ApplicationContext;
 
 /** Tests that read-only work uses a replica until its transaction has a branch, and the branch from then on. */
+@SystemTest
 class ReadReplicaTest {
 
     private static Object readOnly(ApplicationContext application, Callable<?> work) throws Exception {

@@ -7,6 +7,7 @@ import io.assent.participant.CleanThread;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.WorkOutsideBranchException;
 import io.assent.participant.parity.Program.Declaration;
+import io.assent.protocol.SystemTest;
 import java.sql.Connection;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,6 +31,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** Tests transactions that are declared by rules, by templates, or on a transaction manager that is not a bean. */
+@SystemTest
 class TransactionDeclarationTest {
 
     private final WebApplicationContextRunner runner = Arrangement.LOGGER.runner(Arrangement.newH2Database());

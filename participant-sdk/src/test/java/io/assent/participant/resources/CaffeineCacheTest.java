@@ -8,6 +8,7 @@ import com.github.benmanes.caffeine.cache.Expiry;
 import io.assent.participant.TransactionAbortedException;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.initiator.DistributedTransactional;
+import io.assent.protocol.SystemTest;
 import java.time.Duration;
 import java.util.List;
 import java.util.TreeSet;
@@ -31,6 +32,7 @@ import org.springframework.core.env.Environment;
  * Tests consistent caches, which are Spring caches whose evictions are coordinated with the distributed transaction.
  * This class runs {@link CacheContract} with Caffeine, and adds the tests that do not depend on the cache provider.
  */
+@SystemTest
 class CaffeineCacheTest extends CacheContract {
 
     private static final String NAMES = "assent.cache.names[0]=items";

@@ -2,6 +2,7 @@ package io.assent.participant.resources;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.assent.protocol.SystemTest;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
@@ -12,6 +13,7 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /** Tests that after-commit callbacks have the tenant of their transaction, although they run after its request. */
+@SystemTest
 class CallbackTenantTest {
 
     private final BlockingQueue<String> seen = new LinkedBlockingQueue<>();

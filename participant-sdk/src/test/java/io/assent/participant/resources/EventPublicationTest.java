@@ -64,6 +64,7 @@ import org.springframework.util.Assert;
 import reactor.core.publisher.Mono;
 
 /** Tests that Spring Modulith delivers an event if and only if its distributed transaction commits. */
+@SystemTest
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @ExtendWith(OutputCaptureExtension.class)
 class EventPublicationTest {
@@ -325,7 +326,6 @@ class EventPublicationTest {
     }
 
     @Test
-    @SystemTest
     void undeliverableEventsAreReportedAndDoNotHoldBackLaterOnes() {
         HealthIndicator health = service.context().getBean("assentEventsHealthIndicator", HealthIndicator.class);
         MeterRegistry meters = new SimpleMeterRegistry();
@@ -347,7 +347,6 @@ class EventPublicationTest {
     }
 
     @Test
-    @SystemTest
     void anEventThatCommitsAfterACrashIsResubmitted(@TempDir Path directory) {
         String[] settings = {
             MODULITH[0],

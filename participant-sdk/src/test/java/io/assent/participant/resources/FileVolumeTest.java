@@ -19,6 +19,7 @@ import org.springframework.util.FileSystemUtils;
  * Tests {@code TransactionalFiles}, which stages file writes and deletions and applies them after the distributed
  * transaction commits. The tests cover a replaced or full volume, a path on another file system, and a disabled SDK.
  */
+@SystemTest
 class FileVolumeTest {
 
     @TempDir
@@ -48,7 +49,6 @@ class FileVolumeTest {
     }
 
     @Test
-    @SystemTest
     void fullDiskCausesANoVoteAndAPathOnAnotherFileSystemIsRejected() throws IOException {
         mount(root);
         try (RunningService service = new RunningService(List.of(), "assent.files.root=" + root)) {

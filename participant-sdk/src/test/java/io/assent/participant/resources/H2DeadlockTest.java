@@ -1,6 +1,9 @@
 package io.assent.participant.resources;
 
+import io.assent.protocol.SystemTest;
+
 /** Tests {@link DeadlockContract} on H2. */
+@SystemTest
 class H2DeadlockTest extends DeadlockContract {
 
     @Override

@@ -46,6 +46,7 @@ import org.springframework.web.context.request.ServletRequestAttributes;
  * transaction commits. This class runs {@link FileContract} on H2, and adds tests of path validation, durability and
  * file system failures.
  */
+@SystemTest
 class H2FileTest extends FileContract {
 
     @Override
@@ -224,7 +225,6 @@ class H2FileTest extends FileContract {
     /** Killing a process cannot reveal a missing fsync, so the JVM's flight recorder reports the calls. */
     @Test
     @Tag("R8")
-    @SystemTest
     void contentAndDirectoriesAreSyncedBeforeTheVoteAndBeforeTheAcknowledgement(@TempDir Path output)
             throws IOException {
         AtomicReference<RunningService.Call> call = new AtomicReference<>();

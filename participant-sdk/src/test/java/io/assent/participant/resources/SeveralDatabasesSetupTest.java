@@ -8,6 +8,7 @@ import io.assent.participant.CoordinatorClient;
 import io.assent.participant.LocalBranches;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.server.DatabaseServer;
+import io.assent.protocol.SystemTest;
 import io.assent.protocol.TransactionId;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -30,6 +31,7 @@ import org.springframework.security.web.SecurityFilterChain;
 import org.springframework.util.Assert;
 
 /** Tests a service that has two databases with Spring Security, after a failed rollback, and after a crash. */
+@SystemTest
 class SeveralDatabasesSetupTest {
 
     /** Makes the first rollback in the main database throw, as an application's decorator could. */

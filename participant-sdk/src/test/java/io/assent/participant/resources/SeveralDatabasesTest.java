@@ -13,6 +13,7 @@ import io.assent.participant.TransactionContext;
 import io.assent.participant.action.ActionHandler;
 import io.assent.participant.action.Actions;
 import io.assent.protocol.Member;
+import io.assent.protocol.SystemTest;
 import io.assent.protocol.api.Headers;
 import java.net.URI;
 import java.sql.Connection;
@@ -47,6 +48,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 import org.springframework.util.Assert;
 
 /** Tests that two databases of one service commit together, however their transactions are nested. */
+@SystemTest
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class SeveralDatabasesTest {
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.assent.participant.Branch;
 import io.assent.participant.TransactionAbortedException;
 import io.assent.participant.WorkOutsideBranchException;
+import io.assent.protocol.SystemTest;
 import jakarta.persistence.Entity;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
@@ -46,6 +47,7 @@ import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /** Tests Spring Data JPA on two databases, each with its own repositories and transaction manager. */
+@SystemTest
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class TwoPersistenceUnitsTest {
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.assent.participant.saga.SagaCancelledException;
 import io.assent.participant.saga.SagaContext;
 import io.assent.participant.sagas.Hotel.Script;
+import io.assent.protocol.SystemTest;
 import io.micrometer.context.ContextSnapshotFactory;
 import java.io.IOException;
 import java.util.List;
@@ -31,6 +32,7 @@ import reactor.core.publisher.Mono;
  * Tests that a saga closes only with the steps that its application has seen succeed. The hotel calls itself over HTTP,
  * and so also acts as the intermediate and the called service.
  */
+@SystemTest
 class IgnoredFailureTest extends HotelFixture {
 
     @Override

@@ -3,6 +3,7 @@ package io.assent.participant.sagas;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.assent.protocol.SystemTest;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.UnaryOperator;
@@ -17,6 +18,7 @@ import reactor.core.publisher.Sinks;
 import reactor.core.scheduler.Schedulers;
 
 /** Tests that a step does not stay in effect unnoticed if a reactive chain discards its successful response. */
+@SystemTest
 class ReactiveChainTest extends HotelFixture {
 
     private static final String LOST = "/rooms/ada succeeded, but a reactive chain failed or timed out";

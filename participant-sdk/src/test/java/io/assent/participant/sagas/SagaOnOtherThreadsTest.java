@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.assent.participant.saga.SagaContext;
 import io.assent.participant.sagas.Hotel.Script;
+import io.assent.protocol.SystemTest;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -29,6 +30,7 @@ import org.springframework.core.task.support.ExecutorServiceAdapter;
 import org.springframework.web.client.RestClient;
 
 /** Tests that a saga follows its work to the threads of libraries, and notices when they discard a result. */
+@SystemTest
 class SagaOnOtherThreadsTest extends AgencyFixture {
 
     @ParameterizedTest

@@ -6,6 +6,7 @@ import io.assent.participant.action.ActionContext;
 import io.assent.participant.saga.Compensate;
 import io.assent.participant.saga.SagaStep;
 import io.assent.participant.sagas.StubCoordinator.Lra;
+import io.assent.protocol.SystemTest;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
@@ -19,6 +20,7 @@ import org.springframework.security.core.Authentication;
 import org.springframework.security.core.context.SecurityContextHolder;
 
 /** Tests a compensation under method security, with and without an {@link ActionContext} that restores the user. */
+@SystemTest
 class SecuredCompensationTest extends HotelFixture {
 
     @EnableMethodSecurity

@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import feign.Feign;
 import feign.hc5.ApacheHttp5Client;
 import io.assent.participant.sagas.Hotel.Script;
+import io.assent.protocol.SystemTest;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.restclient.RestTemplateBuilder;
 import org.springframework.web.client.RestClient;
 
 /** Tests that a step whose successful response the client cannot read does not stay in effect unnoticed. */
+@SystemTest
 class UnreadResponseTest extends HotelFixture {
 
     @Override

@@ -1,6 +1,7 @@
 package io.assent.demo;
 
 import com.tngtech.archunit.junit.AnalyzeClasses;
+import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.junit.ArchTests;
 import com.tngtech.archunit.lang.ArchRule;
@@ -11,6 +12,7 @@ import io.assent.protocol.HouseRules;
  * its own build need not wait for the module that defines the rules.
  */
 @AnalyzeClasses(packages = {"io.assent.demo", "io.assent.launcher"})
+@ArchTag("architecture")
 class ArchitectureTest {
 
     @ArchTest

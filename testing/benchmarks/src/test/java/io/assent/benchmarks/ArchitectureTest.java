@@ -1,6 +1,7 @@
 package io.assent.benchmarks;
 
 import com.tngtech.archunit.junit.AnalyzeClasses;
+import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.junit.ArchTests;
 import com.tngtech.archunit.lang.ArchRule;
@@ -8,6 +9,7 @@ import io.assent.protocol.HouseRules;
 
 /** Tests that the benchmarks follow the project's architecture rules and measure coordinators from outside. */
 @AnalyzeClasses(packages = "io.assent.benchmarks")
+@ArchTag("architecture")
 class ArchitectureTest {
 
     @ArchTest

@@ -12,6 +12,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import io.assent.coordinator.node.FileDamage;
 import io.assent.coordinator.node.StartupRefusedException;
+import io.assent.protocol.SystemTest;
 import io.assent.protocol.TestIds;
 import io.assent.protocol.paxoscommit.Acceptor;
 import java.io.IOException;
@@ -39,6 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
  * In the copy {@code acknowledged}, the watermark file records the last write as synced, so it must not be lost. In the
  * copy {@code unacknowledged}, it does not, so that write may be discarded.
  */
+@SystemTest
 @Tag("Q1")
 class AcceptorDamageTest {
 

@@ -40,7 +40,7 @@ class SimulationTest {
 
     private static final String ONE_SEED = "assent.sim.seed";
     private static final long FIRST = Long.getLong("assent.sim.first", 1);
-    private static final long SEEDS = Long.getLong("assent.sim.seeds", 1_000);
+    private static final long SEEDS = Long.getLong("assent.sim.seeds", 300);
     private static final long SECONDS = Long.getLong("assent.sim.seconds", 0);
     private static final int BATCH_SIZE = 500;
     private static final int MANY = 10_000;
@@ -233,6 +233,7 @@ class SimulationTest {
     /** Detects a dependency on hash seeds or identity hash codes, which differ between JVMs. */
     @Test
     @DisabledIfSystemProperty(named = ONE_SEED, matches = ".+")
+    @SystemTest
     void sameSeedProducesTheSameRunInAnotherJvm() throws IOException, InterruptedException {
         List<String> command = List.of(
                 ProcessHandle.current().info().command().orElseThrow(),

@@ -11,6 +11,7 @@ import static io.assent.protocol.state.GroupFixtures.resolved;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.protocol.Protocol;
+import io.assent.protocol.SystemTest;
 import io.assent.protocol.TestIds;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.state.OutcomeReader.Status;
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.Timeout;
  * Tests that reader threads never see a committed transaction as aborted while another thread applies records. Each
  * transaction commits just before its term ends, so reading the fields in the wrong order would presume an abort (U1).
  */
+@SystemTest
 @Timeout(120)
 @Tag("U1")
 class ConcurrentOutcomeReadTest {

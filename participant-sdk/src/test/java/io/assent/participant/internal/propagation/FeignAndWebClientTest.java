@@ -15,6 +15,7 @@ import io.assent.participant.initiator.DistributedTransactionTemplate;
 import io.assent.participant.internal.http.StubCoordinator;
 import io.assent.participant.internal.http.StubService;
 import io.assent.participant.internal.http.coordinator.InitiatorFixture;
+import io.assent.protocol.SystemTest;
 import io.assent.protocol.api.Headers;
 import io.assent.protocol.api.ProblemType;
 import java.time.Duration;
@@ -40,6 +41,7 @@ import org.springframework.web.reactive.function.client.WebClient;
 import reactor.core.publisher.Mono;
 
 /** Tests that OpenFeign and {@code WebClient} propagate a transaction with the safeguards of {@code RestClient}. */
+@SystemTest
 class FeignAndWebClientTest extends InitiatorFixture {
 
     @FeignClient(name = "bank", url = "${bank.url}")

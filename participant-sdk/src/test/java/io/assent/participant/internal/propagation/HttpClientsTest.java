@@ -11,6 +11,7 @@ import io.assent.participant.autoconfigure.InitiatorHttpClientsAutoConfiguration
 import io.assent.participant.initiator.DistributedTransactionTemplate;
 import io.assent.participant.internal.http.StubCoordinator;
 import io.assent.participant.internal.http.StubService;
+import io.assent.protocol.SystemTest;
 import io.assent.protocol.api.Headers;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
@@ -29,6 +30,7 @@ import org.springframework.web.client.ResourceAccessException;
 import org.springframework.web.client.RestClient;
 
 /** Tests that the HTTP clients that Spring Boot supports follow redirects inside a transaction, and retry only safe requests there. */
+@SystemTest
 class HttpClientsTest {
 
     private final StubCoordinator coordinator = StubCoordinator.succeeding();

@@ -14,6 +14,7 @@ import io.assent.participant.initiator.DistributedTransactions;
 import io.assent.participant.internal.http.Gateway;
 import io.assent.participant.internal.http.coordinator.InitiatorFixture;
 import io.assent.participant.internal.http.coordinator.RestCoordinatorClient;
+import io.assent.protocol.SystemTest;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.api.ReasonView;
 import java.time.Duration;
@@ -26,6 +27,7 @@ import org.springframework.web.client.HttpServerErrorException;
 import org.springframework.web.client.RestClient;
 
 /** Tests calls from an initiator through a gateway to a service, and the coordinator requests that they cause. */
+@SystemTest
 class ThroughAGatewayTest extends MiddleServiceFixture {
 
     private final RestCoordinatorClient coordinators = InitiatorFixture.client(List.of(COORDINATOR.url()));

@@ -15,6 +15,7 @@ import io.assent.participant.CoordinatorUnavailableException;
 import io.assent.participant.Deadline;
 import io.assent.participant.internal.http.ClientSecurity;
 import io.assent.participant.internal.http.StubCoordinator;
+import io.assent.protocol.SystemTest;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.api.TransactionView;
 import java.net.ConnectException;
@@ -29,6 +30,7 @@ import org.springframework.http.HttpMethod;
 import org.springframework.transaction.CannotCreateTransactionException;
 
 /** Tests how the client retries a begin request, and when it gives up. */
+@SystemTest
 class BeginRetryTest extends TwoCoordinatorsFixture {
 
     @Test

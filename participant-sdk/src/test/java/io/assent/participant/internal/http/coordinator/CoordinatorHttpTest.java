@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.http.ClientSecurity;
+import io.assent.protocol.SystemTest;
 import io.assent.protocol.api.ClusterView;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.springframework.http.HttpMethod;
 
 /** Tests how a single request to a coordinator waits for its response. */
+@SystemTest
 class CoordinatorHttpTest extends InitiatorFixture {
 
     @Test

@@ -35,6 +35,7 @@ import org.springframework.dao.DuplicateKeyException;
  * Tests that JDBC, JPA, Spring Data and MyBatis share one branch on each database, configured only by
  * {@code spring.datasource.*}.
  */
+@SystemTest
 class DataAccessFrameworksTest {
 
     @SpringBootConfiguration(proxyBeanMethods = false)
@@ -71,19 +72,16 @@ class DataAccessFrameworksTest {
     }
 
     @Test
-    @SystemTest
     void jdbcJpaAndMyBatisCommitOrRollBackTogetherOnPostgres() throws SQLException {
         assertFrameworksShareOneBranch(DatabaseServer.postgres().newDatabase());
     }
 
     @Test
-    @SystemTest
     void jdbcJpaAndMyBatisCommitOrRollBackTogetherOnMariaDb() throws SQLException {
         assertFrameworksShareOneBranch(DatabaseServer.mariaDb().newDatabase());
     }
 
     @Test
-    @SystemTest
     void jdbcJpaAndMyBatisCommitOrRollBackTogetherOnMariaDbWithTheMySqlDriver() throws SQLException {
         assertFrameworksShareOneBranch(DatabaseServer.mariaDb().newDatabase().replace("jdbc:mariadb:", "jdbc:mysql:"));
     }

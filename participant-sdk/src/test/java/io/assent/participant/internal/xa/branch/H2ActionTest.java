@@ -15,6 +15,7 @@ import io.assent.participant.internal.action.ActionReporter;
 import io.assent.participant.internal.xa.branch.ActionApplication.Charge;
 import io.assent.participant.internal.xa.branch.ActionApplication.Payment;
 import io.assent.protocol.Member;
+import io.assent.protocol.SystemTest;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.Vote;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -36,6 +37,7 @@ import org.springframework.transaction.IllegalTransactionStateException;
  * Runs {@link ActionContract} on H2 with JPA, and tests the validation, retries and monitoring of actions. An action
  * makes a reservation in another system, which the SDK confirms after a commit or cancels after an abort.
  */
+@SystemTest
 class H2ActionTest extends ActionContract {
 
     @Override

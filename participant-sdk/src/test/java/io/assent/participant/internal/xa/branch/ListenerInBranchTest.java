@@ -6,6 +6,7 @@ import static io.assent.participant.internal.xa.branch.FakeCoordinator.prepare;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.protocol.Member;
+import io.assent.protocol.SystemTest;
 import io.assent.protocol.TransactionId;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
@@ -20,6 +21,7 @@ import org.springframework.transaction.event.TransactionPhase;
 import org.springframework.transaction.event.TransactionalEventListener;
 
 /** Tests transactional event listeners, Spring Data repositories and isolation levels in a branch. */
+@SystemTest
 class ListenerInBranchTest {
 
     @RegisterExtension

@@ -3,6 +3,7 @@ package io.assent.participant.internal.xa.branch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.participant.Applications;
+import io.assent.protocol.SystemTest;
 import io.assent.protocol.TransactionId;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
@@ -15,6 +16,7 @@ import org.springframework.test.web.servlet.MockMvc;
 import org.springframework.test.web.servlet.request.MockMvcRequestBuilders;
 
 /** Tests that an application's MockMvc tests work without a web server or a configured participant URL. */
+@SystemTest
 @SpringBootTest(
         classes = BankApplication.class,
         properties = {

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests that a branch whose caller has timed out releases its locks when the transaction aborts, without waiting for
  * its deadline.
  */
+@SystemTest
 @Tag("P12")
 class OrphanedBranchTest {
 
@@ -89,7 +90,6 @@ class OrphanedBranchTest {
     }
 
     @Test
-    @SystemTest
     void statementWaitingForALockIsCancelledIfItsTransactionAbortedOnPostgres(@TempDir Path folder) throws Exception {
         try (Bank onPostgres = Bank.start(
                 coordinator,

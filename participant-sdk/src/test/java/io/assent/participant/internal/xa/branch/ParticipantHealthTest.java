@@ -3,6 +3,7 @@ package io.assent.participant.internal.xa.branch;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.assent.protocol.SystemTest;
 import io.assent.protocol.TransactionId;
 import java.net.URI;
 import java.net.http.HttpRequest;
@@ -14,6 +15,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import tools.jackson.databind.JsonNode;
 
 /** Tests the health endpoints of a participant whose coordinators are unreachable. */
+@SystemTest
 class ParticipantHealthTest {
 
     @RegisterExtension

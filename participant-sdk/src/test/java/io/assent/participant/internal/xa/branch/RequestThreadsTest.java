@@ -3,6 +3,7 @@ package io.assent.participant.internal.xa.branch;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.assent.protocol.SystemTest;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests a service with four request threads and more initiating requests than that. */
+@SystemTest
 class RequestThreadsTest {
 
     @Test

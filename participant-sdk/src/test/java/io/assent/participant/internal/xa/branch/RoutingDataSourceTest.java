@@ -9,6 +9,7 @@ import com.zaxxer.hikari.HikariDataSource;
 import io.assent.participant.StartupRefusedException;
 import io.assent.participant.WorkOutsideBranchException;
 import io.assent.protocol.Member;
+import io.assent.protocol.SystemTest;
 import io.assent.protocol.TransactionId;
 import java.nio.file.Path;
 import java.util.Map;
@@ -37,6 +38,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 /**
  * Tests a data source that routes to a database for each tenant. Only one of the databases belongs to the participant.
  */
+@SystemTest
 class RoutingDataSourceTest {
 
     private static final ThreadLocal<@Nullable String> TENANT = new ThreadLocal<>();

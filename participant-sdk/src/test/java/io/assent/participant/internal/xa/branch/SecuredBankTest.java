@@ -3,6 +3,7 @@ package io.assent.participant.internal.xa.branch;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.assent.protocol.SystemTest;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.Vote;
 import java.nio.file.Path;
@@ -20,6 +21,7 @@ import org.springframework.security.config.annotation.web.configurers.AbstractHt
 import org.springframework.security.web.SecurityFilterChain;
 
 /** Tests that the SDK exempts only its endpoint from an application's Spring Security rules. */
+@SystemTest
 class SecuredBankTest {
 
     private static final String SECRET = "0123456789abcdef0123456789abcdef";

@@ -8,6 +8,7 @@ import io.assent.participant.TransactionContext;
 import io.assent.participant.WorkOutsideBranchException;
 import io.assent.participant.internal.xa.spring.ProgrammaticTransactions;
 import io.assent.participant.internal.xa.spring.UnitOfWorkTracker;
+import io.assent.protocol.SystemTest;
 import io.assent.protocol.TransactionId;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -39,6 +40,7 @@ import org.springframework.transaction.support.TransactionTemplate;
  * Tests that a statement outside a branch can only read during a distributed transaction, because a write would commit
  * independently.
  */
+@SystemTest
 class StatementOutsideBranchTest {
 
     @RegisterExtension

@@ -12,6 +12,7 @@ import brave.handler.SpanHandler;
 import brave.propagation.ThreadLocalCurrentTraceContext;
 import brave.propagation.TraceContext;
 import io.assent.protocol.Member;
+import io.assent.protocol.SystemTest;
 import io.assent.protocol.TransactionId;
 import io.micrometer.observation.ObservationHandler;
 import io.micrometer.tracing.Tracer;
@@ -42,6 +43,7 @@ import tools.jackson.databind.JsonNode;
  * Tests that a transaction across two services forms one trace. The services have a real tracer, and the coordinator
  * has none.
  */
+@SystemTest
 class TraceOfTransferTest {
 
     private static final Collection<MutableSpan> SPANS = new ConcurrentLinkedQueue<>();
