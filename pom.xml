@@ -125,7 +125,8 @@
         <test.jvm>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=512m -XX:-UseCodeCacheFlushing -XX:+UseSerialGC -Xms1g -XX:MetaspaceSize=512m</test.jvm>
         <!-- Saves page faults, which are expensive in virtual machines. The option exists only on Linux. -->
         <test.hugePages>-XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages</test.hugePages>
-        <!-- Loading classes dominates many tests. The training run in TestJars verifies those of the servers. -->
+        <!-- Loading classes dominates many tests. The servers that a test starts inherit these options. Classes are still
+             verified in the training runs of the coordinator and the bank (TestJars), and on Spring Boot 3.5. -->
         <test.classes>-XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</test.classes>
         <test.argLine>-Xmx1500m ${test.jvm} ${test.classes} ${test.hugePages} --enable-native-access=ALL-UNNAMED ${test.agent}</test.argLine>
         <test.forks>1</test.forks>

@@ -2,7 +2,7 @@
 # Functions for the scripts that build the jars and start servers. They run in the root of the repository.
 
 MIN_JAVA_VERSION=21
-FAST_START=(-XX:TieredStopAtLevel=1 -XX:+UseSerialGC)
+FAST_START=(-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote)
 
 # jdk_version <java home>: prints the JDK's feature version, or 0 if the directory is not a JDK.
 jdk_version() {

@@ -1,8 +1,10 @@
 package io.assent.launcher;
 
+import java.lang.management.ManagementFactory;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /** Builds command lines for the JDK that runs this process. */
@@ -20,11 +22,18 @@ public final class Jvm {
             // Saves page faults, which are expensive in virtual machines. The option exists only on Linux.
             "-XX:+IgnoreUnrecognizedVMOptions",
             "-XX:+UseTransparentHugePages",
-            // Verifying its classes takes about a sixth of a Spring Boot application's startup time.
-            "-XX:+UnlockDiagnosticVMOptions",
-            "-XX:-BytecodeVerificationRemote",
             "--enable-native-access=ALL-UNNAMED",
             "-Dsun.misc.unsafe.memory.access=allow");
+
+    /**
+     * The options that a JVM inherits from this one. The tests and the demo turn off bytecode verification, which takes
+     * about a sixth of a Spring Boot application's startup time. The tools that users run leave it on.
+     */
+    private static final List<String> INHERITED = ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
+            .filter(
+                    Set.of("-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote", VERIFY_CLASSES)
+                            ::contains)
+            .toList();
 
     private Jvm() {}
 
@@ -39,7 +48,7 @@ public final class Jvm {
      * @param program JVM options followed by {@code -jar} and a jar, or by a main class
      */
     public static List<String> command(List<String> program, List<String> arguments) {
-        return Stream.of(List.of(tool("java")), FAST_START, program, arguments)
+        return Stream.of(List.of(tool("java")), FAST_START, INHERITED, program, arguments)
                 .flatMap(List::stream)
                 .toList();
     }
