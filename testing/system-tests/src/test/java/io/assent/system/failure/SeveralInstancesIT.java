@@ -44,6 +44,8 @@ class SeveralInstancesIT {
     /** The percentage of transfers that may fail during the restarts. */
     private static final int MAX_FAILED_PERCENT = 5;
 
+    private static final int COMMITS_AFTER_FAULT = 10;
+
     /** The time that a customer waits between two transfers. */
     private static final Duration PAUSE = Duration.ofMillis(400);
 
@@ -100,13 +102,13 @@ class SeveralInstancesIT {
         try {
             for (int restart = 0; restart < RESTARTS; restart++) {
                 performRollingRestart();
-                load.awaitCommits();
+                awaitCommits(load);
             }
             assertThat(load.failures())
                     .allMatch(response -> response.contains("\"detail\":\""), "is a problem with a detail")
                     .hasSizeLessThanOrEqualTo(load.attempts().size() * MAX_FAILED_PERCENT / 100);
             scripted = killInstancesAfterVote();
-            load.awaitCommits();
+            awaitCommits(load);
         } finally {
             load.stop();
         }
@@ -120,6 +122,11 @@ class SeveralInstancesIT {
             banks.forEach(BankInstances::stopOldest);
             addInstanceToEachBank();
         }
+    }
+
+    private static void awaitCommits(TransferLoad load) {
+        int wanted = load.committed() + COMMITS_AFTER_FAULT;
+        Polling.until("more transfers commit", Timeouts.CONDITION, () -> load.committed() >= wanted);
     }
 
     /** Kills one instance of each bank after it has voted for a transfer, which then commits. */
