@@ -1,6 +1,5 @@
 package io.assent.coordinator;
 
-import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.assent.launcher.ChildProcess;
@@ -14,6 +13,7 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -29,7 +29,7 @@ class MillionSagasIT {
     private static final int SAGAS = 1_000_000;
     private static final Duration TIMEOUT = Duration.ofMinutes(25);
 
-    @TempDir
+    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path directory;
 
     private final LraParticipant silent = new LraParticipant();
@@ -60,10 +60,15 @@ class MillionSagasIT {
     }
 
     private static void awaitNode(ChildProcess node, BooleanSupplier condition) {
-        await().atMost(TIMEOUT)
-                .pollInterval(Duration.ofSeconds(1))
-                .failFast(() -> assertThat(node.isAlive()).as(node::exitReport).isTrue())
-                .until(condition::getAsBoolean);
+        try {
+            await().atMost(TIMEOUT)
+                    .pollInterval(Duration.ofSeconds(1))
+                    .failFast("The node has exited", () -> !node.isAlive())
+                    .until(condition::getAsBoolean);
+        } catch (AssertionError | RuntimeException e) {
+            // A node that exits during a request appears only as a lost connection.
+            throw new AssertionError(node.logTail(), e);
+        }
     }
 
     private long openSagas() {

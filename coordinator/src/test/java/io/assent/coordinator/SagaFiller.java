@@ -47,8 +47,11 @@ final class SagaFiller {
                 .getBean(HostedGroups.class)
                 .group(0)
                 .orElseThrow();
+        // Different threads log the version and the founding record, so either may be applied first.
         await().atMost(Lra.TIMEOUT)
-                .until(() -> group.isLedHere() && group.state().version() >= ClusterVersion.SAGAS);
+                .until(() -> group.isLedHere()
+                        && group.state().founded() != null
+                        && group.state().version() >= ClusterVersion.SAGAS);
         fill(group, Integer.parseInt(arguments[0]), arguments[1]);
     }
 
