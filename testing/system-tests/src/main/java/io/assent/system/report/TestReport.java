@@ -94,6 +94,8 @@ public final class TestReport {
             for (Path report : reportsOf(module)) {
                 Files.delete(report);
             }
+            // Failsafe checks this file even in a module in which it has run no test.
+            Files.deleteIfExists(root.resolve(module).resolve("target/failsafe-reports/failsafe-summary.xml"));
         }
     }
 

@@ -126,6 +126,15 @@ class TestReportTest {
     }
 
     @Test
+    void cleaningDeletesTheSummaryThatWouldFailTheNextRunOfFailsafe() throws IOException {
+        Path summary = write("group/module/target/failsafe-reports/failsafe-summary.xml", "");
+
+        report.clean();
+
+        assertThat(summary).doesNotExist();
+    }
+
+    @Test
     void listsTheTenSlowestClassesByTheirTimeSummedOverAllReports() throws IOException {
         for (int seconds = 1; seconds <= 12; seconds++) {
             result("", "a.Test" + seconds, seconds, PASSING);
