@@ -1,6 +1,6 @@
 # Alerts for an Assent cluster and the services that take part in its transactions.
 # The coordinators' scrape job must be named "assent". Services can use any other job name.
-# The "runbook" annotation is a path in the Assent repository.
+# The "runbook" annotation is a path in the Assent repository. The manual's table of alerts is generated from "description".
 groups:
   - name: assent-coordinators
     rules:
@@ -10,6 +10,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Coordinator {{ $labels.instance }} is not responding. A three-node cluster stops if a second node fails."
+          description: "A coordinator is not responding. Another failure may stop the cluster."
           runbook: docs/operating/runbook.md#a-coordinator-fails-to-start-or-exits
 
       # When no node reports metrics, AssentNoLeader has no series to evaluate. Neither has AssentNodeDown once service
@@ -20,6 +21,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "No coordinator reports metrics. Either all coordinators are down, or Prometheus cannot scrape them."
+          description: "No coordinator reports metrics. Either all are down, or Prometheus cannot scrape them."
           runbook: docs/operating/runbook.md#all-coordinators-are-down
 
       # A node reports only the groups that it hosts. Groups are never removed, so one that has vanished has no running replica.
@@ -32,6 +34,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Group {{ $labels.group }} has no leader. Its transactions cannot commit, and prepared branches keep their locks."
+          description: "A group has no leader, or no node reports a group that was reported within the last day. Its transactions cannot commit, and prepared branches keep their locks."
           runbook: docs/operating/runbook.md#the-cluster-has-no-leader
 
       - alert: AssentLeaderChangesOften
@@ -39,6 +42,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Group {{ $labels.group }} has changed its leader more than four times in 15 minutes. Check for long pauses, a slow disk or network problems."
+          description: "A group has changed its leader more than four times in 15 minutes."
           runbook: docs/operating/runbook.md#the-cluster-has-no-leader
 
       - alert: AssentTransactionStuck
@@ -47,6 +51,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A transaction in group {{ $labels.group }} is still in doubt after {{ $value | humanizeDuration }}."
+          description: "A transaction has been in doubt for more than two minutes, counted from its start."
           runbook: docs/operating/runbook.md#a-commit-does-not-complete
 
       # A leader rejects new transactions at 20,000 open transactions (assent.log.open-transactions).
@@ -56,6 +61,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} branches in group {{ $labels.group }} have not acknowledged their commit."
+          description: "More than 5,000 branches have not acknowledged their commit. At 20,000 open transactions, a group rejects new ones."
           runbook: docs/operating/runbook.md#a-commit-does-not-complete
 
       # An open circuit breaker permits a trial request every second, and is half open during that request.
@@ -65,6 +71,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Requests to the participant at {{ $labels.name }} are failing, and its circuit breaker is open."
+          description: "Requests to a participant's endpoint are failing, and its circuit breaker is open."
           runbook: docs/operating/runbook.md#a-commit-does-not-complete
 
       # A batch has status 200 even if the requests in it are rejected.
@@ -78,6 +85,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Coordinators reject {{ $value | humanize }} requests per second with status {{ $labels.status }} (429: overloaded, 503: no leader)."
+          description: "Coordinators reject requests with 429 (overloaded) or 503 (no leader), including requests inside a batch."
           runbook: docs/operating/runbook.md#a-client-receives-no-outcome
 
       - alert: AssentTransactionsAbort
@@ -88,6 +96,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value | humanizePercentage }} of all transactions abort with the reason {{ $labels.reason }}."
+          description: "More than 5% of transactions abort for one of the reasons `TIMEOUT`, `UNREACHABLE`, `COORDINATOR_LOST` and `BRANCH_MISMATCH`."
           runbook: docs/operating/runbook.md#transactions-abort
 
       - alert: AssentLogLags
@@ -96,6 +105,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has not applied {{ $value }} committed entries of group {{ $labels.group }}."
+          description: "A coordinator has more than 1,000 committed log entries that it has not applied."
           runbook: docs/operating/runbook.md#the-cluster-has-no-leader
 
       - alert: AssentSnapshotsFail
@@ -104,6 +114,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} cannot write a snapshot of group {{ $labels.group }}, so its log keeps growing."
+          description: "A coordinator has been unable to write a snapshot for five minutes."
           runbook: docs/operating/runbook.md#snapshots-fail
 
       - alert: AssentClockSkew
@@ -112,6 +123,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The clock of {{ $labels.instance }} differs from the cluster's by {{ $value | humanizeDuration }}."
+          description: "A coordinator's clock is more than ten seconds from the median of the hosts' clocks."
           runbook: docs/operating/runbook.md#a-clock-was-wrong
 
       - alert: AssentRejectsRaftRequests
@@ -120,6 +132,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} receives Raft requests from another cluster, or with another secret."
+          description: "A coordinator keeps receiving Raft requests from another cluster, or with another secret."
           runbook: docs/operating/runbook.md#a-node-rejects-raft-requests
 
       # An earlier release has neither metric, so the counts differ until every node is upgraded.
@@ -131,6 +144,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Every coordinator has supported a newer cluster version for three days. Raise the version to complete the upgrade."
+          description: "Every coordinator has supported a newer cluster version for three days, and it has not been raised."
           runbook: docs/operating/runbook.md#an-upgrade-is-incomplete
 
       # Fires 30 minutes after the last step. A node that has not learned of the change reports zero.
@@ -142,6 +156,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A change of the cluster's nodes, replicas or groups makes no progress. GET /v1/cluster/layout shows what it is waiting for."
+          description: "A change of nodes, replicas or groups has completed no step for 30 minutes."
           runbook: docs/operating/runbook.md#a-cluster-change-does-not-complete
 
   - name: assent-capacity
@@ -152,6 +167,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} rejects new transactions for lack of {{ $labels.resource }}."
+          description: "A coordinator rejects new transactions because of a shortage. The label `resource` is `heap` or `disk`."
           runbook: docs/operating/runbook.md#a-coordinator-is-short-of-heap-or-disk-space
 
       - alert: AssentHeapFills
@@ -160,6 +176,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The heap of {{ $labels.instance }} is at {{ $value | humanizePercentage }} of the limit at which it rejects new transactions."
+          description: "The heap after collection exceeds 80% of the limit at which the coordinator rejects new transactions."
           runbook: docs/operating/runbook.md#a-coordinator-is-short-of-heap-or-disk-space
 
       # A node rejects new transactions below its reserve. The fixed threshold does not apply to small volumes.
@@ -171,6 +188,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B of free disk space in its data directory."
+          description: "The free disk space of a coordinator is less than twice its reserve, or less than 1 GB on a volume of more than 4 GB."
           runbook: docs/operating/runbook.md#a-coordinator-is-short-of-heap-or-disk-space
 
       - alert: AssentDiskFillsSoon
@@ -179,6 +197,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "At the rate of the last hour, the disk of {{ $labels.instance }} reaches its reserve within six hours."
+          description: "At the rate of the last hour, the free disk space reaches the reserve within six hours."
           runbook: docs/operating/runbook.md#a-coordinator-is-short-of-heap-or-disk-space
 
       - alert: AssentNoRoomForSnapshot
@@ -189,6 +208,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} lacks the disk space to receive a snapshot, which it needs after a long outage."
+          description: "A coordinator lacks the disk space to receive a snapshot of its largest group."
           runbook: docs/operating/runbook.md#a-coordinator-is-short-of-heap-or-disk-space
 
       - alert: AssentHorizonStalled
@@ -197,6 +217,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Group {{ $labels.group }} has not discarded expired outcomes for {{ $value | humanizeDuration }}, so its store keeps growing."
+          description: "A group has not discarded expired outcomes for an hour, so its store keeps growing."
           runbook: docs/operating/runbook.md#a-coordinator-is-short-of-heap-or-disk-space
 
       - alert: AssentAcceptorFloorStalled
@@ -205,6 +226,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The acceptors of group {{ $labels.group }} have not discarded records for {{ $value | humanizeDuration }}, so their files keep growing."
+          description: "The acceptors of a group have not discarded records for 30 minutes."
           runbook: docs/operating/runbook.md#a-coordinator-is-short-of-heap-or-disk-space
 
   # Only the leader of a group reports its sagas.
@@ -215,6 +237,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $value }} sagas in group {{ $labels.group }} have a step that has failed permanently and is no longer retried."
+          description: "A step of a saga has failed permanently, so the saga is only partly compensated or completed."
           runbook: docs/operating/runbook.md#a-saga-needs-an-operator
 
       # The metric already allows for assent.lra.stuck-after.
@@ -224,6 +247,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} sagas in group {{ $labels.group }} cannot finish, because their callbacks do not succeed."
+          description: "The callbacks of a saga have not succeeded within `assent.lra.stuck-after` (5 minutes)."
           runbook: docs/operating/runbook.md#a-saga-needs-an-operator
 
       - alert: AssentSagaHeld
@@ -231,6 +255,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} sagas in group {{ $labels.group }} were active in a restored backup, and wait for an operator."
+          description: "A saga was active in a restored backup, and is held until an operator ends or releases it."
           runbook: docs/operating/runbook.md#a-saga-needs-an-operator
 
   - name: assent-participants
@@ -241,6 +266,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "A prepared branch of {{ $labels.participant }} has waited {{ $value | humanizeDuration }} for its outcome and still holds its locks."
+          description: "A prepared branch has waited more than a minute for its outcome, and still holds its locks."
           runbook: docs/operating/runbook.md#branches-stay-in-doubt
 
       - alert: AssentOperatorMustLook
@@ -248,6 +274,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "A branch of {{ $labels.participant }} needs manual intervention ({{ $labels.kind }}). Its outcome may differ from that of its transaction."
+          description: "The outcome of a branch differs, or may differ, from the outcome of its transaction."
           runbook: docs/operating/runbook.md#a-branch-needs-manual-intervention
 
       - alert: AssentActionFailed
@@ -255,6 +282,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $value }} actions of {{ $labels.participant }} have failed permanently and are no longer retried."
+          description: "The confirm or cancel step of an action has failed permanently."
           runbook: docs/operating/runbook.md#an-action-does-not-complete
 
       - alert: AssentActionStuck
@@ -263,6 +291,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "An action of {{ $labels.participant }} has been neither confirmed nor cancelled for {{ $value | humanizeDuration }}."
+          description: "An action is still incomplete ten minutes after it began."
           runbook: docs/operating/runbook.md#an-action-does-not-complete
 
   # Any Spring Boot application with an SSL bundle exports this metric. The rules select coordinators and participants.
@@ -276,6 +305,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A certificate in the {{ $labels.source }} of SSL bundle {{ $labels.bundle }} on {{ $labels.instance }} has expired or expires within 14 days."
+          description: "A certificate of a coordinator or participant expires within 14 days."
           runbook: docs/operating/runbook.md#a-certificate-is-about-to-expire
 
       - alert: AssentCertificateExpiryImminent
@@ -286,4 +316,5 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "A certificate in the {{ $labels.source }} of SSL bundle {{ $labels.bundle }} on {{ $labels.instance }} has expired or expires within 3 days."
+          description: "A certificate of a coordinator or participant has expired or expires within 3 days."
           runbook: docs/operating/runbook.md#a-certificate-is-about-to-expire
