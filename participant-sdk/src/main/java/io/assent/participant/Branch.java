@@ -22,6 +22,10 @@ import org.springframework.transaction.annotation.Isolation;
  *
  * <p>Do not annotate the callers of such a method with {@code @Transactional}. An already active local transaction
  * would commit independently, so the call fails with an {@code IllegalTransactionStateException}.
+ *
+ * <p>{@code @Transactional} on the method itself or on its class contributes its isolation level, timeout and rollback
+ * rules. On the method, it also contributes {@code readOnly}, which replaces that of a {@code @Branch} on the class.
+ * With Open Session in View, the branch shares the request's {@code EntityManager}.
  */
 @Target({ElementType.METHOD, ElementType.TYPE})
 @Retention(RetentionPolicy.RUNTIME)
@@ -48,7 +52,14 @@ public @interface Branch {
      */
     boolean readOnly() default false;
 
-    /** The isolation level of the branch. The first method that runs in the branch determines it. */
+    /**
+     * The isolation level of the branch. The first method that runs in the branch determines it.
+     *
+     * <p>The SDK raises the default for later branches if the method is first called under a Java lock, and reads a
+     * value that it then overwrites. On MariaDB and MySQL, it uses {@code SERIALIZABLE}, so the lock's next holder
+     * waits. On PostgreSQL and H2, it uses {@code REPEATABLE_READ}, so the next holder's update fails. This does not
+     * protect an update with several conditions, a check before an insert, or a branch that another method has opened.
+     */
     Isolation isolation() default Isolation.DEFAULT;
 
     /** Exception types that cause a rollback, in addition to unchecked exceptions and errors. */

@@ -15,6 +15,10 @@ import org.jspecify.annotations.Nullable;
  * argument and the result are stored in the database. Keep the name and the JSON form of both types compatible while
  * actions are pending.
  *
+ * <p>Each method receives a deserialized copy of the argument, and its HTTP requests have no Assent headers. If the
+ * connection pool disables auto-commit, code that does not use {@code JdbcTemplate}, MyBatis or jOOQ must commit its
+ * own changes.
+ *
  * @param <A> the type of the argument
  * @param <R> the type of the reservation's result, or {@link Void}
  */

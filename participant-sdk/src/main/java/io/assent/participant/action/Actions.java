@@ -7,6 +7,9 @@ import org.jspecify.annotations.Nullable;
  * payment API, that is reserved during the transaction and confirmed or cancelled after it.
  *
  * <p>A bean of this type exists if the application defines at least one {@link ActionHandler} bean. It is thread-safe.
+ *
+ * <p>With {@code assent.enabled=false}, an action is confirmed or cancelled with the local transaction. Nothing is
+ * stored or retried, so use this only in tests.
  */
 public interface Actions {
 
@@ -18,11 +21,13 @@ public interface Actions {
      *
      * @param handler a handler bean
      * @param argument the argument, which is stored as JSON of at most 65,536 characters
-     * @return the result of {@code reserve}
+     * @return the result of {@code reserve}, which may be null. If it cannot be stored, the transaction aborts.
      * @throws org.springframework.transaction.IllegalTransactionStateException if the caller is not in a read-write
      *     {@code @Branch} or {@code @DistributedTransactional} method, or is in a transaction that is independent of it
      * @throws IllegalArgumentException if the handler is not a bean, or the argument cannot be stored
-     * @throws org.springframework.dao.DataAccessException if the action cannot be recorded
+     * @throws IllegalStateException if the branch already has 1,000 actions
+     * @throws org.springframework.dao.DataAccessException if the action cannot be recorded. It is a
+     *     {@code TransientDataAccessResourceException} if the handler has 100,000 pending or failed actions.
      */
     <A, R extends @Nullable Object> R run(ActionHandler<A, R> handler, A argument);
 }

@@ -20,10 +20,17 @@ import java.util.function.Function;
  * <ul>
  *   <li>{@link IllegalArgumentException} if the path is not valid, as described for {@link #resolve}, its parent
  *       directory does not exist, or it names something other than a regular file
- *   <li>{@link FileConflictException} if another transaction keeps the file locked
+ *   <li>{@link FileConflictException} if another transaction keeps the file locked, or its superclass
+ *       {@code CannotAcquireLockException} if the database denies the lock and no holder is known
+ *   <li>{@link IllegalStateException} if the transaction has already attempted to change the file, even if a savepoint
+ *       has undone that attempt
  *   <li>{@link java.io.UncheckedIOException} if the change cannot be staged, for example because the disk is full. The
- *       transaction then aborts, even if the caller catches the exception.
+ *       transaction then aborts, even if the caller catches the exception. After the others, it can continue.
  * </ul>
+ *
+ * <p>A new file gets the group and default ACL of its directory. A replaced file keeps its group and POSIX permissions,
+ * but loses its owner and other attributes, and gets the default ACL. The target of a move follows the same rules, and
+ * inherits nothing from the source. Paths that differ only in letter case or Unicode normalization share one lock.
  */
 public interface TransactionalFiles {
 
@@ -45,7 +52,8 @@ public interface TransactionalFiles {
     /**
      * Deletes a file. A file that does not exist is not an error.
      *
-     * @throws FileConflictException if the file has been written since this transaction passed it to {@link #resolve}
+     * @throws FileConflictException if the file has been written since this transaction passed it to {@link #resolve}.
+     *     The check covers the first 100,000 paths of a request.
      */
     void delete(String path);
 

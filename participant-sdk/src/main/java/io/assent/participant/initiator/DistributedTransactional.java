@@ -22,6 +22,10 @@ import java.lang.annotation.Target;
  * the method returned normally, {@link io.assent.participant.OutcomeUnknownException} if no coordinator reported the
  * outcome in time, and {@link io.assent.participant.CoordinatorUnavailableException} if the transaction could not be
  * begun.
+ *
+ * <p>After-commit callbacks normally run on another thread. They run on the method's own thread, before it returns, if
+ * one of them implements {@code afterCompletion}, or if the transaction has selected a schema or role without an
+ * {@code ActionContext}. The thread then waits up to five seconds for the branch, provided that the outcome is known.
  */
 @Target({ElementType.TYPE, ElementType.METHOD})
 @Retention(RetentionPolicy.RUNTIME)

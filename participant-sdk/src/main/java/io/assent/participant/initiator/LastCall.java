@@ -15,6 +15,9 @@ import org.springframework.http.HttpHeaders;
  * database work. The mark has no effect outside a transaction, or with another protocol than {@code TWO_PHASE}.
  *
  * <p>Do not mark a call that only reads if the transaction relies on its locks, because they are released at once.
+ *
+ * <p>A rejected later call leaves the earlier work in the transaction, but aborts the transaction if the branch has
+ * only read. The mark is not passed on to further services, and the initiator's own branch needs none.
  */
 public final class LastCall {
 

@@ -15,9 +15,23 @@ import org.springframework.http.HttpHeaders;
  * }
  * }
  *
- * <p>The work stays only if the called method declares {@code noRollbackFor} for its exception. The transaction still
- * aborts if the work cannot be undone, for example because the service has changed data in a third one. A call that
- * succeeds is an ordinary part of the transaction, and the mark has no effect outside a transaction.
+ * <p>The call's actions are cancelled, and its callbacks see a rollback. The work stays only if the called method
+ * declares {@code noRollbackFor} for its exception, which for a checked exception must be on {@code @Branch}. A call
+ * that succeeds is an ordinary part of the transaction, and the mark has no effect outside a transaction.
+ *
+ * <p>The transaction still aborts in these cases:
+ *
+ * <ul>
+ *   <li>The service has changed data in a third one, except by an optional call that was itself undone.
+ *   <li>A method rolls back, but the response is asynchronous or has a status below 400.
+ *   <li>A method has returned, and a parallel call uses the branch before the error response. Throw inside the method,
+ *       or make the calls in sequence.
+ *   <li>The branch cannot be opened, loses its connection or is the victim of a deadlock.
+ *   <li>The call may have changed data in a service of release 0.0.5 or earlier, which ignores the mark.
+ * </ul>
+ *
+ * <p>The work of a call without a response never commits. The transaction continues, but can abort at the commit if the
+ * service has executed the call.
  */
 public final class OptionalCall {
 
