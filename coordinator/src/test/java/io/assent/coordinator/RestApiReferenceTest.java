@@ -3,26 +3,63 @@ package io.assent.coordinator;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.protocol.AbortReason;
+import io.assent.protocol.GeneratedPage;
 import io.assent.protocol.ReferencePage;
+import io.assent.protocol.Repository;
+import io.assent.protocol.Sources;
 import io.assent.protocol.api.Headers;
 import io.assent.protocol.api.ProblemType;
+import java.io.IOException;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** Tests that the hand-written tables of the REST reference are complete. */
+/**
+ * Tests that the tables of the REST reference are complete. {@code -Dassent.docs=write} regenerates those of the abort
+ * reasons and problem types.
+ */
 class RestApiReferenceTest {
-
-    private static final ReferencePage PAGE = ReferencePage.read("rest-api.md");
 
     /** Never reported, because resolving a branch does not decide a transaction. */
     private static final EnumSet<AbortReason.Code> RESERVED_REASONS = EnumSet.of(AbortReason.Code.OPERATOR);
 
+    private final ReferencePage page = ReferencePage.read("rest-api.md");
+
+    @BeforeAll
+    static void verifyGeneratedTables() throws IOException {
+        Stream<List<String>> reasons = EnumSet.complementOf(RESERVED_REASONS).stream()
+                .map(reason -> List.of(GeneratedPage.code(reason.name()), javadocOf(reason)));
+        Stream<List<String>> problems = Stream.of(ProblemType.values())
+                .map(type -> List.of(
+                        GeneratedPage.code(type.urn().replace("urn:assent:problem:", "")),
+                        Integer.toString(type.status()),
+                        javadocOf(type)));
+        GeneratedPage.verifyParts(
+                "rest-api.md",
+                Map.of(
+                        "reasons", GeneratedPage.table(reasons, "Reason", "Meaning"),
+                        "problems", GeneratedPage.table(problems, "Problem type", "Status", "Meaning")));
+    }
+
+    private static String javadocOf(Enum<?> constant) {
+        String file = constant.getDeclaringClass().getNestHost().getName().replace('.', '/') + ".java";
+        Matcher comment = Pattern.compile("/\\*\\* (.+) \\*/\\s+" + constant.name() + "\\b")
+                .matcher(Sources.read(Repository.path("libraries/protocol/src/main/java", file)));
+        assertThat(comment.find())
+                .as("%s has a Javadoc comment of one line", constant)
+                .isTrue();
+        return comment.group(1).replaceAll("\\{@code ([^}]+)}", "`$1`");
+    }
+
     @Test
     void problemTableListsEveryTypeWithItsStatus() {
-        assertThat(PAGE.table("Problem type"))
+        assertThat(page.table("Problem type"))
                 .map(cells -> "urn:assent:problem:" + cells.get(0) + " " + cells.get(1))
                 .containsExactlyInAnyOrderElementsOf(Stream.of(ProblemType.values())
                         .map(type -> type.urn() + " " + type.status())
@@ -31,7 +68,7 @@ class RestApiReferenceTest {
 
     @Test
     void everyProblemTypeOfACoordinatorIsCommonOrBelongsToAnOperation() {
-        Stream<ProblemType> common = PAGE.responses().stream().flatMap(row -> row.problem().stream());
+        Stream<ProblemType> common = page.responses().stream().flatMap(row -> row.problem().stream());
         Stream<ProblemType> specific = ResponseValidator.read(ResponseValidator.FILE).findValues("x-problems").stream()
                 .flatMap(problems -> problems.propertyNames().stream())
                 .flatMap(name -> ProblemType.ofUrn("urn:assent:problem:" + name).stream());
@@ -43,11 +80,11 @@ class RestApiReferenceTest {
     @Test
     void everyReasonHeaderAndInternalRouteIsDocumented() {
         Set<AbortReason.Code> reasons = EnumSet.complementOf(RESERVED_REASONS);
-        assertThat(PAGE.names("reason"))
+        assertThat(page.names("reason"))
                 .containsExactlyInAnyOrderElementsOf(
                         reasons.stream().map(Enum::name).toList());
 
-        assertThat(PAGE.names("header"))
+        assertThat(page.names("header"))
                 .contains(
                         Headers.FORWARDED,
                         Headers.GROUP,
@@ -58,7 +95,7 @@ class RestApiReferenceTest {
                         Headers.INDEX,
                         Headers.STALENESS);
 
-        assertThat(PAGE.table("Route"))
+        assertThat(page.table("Route"))
                 .map(List::getFirst)
                 .containsExactlyInAnyOrderElementsOf(ResponseValidator.INTERNAL_ROUTES);
     }

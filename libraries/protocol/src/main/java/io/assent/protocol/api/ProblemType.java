@@ -10,15 +10,15 @@ import java.util.Optional;
 public enum ProblemType {
     /** The request has malformed JSON, an unknown or invalid field, or a value that exceeds its limit. */
     INVALID_REQUEST("invalid-request", 400, "Invalid request"),
-    /** The value is not a valid Assent transaction id. */
+    /** The value is not a transaction ID. */
     MALFORMED_ID("malformed-id", 400, "Malformed transaction ID"),
     /** The scheme, user info, fragment or host of an endpoint URL is not allowed. */
     ENDPOINT_NOT_ALLOWED("endpoint-not-allowed", 400, "Endpoint not allowed"),
-    /** The secret is missing or wrong. */
+    /** Credentials are missing or wrong. */
     UNAUTHENTICATED("unauthenticated", 401, "Authentication required"),
-    /** The caller is authenticated but lacks the required permission. */
+    /** The caller lacks the required permission. */
     FORBIDDEN("forbidden", 403, "Permission denied"),
-    /** The id is well formed, but the leader of its birth term is still active and never issued it. */
+    /** The ID is well formed, but the leader of its birth term is still active and never issued it. */
     NOT_FOUND("not-found", 404, "Transaction not found"),
     /** The saga was never started, or its retention period has ended. */
     SAGA_NOT_FOUND("saga-not-found", 404, "Saga not found"),
@@ -34,7 +34,7 @@ public enum ProblemType {
     BRANCH_MISMATCH("branch-mismatch", 409, "Branches differ from the decided transaction"),
     /** The participant does not support the transaction's protocol. */
     UNSUPPORTED_PROTOCOL("unsupported-protocol", 409, "Protocol not supported by the participant"),
-    /** Commit was requested, but the transaction has aborted. */
+    /** Commit was requested, but the transaction has aborted. To retry the work, begin a new transaction. */
     TRANSACTION_ABORTED("transaction-aborted", 409, "Transaction aborted"),
     /** Abort was requested, but the transaction has committed. */
     ALREADY_COMMITTED("already-committed", 409, "Transaction already committed"),
@@ -42,15 +42,15 @@ public enum ProblemType {
     NOTHING_TO_RESOLVE("nothing-to-resolve", 409, "Nothing to resolve"),
     /** The state of the cluster prevents the requested change. The detail names the obstacle. */
     CLUSTER_CONFLICT("cluster-conflict", 409, "Cluster change rejected"),
-    /** The transaction is at or below the retention horizon, or belongs to another incarnation. */
+    /** The transaction is no longer retained, or belongs to another incarnation. It may have committed or aborted. */
     EXPIRED("expired", 410, "Transaction outcome expired"),
-    /** The request body or the number of branches exceeds its limit. */
+    /** The request body or one of its lists exceeds a limit. */
     TOO_LARGE("too-large", 413, "Request too large"),
     /** The idempotency key was already used with a different request body. */
     IDEMPOTENCY_CONFLICT("idempotency-conflict", 422, "Idempotency key already used"),
-    /** A bounded queue is full. The request can be retried unchanged. */
+    /** The node is overloaded. The request had no effect, and can be retried unchanged. */
     OVERLOADED("overloaded", 429, "Server overloaded"),
-    /** No leader is reachable. The request can be retried unchanged. */
+    /** No leader or majority is reachable. The request can be retried unchanged. */
     NO_QUORUM("no-quorum", 503, "No leader reachable"),
     /** The node cannot serve the request yet. The request can be retried unchanged. */
     NOT_READY("not-ready", 503, "Node not ready"),
