@@ -159,6 +159,12 @@ POST /v1/batch:
     The response has one line of JSON for each item, which is a `BatchAnswer` with the status that the request would
     have received alone. The coordinator writes each line as soon as it is ready, so lines can arrive in any order. If
     the response ends without a line for an item, retry that item.
+
+
+    A commit item can name a `local` branch for which the caller has the role `PARTICIPANT`. The leader may then send a
+    line with status 102 before the final one, in place of a COMMIT request to that branch. Commit the branch and list
+    it in the `acknowledgements` of another batch. If it fails to commit, repeat the commit request. The leader sends
+    COMMIT to the endpoint after a repeated request, or after 500 ms without an acknowledgement.
   responses:
     "200":
       description: The body has one line for each item. A failed item does not affect the others.

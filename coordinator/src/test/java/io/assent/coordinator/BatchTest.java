@@ -129,6 +129,10 @@ class BatchTest {
             value = {
                 "{}|requests",
                 "null|requests",
+                "{'acknowledgements':[null]}|acknowledgements[0]",
+                "{'acknowledgements':[{'transaction':'x','participant':'a'}]}|acknowledgements[0]",
+                "{'requests':[{'begin':{},'local':{'participant':'a'}}]}|requests[0].local",
+                "{'requests':[{'transaction':'x','commit':{},'local':{}}]}|requests[0].local.participant",
                 "{'requests':[]}|requests",
                 "{'requests':[null]}|requests[0]",
                 "{'requests':[{}]}|requests[0],requests[0].transaction",
@@ -158,5 +162,25 @@ class BatchTest {
         return IntStream.range(0, count)
                 .mapToObj(i -> "{'begin':{}}")
                 .collect(Collectors.joining(",", "{'requests':[", "]}"));
+    }
+
+    @Test
+    void writesAnInterimLineForALocalBranchAndPassesOnAcknowledgementsFirst() {
+        TransactionId id = group.issue();
+        group.respondWith(new LeaderResponse.Shown(
+                FakeGroup.transaction(id, Transaction.State.COMMITTED, Outcome.COMMITTED), false));
+
+        Api.Reply reply = api.post(
+                PATH,
+                "{'requests':[{'transaction':'" + id + "','commit':{},'local':{'participant':'a'}}],"
+                        + "'acknowledgements':[{'transaction':'" + group.issue() + "','participant':'a'}]}");
+
+        assertThat(reply.response()
+                        .body()
+                        .lines()
+                        .map(line -> JSON.readTree(line).path("status").asInt()))
+                .containsExactly(102, 200);
+        assertThat(group.requests().stream().map(FakeGroup.Request::operation))
+                .containsExactly("acknowledge", "commit");
     }
 }

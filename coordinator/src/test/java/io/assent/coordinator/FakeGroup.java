@@ -301,9 +301,20 @@ final class FakeGroup implements Group {
 
     @Override
     public CompletableFuture<LeaderResponse> commit(
-            TransactionId id, @Nullable List<CommitMember> branches, Await await) {
+            TransactionId id, @Nullable List<CommitMember> branches, Await await, @Nullable LocalBranch local) {
+        if (local != null) {
+            local.announcement().run();
+        }
         return recordRequest("commit", id, branches, await);
     }
+
+    @Override
+    public void acknowledge(TransactionId id, String participant) {
+        var unused = recordRequest("acknowledge", id, participant, null);
+    }
+
+    @Override
+    public void awaitAcknowledgement(TransactionId id) {}
 
     @Override
     public CompletableFuture<LeaderResponse> abort(TransactionId id, AbortReason reason, List<CommitMember> branches) {

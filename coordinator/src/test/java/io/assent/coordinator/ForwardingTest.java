@@ -15,6 +15,7 @@ import static com.github.tomakehurst.wiremock.client.WireMock.urlEqualTo;
 import static com.github.tomakehurst.wiremock.client.WireMock.urlPathEqualTo;
 import static com.github.tomakehurst.wiremock.core.WireMockConfiguration.options;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.github.tomakehurst.wiremock.WireMockServer;
 import com.github.tomakehurst.wiremock.http.Fault;
@@ -25,6 +26,7 @@ import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.MissingNodeView;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.state.LogRecord;
+import java.time.Duration;
 import java.util.Arrays;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -395,5 +397,18 @@ class ForwardingTest {
         assertThat(send("/v1/waits", WaitReports.report("a")).expect(200).text("/victims/0/cycle"))
                 .isEqualTo("remote");
         assertThat(send("/v1/waits", "GET").expect(200).text("/total")).isEqualTo("17");
+    }
+
+    @Test
+    void forwardsTheAcknowledgementsOfABatch() {
+        OTHER.stubFor(post("/v1/batch").willReturn(aResponse().withStatus(200)));
+        String body = "{'requests':[],'acknowledgements':[{'transaction':'" + id + "','participant':'a'}]}";
+
+        send("/v1/batch", body).expect(200);
+
+        await().atMost(Duration.ofMinutes(1))
+                .untilAsserted(() -> assertThat(OTHER.getAllServeEvents())
+                        .extracting(event -> event.getRequest().getBodyAsString())
+                        .contains(body.replace('\'', '"')));
     }
 }

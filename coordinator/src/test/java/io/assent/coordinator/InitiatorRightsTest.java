@@ -74,4 +74,14 @@ class InitiatorRightsTest {
         api.get("/v1/transactions", "Authorization", "Bearer " + TRAVEL).expect(ProblemType.FORBIDDEN);
         api.get("/v1/participants", "Authorization", "Bearer " + TRAVEL).expect(ProblemType.FORBIDDEN);
     }
+
+    @Test
+    void initiatorCannotTakeTheCommitOfAParticipant() {
+        Api.Reply reply = post(
+                "/v1/batch",
+                "{'requests':[{'transaction':'" + id + "','commit':{},'local':{'participant':'bank'}}]}",
+                SHOP);
+
+        assertThat(reply.response().body().lines()).singleElement().asString().contains("\"status\":200");
+    }
 }

@@ -126,4 +126,14 @@ class ParticipantRightsTest {
         post("/v1/actions", "{'participant':'bank-b'}").expect(200);
         assertForbidden(post("/v1/actions", "{'participant':'shop'}").expect(ProblemType.FORBIDDEN), "\"shop\"");
     }
+
+    @Test
+    void acknowledgementForAnotherParticipantIsIgnored() {
+        String own = "{'transaction':'" + id + "','participant':'bank-b'}";
+
+        post("/v1/batch", "{'requests':[],'acknowledgements':[" + own.replace("bank-b", "shop") + "," + own + "]}")
+                .expect(200);
+
+        assertThat(group.requests()).extracting(FakeGroup.Request::argument).containsExactly("bank-b");
+    }
 }

@@ -57,6 +57,14 @@ public interface Group {
             @Nullable String key,
             @Nullable String digest) {}
 
+    /**
+     * An initiator's offer to commit its own branch when the response tells it to (rule L11).
+     *
+     * @param acknowledgesLater whether the response is completed without this branch's acknowledgement
+     * @param announcement tells the initiator to commit. It runs on the event loop, and must not block
+     */
+    record LocalBranch(String participant, boolean acknowledgesLater, Runnable announcement) {}
+
     /** Returns the group number. */
     int number();
 
@@ -78,7 +86,17 @@ public interface Group {
      *
      * @param branches the complete set of branches that the initiator saw, or null
      */
-    CompletableFuture<LeaderResponse> commit(TransactionId id, @Nullable List<CommitMember> branches, Await await);
+    CompletableFuture<LeaderResponse> commit(
+            TransactionId id, @Nullable List<CommitMember> branches, Await await, @Nullable LocalBranch local);
+
+    /** Reports that an initiator has committed its own branch. Has no effect unless the leader awaits that commit. */
+    void acknowledge(TransactionId id, String participant);
+
+    /**
+     * Waits for the acknowledgement of an initiator that has already received its commit response, so that a read
+     * after that response finds the transaction complete. Waits for half a second at most.
+     */
+    void awaitAcknowledgement(TransactionId id);
 
     /**
      * Requests an abort. Responds when the outcome is known.

@@ -230,8 +230,21 @@ public final class GroupRuntime implements Group, Log.Listener, AutoCloseable {
 
     @Override
     public CompletableFuture<LeaderResponse> commit(
-            TransactionId id, @Nullable List<CommitMember> branches, Await await) {
-        return offer(new Request.Commit(id, branches, await, new CompletableFuture<>()));
+            TransactionId id, @Nullable List<CommitMember> branches, Await await, @Nullable LocalBranch local) {
+        return offer(new Request.Commit(id, branches, await, local, new CompletableFuture<>()));
+    }
+
+    @Override
+    public void acknowledge(TransactionId id, String participant) {
+        var unused = offer(new Request.Acknowledge(id, participant, new CompletableFuture<>()));
+    }
+
+    @Override
+    public void awaitAcknowledgement(TransactionId id) {
+        Leader current = leader;
+        if (current != null) {
+            current.localCommits().awaitAcknowledgement(id);
+        }
     }
 
     @Override

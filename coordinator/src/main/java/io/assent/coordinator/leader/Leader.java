@@ -111,6 +111,10 @@ final class Leader {
         return waiters.transactionCount();
     }
 
+    LocalCommits localCommits() {
+        return driver.localCommits();
+    }
+
     Handover handover() {
         return handover;
     }
@@ -150,6 +154,7 @@ final class Leader {
         if (context.settings().capacity().isHeapShort()) {
             table.clearRecent();
         }
+        localCommits().sendOverdue(now);
         protocols.runDueTasks(now);
         retention.pollRecord(now, state(), table, protocols).ifPresent(pipeline::add);
         registration.pollRecord(now, state(), context.log()).ifPresent(pipeline::add);
@@ -183,7 +188,7 @@ final class Leader {
         long now = context.now();
         long next = Math.min(nextHeartbeatAt(), Math.min(table.nextTimerAt(), retention.nextCheckAt()));
         next = Math.min(next, Math.min(protocols.nextTaskAt(), registration.nextCheckAt()));
-        next = Math.min(next, handover.nextCheckAt());
+        next = Math.min(next, Math.min(handover.nextCheckAt(), localCommits().nextDueAt()));
         return Math.max(0, Math.min(next - now, pipeline.millisUntilFlush(now)));
     }
 
@@ -310,6 +315,7 @@ final class Leader {
         switch (request) {
             case Request.Begin begin -> begin(begin);
             case Request.Barrier barrier -> pipeline.addBarrier(barrier.response());
+            case Request.Acknowledge ack -> driver.acknowledge(ack.id(), ack.participant());
             case Request.Write write -> write(write);
             case Request.Settle settle -> {
                 driver.recover(settle.id());

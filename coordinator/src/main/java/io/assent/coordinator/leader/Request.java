@@ -42,6 +42,10 @@ sealed interface Request {
     /** A request to recover the outcome of a transaction that this node cannot determine from its own state. */
     record Settle(TransactionId id, CompletableFuture<LeaderResponse> response) implements Request {}
 
+    /** An initiator's acknowledgement of the COMMIT in a response. Nobody waits for its response. */
+    record Acknowledge(TransactionId id, String participant, CompletableFuture<LeaderResponse> response)
+            implements Request {}
+
     record Barrier(CompletableFuture<LeaderResponse> response) implements Request {}
 
     record Write(LogRecord.RowsChanged record, long term, boolean newWork, CompletableFuture<LeaderResponse> response)
@@ -59,6 +63,7 @@ sealed interface Request {
             TransactionId id,
             @Nullable List<CommitMember> branches,
             Group.Await await,
+            Group.@Nullable LocalBranch local,
             CompletableFuture<LeaderResponse> response)
             implements OfTransaction {
         @Override

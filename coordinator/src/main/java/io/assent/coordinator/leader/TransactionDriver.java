@@ -2,10 +2,13 @@ package io.assent.coordinator.leader;
 
 import io.assent.protocol.RequestRefusal;
 import io.assent.protocol.TransactionId;
+import io.assent.protocol.coordinator.CoordinatorEvent;
 import io.assent.protocol.coordinator.CoordinatorRole;
 import io.assent.protocol.coordinator.Origin;
 import io.assent.protocol.coordinator.Phase;
 import io.assent.protocol.coordinator.Step;
+import io.assent.protocol.message.Message;
+import io.assent.protocol.message.Reply;
 import io.assent.protocol.state.OpenTransaction;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,6 +35,7 @@ final class TransactionDriver {
     private final ResponseWaiters waiters;
     private final PendingResolutions resolutions;
     private final Protocols protocols;
+    private final LocalCommits localCommits;
     private boolean deposed;
 
     TransactionDriver(
@@ -47,7 +51,12 @@ final class TransactionDriver {
         this.outbox = outbox;
         this.waiters = waiters;
         this.resolutions = resolutions;
+        localCommits = new LocalCommits(outbox);
         protocols = new Protocols(context.paxosCommit().apply(new LeaderAccess(this, table, context, pipeline)));
+    }
+
+    LocalCommits localCommits() {
+        return localCommits;
     }
 
     Protocols protocols() {
@@ -87,6 +96,8 @@ final class TransactionDriver {
         } else {
             if (request instanceof Request.Release) {
                 entry.markReleased();
+            } else if (request instanceof Request.Commit commit) {
+                localCommits.onRequest(entry, commit);
             }
             advance(entry, step);
             Group.Await await = request.await();
@@ -98,6 +109,22 @@ final class TransactionDriver {
             } else {
                 waiters.await(step.append().getFirst(), isNew, request.response());
                 pipeline.markAwaited();
+            }
+        }
+    }
+
+    /** Applies an initiator's acknowledgement as the reply to the COMMIT that its branch is owed, if there is one. */
+    void acknowledge(TransactionId id, String participant) {
+        TransactionTable.Entry entry = table.get(id);
+        if (entry == null) {
+            return;
+        }
+        for (Message message : entry.role().pendingMessages()) {
+            if (message instanceof Message.Commit && message.branch().equals(participant)) {
+                outbox.withdraw(entry.role(), participant::equals);
+                entry.recordAttempt(participant, null);
+                CoordinatorEvent event = new CoordinatorEvent.Replied(message, new Reply.Acknowledged(id, participant));
+                advance(entry, entry.role().on(event, context.now()));
             }
         }
     }
@@ -155,7 +182,7 @@ final class TransactionDriver {
         CoordinatorRole next = step.next();
         entry.setRole(next, context.now());
         step.append().forEach(pipeline::add);
-        step.send().forEach(message -> outbox.add(next, message));
+        step.send().forEach(message -> localCommits.send(entry, message, context.now()));
         protocols.of(next.id().protocol()).sendRequests(next.id(), step.requests());
         if (next.phase() == Phase.DEPOSED) {
             deposed = true;
@@ -169,6 +196,7 @@ final class TransactionDriver {
             recordDurations(entry, before);
             waiters.completeReached(entry);
         }
+        localCommits.afterStep(entry, context.nanos());
         if (next.phase() != Phase.ADOPTING && !entry.deferred().isEmpty()) {
             List<Request.OfTransaction> deferred = new ArrayList<>(entry.deferred());
             entry.deferred().clear();
@@ -181,7 +209,7 @@ final class TransactionDriver {
 
     private void recordDurations(TransactionTable.Entry entry, Phase left) {
         Observer observer = context.settings().observer();
-        long now = context.nanos();
+        long now = localCommits.endOfPhase(entry.role().id(), context.nanos());
         observer.left(left, entry.restartPhaseTimer(now));
         if (left == Phase.ACTIVE) {
             entry.startCommitTimer(now);
@@ -194,6 +222,7 @@ final class TransactionDriver {
     private void evict(TransactionTable.Entry entry) {
         waiters.completeReached(entry);
         waiters.drop(entry);
+        localCommits.end(entry.role().id());
         table.remove(entry);
         if (entry.role().outcome() != null && !entry.isUnusedLease()) {
             Transaction ended = entry.toView();

@@ -58,6 +58,8 @@ final class ApiSchemas implements ModelConverter {
             Map.entry(ResolutionRequest.class, List.of("branch", "outcome", "reason")),
             Map.entry(SagaActionRequest.class, List.of()),
             Map.entry(BatchRequest.class, List.of("requests")),
+            Map.entry(BatchRequest.LocalBranch.class, List.of("participant")),
+            Map.entry(BatchRequest.Acknowledgement.class, List.of("transaction", "participant")),
             Map.entry(LeaseRequest.class, List.of("count")),
             Map.entry(LeasedIds.class, List.of("transactions")),
             Map.entry(VotesForm.class, List.of("acceptor", "incarnation", "votes")),

@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -46,14 +47,21 @@ final class BatchController {
 
     private final BeginController begins;
     private final DecisionController decisions;
+    private final LocalBranchRequests localBranches;
     private final LeaderRouting routing;
 
     /** Counts rejected items by status. The HTTP metrics see only the status of the batch, which is 200. */
     private final Map<Integer, Counter> rejections;
 
-    BatchController(BeginController begins, DecisionController decisions, LeaderRouting routing, MeterRegistry meters) {
+    BatchController(
+            BeginController begins,
+            DecisionController decisions,
+            LocalBranchRequests localBranches,
+            LeaderRouting routing,
+            MeterRegistry meters) {
         this.begins = begins;
         this.decisions = decisions;
+        this.localBranches = localBranches;
         this.routing = routing;
         this.rejections = Stream.of(HttpStatus.TOO_MANY_REQUESTS.value(), HttpStatus.SERVICE_UNAVAILABLE.value())
                 .collect(Collectors.toUnmodifiableMap(
@@ -72,10 +80,12 @@ final class BatchController {
             HttpServletRequest request,
             HttpServletResponse response)
             throws IOException {
-        List<BatchRequest.Item> items = check(body);
+        Checked batch = check(body == null ? new BatchRequest(null) : body);
         Caller caller = Caller.of(request);
-        BatchResponse batchResponse = new BatchResponse(routing, IncomingRequest.of(request), this::countIfRejected);
-        items.forEach(item -> batchResponse.add(item, () -> call(item, caller)));
+        IncomingRequest incoming = IncomingRequest.of(request);
+        BatchResponse batchResponse = new BatchResponse(routing, incoming, this::countIfRejected);
+        batch.items().forEach(item -> batchResponse.add(item, interim -> call(item, caller, interim)));
+        localBranches.acknowledge(batch.acknowledged(), caller, incoming);
         response.setContentType(MediaType.APPLICATION_NDJSON_VALUE);
         response.setHeader(DO_NOT_BUFFER, "no");
         batchResponse.writeTo(response.getOutputStream());
@@ -88,21 +98,31 @@ final class BatchController {
         }
     }
 
-    private static List<BatchRequest.Item> check(@Nullable BatchRequest body) {
-        FieldErrors errors = new FieldErrors();
-        List<BatchRequest.@Nullable Item> given = body == null || body.requests() == null ? List.of() : body.requests();
-        if (given.size() > MAX_REQUESTS) {
+    private record Checked(List<BatchRequest.Item> items, List<LocalBranchRequests.Acknowledged> acknowledged) {}
+
+    private static <T> List<@Nullable T> limited(@Nullable List<@Nullable T> list, String name) {
+        if (list != null && list.size() > MAX_REQUESTS) {
             throw RejectedRequestException.of(
                     ProblemType.TOO_LARGE,
-                    "The batch has " + given.size() + " requests, but the maximum is " + MAX_REQUESTS
+                    "The batch has " + list.size() + " " + name + ", but the maximum is " + MAX_REQUESTS
                             + ". Split it into several batches.");
         }
-        errors.require(!given.isEmpty(), "requests", "must contain at least one request");
+        return list == null ? List.of() : list;
+    }
+
+    private static Checked check(BatchRequest body) {
+        FieldErrors errors = new FieldErrors();
+        List<BatchRequest.@Nullable Item> given = limited(body.requests(), "requests");
+        List<BatchRequest.@Nullable Acknowledgement> acknowledgements =
+                limited(body.acknowledgements(), "acknowledgements");
+        errors.require(
+                !given.isEmpty() || !acknowledgements.isEmpty(), "requests", "must contain at least one request");
+        List<LocalBranchRequests.Acknowledged> acknowledged = LocalBranchRequests.read(acknowledgements, errors);
         for (int i = 0; i < given.size(); i++) {
             check(given.get(i), "requests[" + i + "]", errors);
         }
         errors.throwIfAny();
-        return given.stream().filter(Objects::nonNull).toList();
+        return new Checked(given.stream().filter(Objects::nonNull).toList(), acknowledged);
     }
 
     private static void check(BatchRequest.@Nullable Item item, String field, FieldErrors errors) {
@@ -122,6 +142,10 @@ final class BatchController {
                 "is required in a commit or abort request");
         errors.require(
                 item.begin() != null || item.key() == null, field + ".key", "is allowed only in a begin request");
+        if (item.local() != null) {
+            errors.require(item.commit() != null, field + ".local", "is allowed only in a commit request");
+            errors.require(item.local().participant() != null, field + ".local.participant", "is required");
+        }
     }
 
     /**
@@ -132,7 +156,7 @@ final class BatchController {
         return item.begin() != null ? BEGIN : item.commit() != null ? COMMIT : ABORT;
     }
 
-    private LeaderCall call(BatchRequest.Item item, Caller caller) {
+    private LeaderCall call(BatchRequest.Item item, Caller caller, Consumer<@Nullable String> interim) {
         String path = item.path();
         AccessRules.require(caller, "POST", route(item));
         if (item.begin() != null) {
@@ -140,7 +164,7 @@ final class BatchController {
         }
         String id = Objects.requireNonNullElse(item.transaction(), "");
         return item.commit() != null
-                ? decisions.commitCall(id, item.commit(), path)
+                ? decisions.commitCall(id, item.commit(), localBranches.offer(item, caller, interim), path)
                 : decisions.abortCall(id, item.abort(), path);
     }
 }

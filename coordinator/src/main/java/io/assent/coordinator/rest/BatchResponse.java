@@ -22,14 +22,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpStatusCode;
 import org.springframework.http.MediaType;
 import org.springframework.http.ResponseEntity;
 
 /**
- * Executes the items of one batch and streams one response line for each.
+ * Executes the items of one batch and streams one final response line for each.
  *
  * <p>The batch's request thread submits the items for locally led groups and writes all responses. Only an item that
  * has to be routed to its leader gets a separate thread.
@@ -48,11 +49,15 @@ final class BatchResponse {
     private final List<PendingCall> pendingCalls = new ArrayList<>();
 
     /**
-     * The tasks for the batch's thread, at most one per item. This is the only mutable state that other threads access.
+     * The tasks for the batch's thread, at most two per item. This is the only mutable state that other threads access.
      */
     private final BlockingQueue<Runnable> steps = new LinkedBlockingQueue<>();
 
     private int requests;
+    private int responses;
+
+    /** Whether an interim line has not been flushed. It does not linger, because its branch holds locks. */
+    private boolean urgent;
 
     private record Part(int index, BatchRequest.Item item, String path) {}
 
@@ -68,12 +73,13 @@ final class BatchResponse {
     /**
      * Adds the next item of the batch.
      *
-     * @param check validates the item, and throws an exception to reject it
+     * @param check validates the item, and throws an exception to reject it. Its argument writes the item's interim line
+     *     with the given horizon, and may be called on any thread
      */
-    void add(BatchRequest.Item item, Supplier<LeaderCall> check) {
+    void add(BatchRequest.Item item, Function<Consumer<@Nullable String>, LeaderCall> check) {
         Part part = new Part(requests++, item, item.path());
         run(part, () -> {
-            LeaderCall call = check.get();
+            LeaderCall call = check.apply(horizon -> steps.add(() -> addInterim(part, horizon)));
             // Submit only after all items are validated: items that reach the leader together share messages and a log
             // entry.
             steps.add(() -> run(
@@ -119,7 +125,15 @@ final class BatchResponse {
     private void respond(Part part, ResponseEntity<?> response) {
         byte[] line = RestJson.STRICT.writeValueAsBytes(line(part.index(), response));
         statusListener.accept(response.getStatusCode());
-        steps.add(() -> lines.add(line));
+        steps.add(() -> {
+            lines.add(line);
+            responses++;
+        });
+    }
+
+    private void addInterim(Part part, @Nullable String horizon) {
+        lines.add(RestJson.STRICT.writeValueAsBytes(BatchAnswer.interim(part.index(), horizon)));
+        urgent = true;
     }
 
     /**
@@ -127,27 +141,26 @@ final class BatchResponse {
      * them before it sends its next batch.
      */
     void writeTo(OutputStream out) throws IOException {
-        int written = 0;
         try {
-            while (written < requests) {
-                Runnable step = steps.poll(LINGER_NANOS, TimeUnit.NANOSECONDS);
+            while (responses < requests) {
+                Runnable step = steps.poll(urgent ? 0 : LINGER_NANOS, TimeUnit.NANOSECONDS);
                 if (step == null) {
 
                     out.flush();
+                    urgent = false;
                     step = awaitStep();
                 }
                 step.run();
                 while (!lines.isEmpty()) {
                     out.write(lines.remove());
                     out.write('\n');
-                    written++;
                 }
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IOException("Interrupted while processing a batch", e);
         } finally {
-            if (written < requests) {
+            if (responses < requests) {
                 // The client has disconnected. Its requests continue, and timeouts release their capacity at the
                 // leader.
                 for (PendingCall one : pendingCalls) {

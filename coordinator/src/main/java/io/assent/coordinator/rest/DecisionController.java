@@ -58,11 +58,11 @@ final class DecisionController {
             @PathVariable String id,
             @RequestBody(required = false) @Nullable CommitRequest body,
             HttpServletRequest request) {
-        return commitCall(id, body, request.getRequestURI()).await(routing, IncomingRequest.of(request));
+        return commitCall(id, body, null, request.getRequestURI()).await(routing, IncomingRequest.of(request));
     }
 
     /** Validates a commit request and returns the call to the leader. */
-    LeaderCall commitCall(String id, @Nullable CommitRequest request, String path) {
+    LeaderCall commitCall(String id, @Nullable CommitRequest request, Group.@Nullable LocalBranch local, String path) {
         TransactionId transaction = ids.read(id);
         CommitRequest body = request == null ? new CommitRequest(null, null, null) : request;
         FieldErrors errors = new FieldErrors();
@@ -74,7 +74,7 @@ final class DecisionController {
         return call(
                 new Decision(transaction, Outcome.COMMITTED, members, path),
                 wait,
-                group -> group.commit(transaction, members, await == null ? Group.Await.COMPLETION : await));
+                group -> group.commit(transaction, members, await == null ? Group.Await.COMPLETION : await, local));
     }
 
     @PostMapping("/v1/transactions/{id}/abort")

@@ -77,6 +77,7 @@ final class ReadController {
         if (hosted.isEmpty()) {
             return routing.atLeader(transaction.group(), incoming, Duration.ZERO, group -> Optional.empty());
         }
+        hosted.get().awaitAcknowledgement(transaction);
         Read read = new Read(transaction, options, hosted.get(), incoming, request.getRequestURI());
         return finalResponse(read, true).orElseGet(() -> currentResponse(read));
     }

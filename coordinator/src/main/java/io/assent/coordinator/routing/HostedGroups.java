@@ -61,6 +61,11 @@ public final class HostedGroups {
                 .toList();
     }
 
+    /** Returns the horizon of one group, or null if it has none or this node does not host it. */
+    public @Nullable String horizonOf(int number) {
+        return group(number).map(group -> horizon(group.state())).orElse(null);
+    }
+
     private static @Nullable String horizon(GroupState state) {
         LogRecord.Founded founded = state.founded();
         Horizon horizon = state.horizon();

@@ -83,8 +83,13 @@ public record Caller(
      * @throws AccessRejectedException if it may not
      */
     public void requireToSpeakFor(String participant) {
-        if (participants != null && !participants.contains(participant)) {
+        if (!speaksFor(participant)) {
             throw AccessRejectedException.ofParticipant(this, participant);
         }
+    }
+
+    /** Returns whether the participant is one of those for which this caller may act. */
+    public boolean speaksFor(String participant) {
+        return participants == null || participants.contains(participant);
     }
 }

@@ -38,7 +38,8 @@ class GroupRuntimeTest {
                 0, log, fixture.delivery, access -> new PaxosCommit(access, fixture.acceptors), fixture.settings)) {
             runtime.start((reason, cause) -> {});
             runtime.gained(1);
-            runtime.commit(unknown, List.of(), Group.Await.DECISION).get(1, TimeUnit.MINUTES); // Awaits the leader.
+            runtime.commit(unknown, List.of(), Group.Await.DECISION, null)
+                    .get(1, TimeUnit.MINUTES); // Awaits the leader.
 
             CompletableFuture<?> drained = runtime.drain();
 

@@ -144,7 +144,7 @@ final class LeaderFixture {
 
     // Requests
 
-    private CompletableFuture<LeaderResponse> submit(Request request) {
+    CompletableFuture<LeaderResponse> submit(Request request) {
         leader.handle(request);
         runIteration();
         return request.response();
@@ -176,7 +176,7 @@ final class LeaderFixture {
     }
 
     CompletableFuture<LeaderResponse> commit(TransactionId id, Group.Await await, CommitMember... branches) {
-        return submit(new Request.Commit(id, List.of(branches), await, new CompletableFuture<>()));
+        return submit(new Request.Commit(id, List.of(branches), await, null, new CompletableFuture<>()));
     }
 
     CompletableFuture<LeaderResponse> abort(TransactionId id, CommitMember... seen) {

@@ -3,6 +3,7 @@ package io.assent.participant.autoconfigure;
 import io.assent.participant.CoordinatorClient;
 import io.assent.participant.LocalBranches;
 import io.assent.participant.initiator.DistributedTransactions;
+import io.assent.participant.internal.http.coordinator.LocalParticipants;
 import io.assent.participant.internal.http.coordinator.RestCoordinatorClient;
 import io.assent.participant.internal.transaction.TransactionFilter;
 import java.util.stream.Stream;
@@ -38,14 +39,21 @@ public final class InitiatorAutoConfiguration {
     }
 
     @Bean
+    static LocalParticipants assentLocalParticipants() {
+        return new LocalParticipants();
+    }
+
+    @Bean
     @ConditionalOnMissingBean(CoordinatorClient.class)
-    static RestCoordinatorClient assentCoordinatorClient(InitiatorProperties properties, ServiceSecurity security) {
+    static RestCoordinatorClient assentCoordinatorClient(
+            InitiatorProperties properties, ServiceSecurity security, LocalParticipants local) {
         RestCoordinatorClient client = new RestCoordinatorClient(
                 security.forCoordinators(),
                 properties.coordinators(),
                 properties.initiator().connectTimeout(),
                 properties.initiator().requestTimeout());
         client.setLeasesIds(properties.initiator().leaseIds());
+        client.setLocalParticipants(local);
         return client;
     }
 

@@ -1,6 +1,7 @@
 package io.assent.participant.autoconfigure;
 
 import io.assent.participant.CoordinatorClient;
+import io.assent.participant.internal.http.coordinator.LocalParticipants;
 import io.assent.participant.internal.http.endpoint.CoordinatorKeys;
 import io.assent.participant.internal.http.endpoint.EndpointAccess;
 import io.assent.participant.internal.saga.http.SagaEndpoint;
@@ -65,7 +66,14 @@ public final class ParticipantWebAutoConfiguration {
     }
 
     private static BranchEndpoint endpoint(ParticipantBeans own) {
-        return new BranchEndpoint(own.get(ParticipantMessages.class), access(own, own.endpointSuffix()));
+        ParticipantMessages messages = own.get(ParticipantMessages.class);
+        EndpointUrl url = own.shared(EndpointUrl.class);
+        String suffix = own.endpointSuffix();
+        own.beanFactory()
+                .getBeanProvider(LocalParticipants.class)
+                .ifAvailable(local -> local.add(
+                        own.id(), endpoint -> endpoint.equals(url.ifKnown().orElse("") + suffix), messages::answer));
+        return new BranchEndpoint(messages, access(own, suffix));
     }
 
     /** Returns the authentication of requests that are signed for the participant, at the endpoint with this suffix. */

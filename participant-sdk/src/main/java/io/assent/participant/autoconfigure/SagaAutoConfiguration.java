@@ -3,6 +3,7 @@ package io.assent.participant.autoconfigure;
 import io.assent.participant.CoordinatorClient;
 import io.assent.participant.StartupRefusedException;
 import io.assent.participant.action.ActionContext;
+import io.assent.participant.internal.http.coordinator.LocalParticipants;
 import io.assent.participant.internal.http.coordinator.RestCoordinatorClient;
 import io.assent.participant.internal.http.coordinator.TextRequests;
 import io.assent.participant.internal.saga.DisabledSagas;
@@ -112,7 +113,7 @@ public final class SagaAutoConfiguration {
             // An application's own client has no requests for sagas.
             RestCoordinatorClient client = coordinators instanceof RestCoordinatorClient rest
                     ? rest
-                    : InitiatorAutoConfiguration.assentCoordinatorClient(properties, security);
+                    : InitiatorAutoConfiguration.assentCoordinatorClient(properties, security, new LocalParticipants());
             TextRequests requests = client.textRequests(properties.initiator().timeout());
             Supplier<StepCatalog> catalog = SingletonSupplier.of(() -> context.getBean(StepCatalog.class));
             RequestSessions sessions = new RequestSessions(

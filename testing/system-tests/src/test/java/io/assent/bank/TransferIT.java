@@ -3,12 +3,16 @@ package io.assent.bank;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.bank.account.AccountView;
+import io.assent.participant.CoordinatorClient;
+import io.assent.participant.Deadline;
 import io.assent.protocol.FullTierTest;
 import io.assent.protocol.Protocol;
+import io.assent.protocol.TransactionId;
 import io.assent.test.AssentTest;
 import io.assent.test.AssentTestInitializer;
 import io.assent.test.AssentTestKit;
 import io.assent.test.Point;
+import java.time.Duration;
 import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.AutoClose;
@@ -22,6 +26,7 @@ import org.springframework.context.ApplicationContext;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.http.MediaType;
 import org.springframework.test.web.servlet.client.RestTestClient;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Tests that a transfer changes both banks or neither. The banks run in the JVM of the test. Bank A holds the payer's
@@ -98,6 +103,39 @@ class TransferIT {
 
         assent.assertAborted();
         assertBalances(100, 0);
+    }
+
+    /** The endpoint's URL leads to bank B, which ignores the messages for another participant. */
+    @Test
+    void initiatorCommitsAndReadsBothBanksWithoutReceivingARequest() {
+        try (ConfigurableApplicationContext bank = new SpringApplicationBuilder(BankApplication.class)
+                .initializers(new AssentTestInitializer())
+                .run(
+                        "--server.port=0",
+                        "--assent.participant.id=bank-c",
+                        "--spring.datasource.url=jdbc:h2:mem:bank-c",
+                        "--assent.participant.url=" + payee.bank(),
+                        "--assent.participant.lookup.after=1h",
+                        "--assent.participant.lookup.longest=1h")) {
+            payer = open(bank, 100);
+            for (int i = 1; i <= 100; i++) {
+                byte[] body = transfer(1, Protocol.TWO_PHASE)
+                        .expectStatus()
+                        .isOk()
+                        .expectBody()
+                        .returnResult()
+                        .getResponseBody();
+                TransactionId id = TransactionId.parse(
+                        JsonMapper.shared().readTree(body).path("transaction").asString());
+                assertBalances(100 - i, i);
+                if (i % 20 == 0) {
+                    assertThat(bank.getBean(CoordinatorClient.class)
+                                    .get(id, Deadline.in(Duration.ofMinutes(1)))
+                                    .state())
+                            .isEqualTo("COMMITTED");
+                }
+            }
+        }
     }
 
     private Account open(ApplicationContext bank, int balance) {

@@ -6,9 +6,36 @@ import org.jspecify.annotations.Nullable;
 /**
  * The request body of {@code POST /v1/batch}, which submits several independent requests at once.
  *
- * @param requests the requests, at most 256
+ * @param requests the requests, at most 256; may be empty only if there are acknowledgements
+ * @param acknowledgements the branches that the caller has committed after an interim line of an earlier response, at
+ *     most 256
  */
-public record BatchRequest(@Nullable List<@Nullable Item> requests) {
+public record BatchRequest(
+        @Nullable List<@Nullable Item> requests, @Nullable List<@Nullable Acknowledgement> acknowledgements) {
+
+    /** Creates a batch without acknowledgements. */
+    public BatchRequest(@Nullable List<@Nullable Item> requests) {
+        this(requests, null);
+    }
+
+    /**
+     * A branch of the caller that receives COMMIT as an interim line of the response, instead of a request to its endpoint.
+     *
+     * @param participant required; the participant id
+     * @param acknowledgesLater whether the final line is sent without waiting for this branch's acknowledgement; defaults
+     *     to false
+     */
+    public record LocalBranch(
+            @Nullable String participant, @Nullable Boolean acknowledgesLater) {}
+
+    /**
+     * Confirms that a branch has committed durably.
+     *
+     * @param transaction required; the transaction id
+     * @param participant required; the participant id
+     */
+    public record Acknowledgement(
+            @Nullable String transaction, @Nullable String participant) {}
 
     /**
      * One request in a batch. Exactly one of {@code begin}, {@code commit} and {@code abort} must be set, to the body
@@ -19,13 +46,25 @@ public record BatchRequest(@Nullable List<@Nullable Item> requests) {
      * @param begin the body of a begin request
      * @param commit the body of a commit request
      * @param abort the body of an abort request
+     * @param local the branch that the sender of a commit request offers to commit itself
      */
     public record Item(
             @Nullable String transaction,
             @Nullable String key,
             @Nullable BeginRequest begin,
             @Nullable CommitRequest commit,
-            @Nullable AbortRequest abort) {
+            @Nullable AbortRequest abort,
+            @Nullable LocalBranch local) {
+
+        /** Creates a request without a local branch. */
+        public Item(
+                @Nullable String transaction,
+                @Nullable String key,
+                @Nullable BeginRequest begin,
+                @Nullable CommitRequest commit,
+                @Nullable AbortRequest abort) {
+            this(transaction, key, begin, commit, abort, null);
+        }
         /** Returns the path of the equivalent individual request. */
         public String path() {
             String all = "/v1/transactions";

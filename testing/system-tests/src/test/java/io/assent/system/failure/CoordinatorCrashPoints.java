@@ -50,6 +50,7 @@ final class CoordinatorCrashPoints {
             responded("begin"),
             responded("branches"),
             responded("commit"),
+            responded("batch"),
             responded("abort"),
             responded("lookup"));
 

@@ -45,8 +45,20 @@ final class BatchCollector {
     /** Accessed only by the sender. */
     private long lingerNanos;
 
-    /** A request that awaits its response. An empty response means that it must be resent individually. */
-    record PendingRequest(BatchRequest.Item item, CompletableFuture<Optional<BatchAnswer>> response) {}
+    /**
+     * A request that awaits its response. An empty response means that it must be resent individually.
+     *
+     * @param interim the line that tells the caller to commit its own branch, which may never arrive
+     */
+    record PendingRequest(
+            BatchRequest.Item item,
+            CompletableFuture<Optional<BatchAnswer>> response,
+            CompletableFuture<BatchAnswer> interim) {
+
+        PendingRequest(BatchRequest.Item item, CompletableFuture<Optional<BatchAnswer>> response) {
+            this(item, response, new CompletableFuture<>());
+        }
+    }
 
     /** Counts a caller until it {@linkplain #leave leaves}, and returns whether there are enough for batching. */
     boolean enter() {

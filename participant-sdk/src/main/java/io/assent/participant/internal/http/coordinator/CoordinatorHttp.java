@@ -74,16 +74,14 @@ record CoordinatorHttp(HttpClient plain, HttpClient secure, ClientSecurity secur
     }
 
     /**
-     * Posts a JSON body asynchronously.
+     * Posts a JSON body and waits for the headers of the response.
      *
-     * @param response handles the response as it arrives
+     * @param reader reads the response as it arrives
+     * @return the future body. Cancelling it closes the connection
+     * @throws NoResponseException if there is no response
      */
-    <T> CompletableFuture<HttpResponse<T>> post(URI url, byte[] json, HttpResponse.BodyHandler<T> response) {
-        CompletableFuture<HttpResponse<T>> exchange =
-                client(url).sendAsync(request(HttpMethod.POST, url, json).build(), response);
-        CompletableFuture<?> unused =
-                exchange.whenComplete((result, failure) -> security.tls().logIfHandshakeFailed(url, failure));
-        return exchange;
+    <T> CompletableFuture<T> post(URI url, byte[] json, HttpResponse.BodyHandler<T> reader) {
+        return start(request(HttpMethod.POST, url, json).build(), reader).body();
     }
 
     private HttpRequest.Builder request(HttpMethod method, URI url, byte @Nullable [] json) {
@@ -163,18 +161,25 @@ record CoordinatorHttp(HttpClient plain, HttpClient secure, ClientSecurity secur
         }
     }
 
-    /** Blocks, because an asynchronous request completes on the common pool, which the application may keep busy. */
-    private Received exchange(HttpRequest.Builder builder) {
-        HttpRequest request = builder.build();
-        URI url = request.uri();
+    private Received exchange(HttpRequest.Builder request) {
         Deadline until = Deadline.in(requestTimeout.plus(BODY_GRACE_PERIOD));
+        HttpResponse<CompletableFuture<byte[]>> response =
+                start(request.build(), HttpResponse.BodyHandlers.ofByteArray());
         try {
-            HttpResponse<CompletableFuture<byte[]>> response = client(url).send(request, head -> new PendingBody());
-            try {
-                return new Received(response, new String(await(response.body(), until.left(), url.toString()), UTF_8));
-            } finally {
-                response.body().cancel(false);
-            }
+            return new Received(
+                    response,
+                    new String(
+                            await(response.body(), until.left(), response.uri().toString()), UTF_8));
+        } finally {
+            response.body().cancel(false);
+        }
+    }
+
+    /** Blocks, because an asynchronous request completes on the common pool, which the application may keep busy. */
+    private <T> HttpResponse<CompletableFuture<T>> start(HttpRequest request, HttpResponse.BodyHandler<T> reader) {
+        URI url = request.uri();
+        try {
+            return client(url).send(request, head -> new PendingBody<>(reader.apply(head)));
         } catch (IOException | IllegalArgumentException e) {
             security.tls().logIfHandshakeFailed(url, e);
             throw new NoResponseException(url + ": " + e, Duration.ZERO, e);

@@ -1,7 +1,6 @@
 package io.assent.participant.internal.http.coordinator;
 
 import java.net.http.HttpResponse.BodySubscriber;
-import java.net.http.HttpResponse.BodySubscribers;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -12,23 +11,28 @@ import java.util.concurrent.Flow;
  * A response body that is still being received. It lets a blocking request return with the headers, so that the caller
  * can limit its wait for the body. The HTTP client's own timeout does not cover the body.
  */
-final class PendingBody implements BodySubscriber<CompletableFuture<byte[]>> {
+final class PendingBody<T> implements BodySubscriber<CompletableFuture<T>> {
 
-    private final BodySubscriber<byte[]> delegate = BodySubscribers.ofByteArray();
-    private final CompletableFuture<byte[]> bytes = delegate.getBody().toCompletableFuture();
+    private final BodySubscriber<T> delegate;
+    private final CompletableFuture<T> body;
+
+    PendingBody(BodySubscriber<T> delegate) {
+        this.delegate = delegate;
+        this.body = delegate.getBody().toCompletableFuture();
+    }
 
     /** Returns the future content at once. Cancelling it closes the connection. */
     @Override
     @SuppressWarnings("FutureReturnValueIgnored") // The caller waits for the inner future.
-    public CompletionStage<CompletableFuture<byte[]>> getBody() {
-        return CompletableFuture.completedFuture(bytes);
+    public CompletionStage<CompletableFuture<T>> getBody() {
+        return CompletableFuture.completedFuture(body);
     }
 
     @Override
     public void onSubscribe(Flow.Subscription subscription) {
         delegate.onSubscribe(subscription);
-        var unused = bytes.whenComplete((content, failure) -> {
-            if (bytes.isCancelled()) {
+        var unused = body.whenComplete((content, failure) -> {
+            if (body.isCancelled()) {
                 subscription.cancel();
             }
         });

@@ -8,11 +8,9 @@ import io.assent.participant.CoordinatorRefusedException;
 import io.assent.participant.CoordinatorUnavailableException;
 import io.assent.participant.Deadline;
 import io.assent.participant.OutcomeUnknownException;
-import io.assent.participant.TransactionAbortedException;
 import io.assent.participant.internal.http.ClientSecurity;
 import io.assent.participant.internal.http.coordinator.CoordinatorHttp.Response;
 import io.assent.participant.internal.http.coordinator.CoordinatorRetry.Limits;
-import io.assent.protocol.AbortReason;
 import io.assent.protocol.Member;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.TransactionId;
@@ -32,7 +30,6 @@ import io.assent.protocol.api.LeasedIds;
 import io.assent.protocol.api.LookupAnswer;
 import io.assent.protocol.api.LookupRequest;
 import io.assent.protocol.api.ProblemType;
-import io.assent.protocol.api.ReasonView;
 import io.assent.protocol.api.TransactionView;
 import io.assent.protocol.api.VictimsView;
 import io.assent.protocol.api.WaitReport;
@@ -70,6 +67,7 @@ public final class RestCoordinatorClient implements CoordinatorClient {
     private final BatchSender batches;
     private final NodeDiscovery discovery;
     private final IdLeases leases = new IdLeases(new LeaseRequests(), System::nanoTime);
+    private volatile LocalParticipants localParticipants = new LocalParticipants();
     private volatile boolean leasesIds = true;
     private volatile boolean acceptsVotes = true;
 
@@ -130,8 +128,17 @@ public final class RestCoordinatorClient implements CoordinatorClient {
         leasesIds = enabled;
     }
 
-    /** Releases the unused leased IDs, which would otherwise time out and count as aborts. Spring calls this method. */
+    /** Sets the participants that commit their branches when the response to a commit request says so. */
+    public void setLocalParticipants(LocalParticipants participants) {
+        localParticipants = participants;
+    }
+
+    /**
+     * Sends the delayed acknowledgements, and releases the unused leased IDs, which would otherwise time out and count
+     * as aborts. Spring calls this method.
+     */
     public void close() {
+        batches.sendAcknowledgements();
         leases.close();
     }
 
@@ -187,15 +194,16 @@ public final class RestCoordinatorClient implements CoordinatorClient {
     @Override
     public TransactionView commit(TransactionId transaction, List<Member> branches, Deadline until) {
         List<@Nullable CommitBranch> commitBranches = commitBranches(branches);
+        LocalParticipants.Branch local =
+                localParticipants.find(transaction, branches).orElse(null);
         return callOrThrowUnknown(transaction, until, node -> {
             CommitRequest request =
                     new CommitRequest(commitBranches, null, commitWait(until).toString());
             try {
-                return requireDecided(
-                        batches.send(node, new BatchRequest.Item(transaction.toString(), null, null, request, null)));
-
+                return requireDecided(batches.send(
+                        node, new BatchRequest.Item(transaction.toString(), null, null, request, null), local));
             } catch (CoordinatorRefusedException e) {
-                throw translateCommitRejection(transaction, e);
+                throw new Rejection(transaction, e, coordinators()).ofCommit();
             }
         });
     }
@@ -215,43 +223,6 @@ public final class RestCoordinatorClient implements CoordinatorClient {
             throw NoResponseException.pending("the transaction is not decided yet");
         }
         return response;
-    }
-
-    private RuntimeException translateCommitRejection(
-            TransactionId transaction, CoordinatorRefusedException rejection) {
-        ProblemType type = rejection.type().orElse(null);
-        if (type == ProblemType.TRANSACTION_ABORTED) {
-            return new TransactionAbortedException(
-                    transaction, reason(rejection.problem().reason()));
-        }
-        TransactionView current = rejection.problem().current();
-        if (type == ProblemType.BRANCH_MISMATCH
-                && current != null
-                && Outcome.ABORTED.name().equals(current.outcome())) {
-            return new TransactionAbortedException(transaction, reason(current.reason()));
-        }
-        return type == ProblemType.EXPIRED ? expired(transaction, rejection) : rejection;
-    }
-
-    private static AbortReason reason(@Nullable ReasonView reason) {
-        if (reason == null) {
-            return new AbortReason(AbortReason.Code.PRESUMED, null, "the reason is no longer known");
-        }
-        for (AbortReason.Code code : AbortReason.Code.values()) {
-            if (code.name().equals(reason.code())) {
-                return new AbortReason(code, reason.branch(), reason.message());
-            }
-        }
-        // A newer coordinator may report a reason code that this version does not know.
-        return new AbortReason(AbortReason.Code.PRESUMED, reason.branch(), reason.code());
-    }
-
-    private OutcomeUnknownException expired(TransactionId transaction, CoordinatorRefusedException rejection) {
-        return new OutcomeUnknownException(
-                transaction,
-                coordinators(),
-                "its record has expired on the coordinators, so an operator must check the participants'" + " data",
-                rejection);
     }
 
     @Override
@@ -330,7 +301,7 @@ public final class RestCoordinatorClient implements CoordinatorClient {
                 if (type == ProblemType.ALREADY_COMMITTED) {
                     return Response.of(Outcome.COMMITTED);
                 }
-                throw type == ProblemType.EXPIRED ? expired(transaction, e) : e;
+                throw type == ProblemType.EXPIRED ? new Rejection(transaction, e, coordinators()).expired() : e;
             }
         });
     }

@@ -1,0 +1,72 @@
+package io.assent.participant.internal.http.coordinator;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.assent.participant.internal.http.WireJson;
+import io.assent.participant.internal.http.coordinator.BatchCollector.PendingRequest;
+import io.assent.protocol.api.BatchAnswer;
+import java.io.EOFException;
+import java.net.http.HttpResponse.BodySubscriber;
+import java.net.http.HttpResponse.BodySubscribers;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Flow;
+import org.jspecify.annotations.Nullable;
+import org.springframework.http.HttpStatus;
+
+/** Passes each line of a batch's response to its request. */
+record BatchReader(List<PendingRequest> requests) implements Flow.Subscriber<String> {
+
+    /** Returns the subscriber for the body of a response with this status. */
+    BodySubscriber<BatchReader> forStatus(int status) {
+        if (status == HttpStatus.OK.value()) {
+            return BodySubscribers.fromLineSubscriber(this, reader -> reader, UTF_8, "\n");
+        }
+        // Nothing in the batch was executed. Each request is resent individually and gets its own error.
+        requests.forEach(pending -> pending.response().complete(Optional.empty()));
+        return BodySubscribers.replacing(this);
+    }
+
+    @Override
+    public void onSubscribe(Flow.Subscription subscription) {
+        subscription.request(Long.MAX_VALUE); // Bounded, because there are at most two lines per request.
+    }
+
+    @Override
+    public void onNext(String text) {
+        try {
+            BatchAnswer line = WireJson.API.readValue(text, BatchAnswer.class);
+            PendingRequest pending = requests.get(line.request());
+            if (line.status() == BatchAnswer.INTERIM) {
+                pending.interim().complete(line);
+            } else {
+                pending.response().complete(Optional.of(line));
+            }
+        } catch (RuntimeException e) {
+            end(e); // This thread reads the responses to all requests, so it must not fail.
+        }
+    }
+
+    @Override
+    public void onError(Throwable failure) {
+        end(failure);
+    }
+
+    @Override
+    public void onComplete() {
+        end(null);
+    }
+
+    /** Fails every request whose final line has not arrived. */
+    void end(@Nullable Throwable failure) {
+        for (PendingRequest pending : requests) {
+            if (!pending.response().isDone()) {
+                pending.response()
+                        .completeExceptionally(
+                                failure == null
+                                        ? new EOFException("the batch response has no result for this request")
+                                        : failure);
+            }
+        }
+    }
+}

@@ -1,0 +1,73 @@
+package io.assent.participant.internal.http.coordinator;
+
+import io.assent.protocol.api.BatchRequest.Acknowledgement;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The acknowledgements of local commits that wait for the next batch to one coordinator. Losing one is harmless, because
+ * the leader then sends COMMIT. This class is thread-safe.
+ */
+final class PendingAcknowledgements {
+
+    /** How long an acknowledgement waits before it is sent in a request of its own. */
+    static final Duration MAX_DELAY = Duration.ofMillis(100);
+
+    /** The number of recent commits from which the rate is estimated. */
+    private static final int SAMPLE_SIZE = 10;
+
+    /** The maximum that a coordinator accepts in one batch. */
+    private static final int MAX_PER_BATCH = 256;
+
+    private static final int CAPACITY = 4_096;
+
+    private final LongSupplier nanos;
+    private final Deque<Long> recentCommits = new ArrayDeque<>();
+    private final Deque<Acknowledgement> waiting = new ArrayDeque<>();
+    private long oldestSince;
+    private boolean watched;
+
+    PendingAcknowledgements(LongSupplier nanos) {
+        this.nanos = nanos;
+    }
+
+    /** Counts a commit request, and returns whether they are so frequent that another can carry its acknowledgement. */
+    synchronized boolean countCommit() {
+        long now = nanos.getAsLong();
+        recentCommits.add(now);
+        return recentCommits.size() > SAMPLE_SIZE && now - recentCommits.remove() < SAMPLE_SIZE * MAX_DELAY.toNanos();
+    }
+
+    /** Queues an acknowledgement. Returns true if the caller must start a timer that follows {@link #timeLeft}. */
+    synchronized boolean add(Acknowledgement acknowledgement) {
+        if (waiting.isEmpty()) {
+            oldestSince = nanos.getAsLong();
+        }
+        if (waiting.size() < CAPACITY) {
+            waiting.add(acknowledgement);
+        }
+        boolean first = !watched;
+        watched = true;
+        return first;
+    }
+
+    /** Returns how much longer the oldest acknowledgement may wait, or null if there is none and the timer must stop. */
+    synchronized @Nullable Duration timeLeft() {
+        watched = !waiting.isEmpty();
+        return watched ? MAX_DELAY.minusNanos(nanos.getAsLong() - oldestSince) : null;
+    }
+
+    /** Removes and returns the acknowledgements for one batch. */
+    synchronized List<@Nullable Acknowledgement> take() {
+        List<@Nullable Acknowledgement> taken = new ArrayList<>();
+        while (!waiting.isEmpty() && taken.size() < MAX_PER_BATCH) {
+            taken.add(waiting.remove());
+        }
+        return taken;
+    }
+}
