@@ -27,6 +27,12 @@
                 </exclusion>
             </exclusions>
         </dependency>
+        <!-- Finds the leader of a cluster in Raft mode. -->
+        <dependency>
+            <groupId>org.apache.httpcomponents</groupId>
+            <artifactId>httpclient</artifactId>
+            <version>4.5.14</version>
+        </dependency>
         <!-- The default format of the undo log. -->
         <dependency>
             <groupId>com.fasterxml.jackson.core</groupId>

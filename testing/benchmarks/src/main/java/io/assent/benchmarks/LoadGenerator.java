@@ -104,7 +104,9 @@ public final class LoadGenerator {
         switch (stage) {
             case PEERS -> new PeerStage(settings, pinning, directory).run(report);
             case SAGAS -> new SagaStage(settings, pinning, directory).run(report);
-            case TRANSFERS -> new TransferStage(settings, pinning, directory).run(report);
+            case TRANSFERS, PRODUCTION, ALTERNATIVES ->
+                new TransferStage(TransferStage.Comparison.valueOf(stage.name()), settings, pinning, directory)
+                        .run(report);
             case OVERLOAD -> new OverloadStage(settings, pinning, directory).run(report);
             case FAILOVER -> new FailoverStage(settings, pinning, directory).run(report);
             case STARTUP -> new StartupStage(settings, pinning, directory).run(report);

@@ -10,6 +10,8 @@ import java.util.stream.Stream;
 enum Stage {
     PEERS,
     TRANSFERS,
+    PRODUCTION,
+    ALTERNATIVES,
     OVERLOAD,
     FAILOVER,
     STARTUP,
@@ -19,8 +21,8 @@ enum Stage {
     SCALING,
     RESHARDING;
 
-    /** The stages that measure the project's targets. They run if the command line names no stage. */
-    static final List<Stage> OF_TARGETS = List.of(TRANSFERS, PEERS, OVERLOAD, FAILOVER, STARTUP);
+    /** The stages that measure the project's targets without root. They run if the command line names none. */
+    static final List<Stage> OF_TARGETS = List.of(TRANSFERS, ALTERNATIVES, PEERS, OVERLOAD, FAILOVER, STARTUP);
 
     /** The stages of earlier releases, and what replaces each. */
     private static final Map<String, String> REMOVED = Map.ofEntries(
@@ -84,8 +86,12 @@ enum Stage {
                         "window",
                         "4s");
             // The JIT compilers of two banks and a coordinator compete with the load.
-            case TRANSFERS ->
-                Map.of("nodes", "1", "callers", "1,16,64", "warm-up", "120s", "ramp", "1s", "window", "3s");
+            case TRANSFERS, ALTERNATIVES ->
+                Map.of(
+                        "nodes", "1", "callers", "1,16,64", "warm-up", "260s", "ramp", "2s", "window", "3s", "rounds",
+                        "5");
+            case PRODUCTION ->
+                Map.of("callers", "1,16", "warm-up", "350s", "ramp", "2s", "window", "3s", "rounds", "5");
             case CLIENTS -> Map.of("nodes", "1", "warm-up", "60s", "ramp", "1s", "window", "6s");
             case CONTENTION -> Map.of("nodes", "1", "jvm", "-XX:TieredStopAtLevel=1", "window", "30s");
             case OVERLOAD -> Map.of("warm-up", "60s", "ramp", "2s", "window", "6s");

@@ -19,7 +19,13 @@ class CommandLineTest {
         CommandLine line = CommandLine.parse();
 
         assertThat(line.stages().keySet())
-                .containsExactly(Stage.TRANSFERS, Stage.PEERS, Stage.OVERLOAD, Stage.FAILOVER, Stage.STARTUP);
+                .containsExactly(
+                        Stage.TRANSFERS,
+                        Stage.ALTERNATIVES,
+                        Stage.PEERS,
+                        Stage.OVERLOAD,
+                        Stage.FAILOVER,
+                        Stage.STARTUP);
         assertThat(line.stages().get(Stage.PEERS).callers()).containsExactly(1, 16, 64, 256);
         assertThat(line.common().write()).isNull();
     }
@@ -30,7 +36,7 @@ class CommandLineTest {
 
         assertThat(line.stages().keySet()).containsExactly(Stage.SCALING, Stage.TRANSFERS, Stage.FAILOVER);
         assertThat(line.stages().values()).extracting(Settings::nodes).containsExactly(3, 1, 3);
-        assertThat(line.stages().values()).extracting(Settings::rounds).containsExactly(3, 3, 5);
+        assertThat(line.stages().values()).extracting(Settings::rounds).containsExactly(3, 5, 5);
         assertThat(line.stages().get(Stage.SCALING).jvm()).contains("-XX:TieredStopAtLevel=1");
     }
 

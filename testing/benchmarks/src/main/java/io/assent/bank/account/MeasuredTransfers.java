@@ -50,7 +50,13 @@ class MeasuredTransfers {
     @DistributedTransactional
     @PostMapping("/joint/transfers")
     AccountView transferJointly(@Valid @RequestBody Transfer transfer) {
-        // This is the only request to that bank, so its response can include the vote, as in the sample bank.
+        return transfer(transfer, "/accounts/{account}/credit", headers -> {});
+    }
+
+    @DistributedTransactional
+    @PostMapping("/joint/last-call/transfers")
+    AccountView transferWithLastCall(@Valid @RequestBody Transfer transfer) {
+        // This is the header of LastCall, a class that a bank without the SDK does not have.
         return transfer(transfer, "/accounts/{account}/credit", headers -> headers.set(Headers.PREPARE, "now"));
     }
 

@@ -1,5 +1,6 @@
 package io.assent.benchmarks.bank;
 
+import io.assent.benchmarks.process.Control;
 import io.assent.benchmarks.process.PeerProgram;
 import io.assent.benchmarks.process.Pinning;
 import io.assent.launcher.Ports;
@@ -7,9 +8,12 @@ import io.assent.launcher.Server;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
-/** Seata's server as a child process, and the banks that use it. The project {@code peers/seata} builds both. */
+/** Seata's servers as child processes, and the banks that use them. The project {@code peers/seata} builds both. */
 public final class Seata implements AutoCloseable {
 
     /** The output directory of that project. */
@@ -17,16 +21,74 @@ public final class Seata implements AutoCloseable {
 
     private static final Duration START = Duration.ofMinutes(3);
 
-    private final Server server;
+    /** Seata rejects 127.0.0.1 as the address of a cluster's member. */
+    private static final String CLUSTER_HOST = "127.0.0.2";
 
-    /** Starts the server with its file store, which syncs each change before it responds, and waits for it. */
-    public Seata(Pinning pinning, Path directory) {
+    // The ports of a cluster's first member. Seata requires the distance of 1,000 between them.
+    private static final int CONSOLE_PORT = 7091;
+    private static final int CLIENT_PORT = 8091;
+    private static final int RAFT_PORT = 9091;
+
+    private final List<Server> servers;
+    private final List<String> discoveryOptions;
+
+    private Seata(List<Server> servers, List<String> discoveryOptions) {
+        this.servers = servers;
+        this.discoveryOptions = discoveryOptions;
+    }
+
+    /** Starts one server with its file store, which syncs each change before it responds, and waits for it. */
+    public static Seata startSingle(Pinning pinning, Path directory) {
         URI url = Ports.freeUrl();
-        List<String> arguments = List.of(directory.resolve("seata").toString(), "" + url.getPort(), "" + Ports.free());
+        Server server = start("seata", url, List.of("" + Ports.free()), pinning, directory);
+        awaitListening(server);
+        return new Seata(List.of(server), List.of("-Dservice.default.grouplist=" + url.getAuthority()));
+    }
+
+    /**
+     * Starts servers in Raft mode, and waits until each knows the leader. Their ports are fixed, and Raft listens on
+     * all interfaces, so the caller must have a network namespace of its own.
+     */
+    public static Seata startCluster(int nodes, Pinning pinning, Path directory) {
+        List<Server> servers = new ArrayList<>();
+        for (int i = 0; i < nodes; i++) {
+            List<String> arguments = List.of("" + (CONSOLE_PORT + i), "" + (RAFT_PORT + i), list(RAFT_PORT, nodes));
+            servers.add(start("seata-" + (i + 1), clusterUrl(CLIENT_PORT + i), arguments, pinning, directory));
+        }
+        servers.forEach(Seata::awaitListening);
+        Control control = new Control();
+        for (int i = 0; i < nodes; i++) {
+            URI members = clusterUrl(CONSOLE_PORT + i).resolve("/metadata/v1/cluster");
+            servers.get(i)
+                    .awaitReady(START, () -> control.get(members).orElse("").contains("LEADER"));
+        }
+        return new Seata(
+                servers, List.of("-Dregistry.type=raft", "-Dregistry.raft.serverAddr=" + list(CONSOLE_PORT, nodes)));
+    }
+
+    private static URI clusterUrl(int port) {
+        return URI.create("http://" + CLUSTER_HOST + ":" + port);
+    }
+
+    private static String list(int firstPort, int nodes) {
+        return IntStream.range(firstPort, firstPort + nodes)
+                .mapToObj(port -> CLUSTER_HOST + ":" + port)
+                .collect(Collectors.joining(","));
+    }
+
+    private static Server start(String name, URI url, List<String> others, Pinning pinning, Path directory) {
+        List<String> arguments =
+                new ArrayList<>(List.of(directory.resolve(name).toString(), url.getHost(), "" + url.getPort()));
+        arguments.addAll(others);
         List<String> command = new PeerProgram(BUILD.resolve("server")).command("SeataServer", arguments);
-        server = new Server("seata", url, pinning.on(pinning.all(), command), directory);
+        Server server = new Server(name, url, pinning.on(pinning.all(), command), directory);
         server.start();
-        server.awaitReady(START, () -> Ports.isOpen(url.getHost(), url.getPort()));
+        return server;
+    }
+
+    private static void awaitListening(Server server) {
+        server.awaitReady(
+                START, () -> Ports.isOpen(server.url().getHost(), server.url().getPort()));
     }
 
     /**
@@ -35,23 +97,21 @@ public final class Seata implements AutoCloseable {
      * @param mode {@code XA} or {@code AT}
      */
     public BankProgram addTo(BankProgram bank, String mode) {
-        return bank.with(
-                List.of(BUILD.resolve("client/classes"), BUILD.resolve("client/lib/*")),
-                List.of(
-                        "-Dseata.mode=" + mode,
-                        "-Dservice.default.grouplist=" + server.url().getAuthority(),
-                        "-Dspring.sql.init.schema-locations=classpath:schema.sql,classpath:undo-log.sql",
-                        // By default, the client logs several lines for each transaction.
-                        "-Dlogging.level.io.seata=WARN"));
+        List<String> options = new ArrayList<>(discoveryOptions);
+        options.add("-Dseata.mode=" + mode);
+        options.add("-Dspring.sql.init.schema-locations=classpath:schema.sql,classpath:undo-log.sql");
+        // By default, the client logs several lines for each transaction.
+        options.add("-Dlogging.level.io.seata=WARN");
+        return bank.with(List.of(BUILD.resolve("client/classes"), BUILD.resolve("client/lib/*")), options);
     }
 
-    /** Returns the CPU time of the server. */
+    /** Returns the combined CPU time of the servers. */
     public Duration cpu() {
-        return server.cpu();
+        return servers.stream().map(Server::cpu).reduce(Duration.ZERO, Duration::plus);
     }
 
     @Override
     public void close() {
-        server.close();
+        servers.forEach(Server::kill);
     }
 }

@@ -31,6 +31,9 @@ public record Transfers(HttpCalls http, List<URI> banks, String route, boolean c
     /** Like {@link #PLAIN}, but in one distributed transaction. */
     public static final String JOINT = "/joint/transfers";
 
+    /** Like {@link #JOINT}, but the call is marked as the last one, so that its response includes the vote. */
+    public static final String LAST_CALL = "/joint/last-call/transfers";
+
     /** The endpoint of the sample bank and of the clients' example banks. It calls both banks in one transaction. */
     public static final String REMOTE = "/transfers";
 

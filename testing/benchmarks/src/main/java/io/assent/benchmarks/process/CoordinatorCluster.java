@@ -128,6 +128,23 @@ public final class CoordinatorCluster implements AutoCloseable {
         return nodes.stream().map(CoordinatorNode::cpu).reduce(Duration.ZERO, Duration::plus);
     }
 
+    /** Returns the HTTP requests that all nodes have counted. The counts are NaN if a node does not respond. */
+    public HttpExchanges exchanges() {
+        StringBuilder all = new StringBuilder();
+        for (URI url : urls()) {
+            Optional<String> metrics = control.get(url.resolve("/actuator/prometheus"));
+            if (metrics.isEmpty()) {
+                return new HttpExchanges(Double.NaN, Double.NaN);
+            }
+            all.append(metrics.get());
+        }
+        return HttpExchanges.parse(all.toString());
+    }
+
+    public Pinning pinning() {
+        return settings.pinning();
+    }
+
     /** Pins all nodes to the given cores. */
     public void moveTo(String cores) {
         nodes.stream()

@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 public final class ProcessTree {
 
     /** The kernel reports times in hundredths of a second, regardless of its tick rate. */
-    private static final long MILLIS_IN_A_TICK = 10;
+    static final long MILLIS_IN_A_TICK = 10;
 
     /** The index, after the name, of the first time field: user and system time, then those of exited children. */
     private static final int FIRST_TIME = 11;

@@ -2,8 +2,8 @@ package io.assent.benchmarks.report;
 
 /** The performance targets of the project. Each stage prints its own after its results. */
 public enum Target {
-    SDK_OVERHEAD("transfers", "CPU time of a request outside any transaction, relative to no SDK"),
-    TRANSFER_COST("transfers", "CPU time of a transfer, relative to two local transactions without the SDK"),
+    SDK_OVERHEAD("alternatives", "CPU time of a request outside any transaction, relative to no SDK"),
+    TRANSFER_COST("alternatives", "CPU time of a transfer, relative to two local transactions without the SDK"),
     REST_THROUGHPUT_OF_16("peers", "Plain REST throughput relative to Narayana, 16 callers"),
     LATENCY_OF_1("peers", "Median latency of one caller through the SDK, relative to plain REST"),
     THROUGHPUT_OF_64("peers", "SDK throughput relative to Narayana, 64 callers"),

@@ -8,6 +8,7 @@ import io.assent.benchmarks.bank.Transfers;
 import io.assent.benchmarks.load.ClosedLoop;
 import io.assent.benchmarks.load.HttpCalls;
 import io.assent.benchmarks.process.Control;
+import io.assent.benchmarks.process.DelayedNetwork;
 import io.assent.launcher.BankDatabase;
 import io.assent.launcher.Engine;
 import io.assent.launcher.Polling;
@@ -17,6 +18,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.LongAdder;
+import org.jspecify.annotations.Nullable;
 
 /** Two banks that run the same program, each with a database of its own. */
 final class BankPair implements AutoCloseable {
@@ -25,22 +28,42 @@ final class BankPair implements AutoCloseable {
 
     private final HttpCalls http = new HttpCalls(Settings.MAX_CALLERS);
     private final FailedTransfers failures = new FailedTransfers();
+    private final LongAdder committed = new LongAdder();
     private final List<BankDatabase> databases;
     private final Banks banks;
 
-    /** Starts the databases and the banks, with their data and logs in a new directory. */
-    BankPair(Engine engine, BankProgram program, List<URI> coordinators, Path directory) throws IOException {
+    /** Starts the databases and the banks, with their data and logs in a new directory. No database is delayed. */
+    BankPair(
+            Engine engine,
+            BankProgram program,
+            List<URI> coordinators,
+            @Nullable DelayedNetwork network,
+            Path directory)
+            throws IOException {
         TransferStage.makeTraversable(Files.createDirectory(directory));
         databases = Banks.NAMES.stream()
                 .map(name -> Databases.start(engine, name, program.pinning(), directory))
                 .toList();
+        if (network != null) {
+            BankDatabase.serversOf(databases)
+                    .forEach(server -> network.exempt(server.url().getPort()));
+        }
         banks = Banks.start(program, databases, coordinators, new Control(), directory);
     }
 
     /** Starts callers that send transfers to the route. */
     ClosedLoop start(String route, TransferLoad load) {
         Transfers transfers = new Transfers(http, banks.urls(), route, load.contended(), failures);
-        return new ClosedLoop(transfers, load.callers(), ClosedLoop.Observer.NONE);
+        return new ClosedLoop(transfers, load.callers(), (attempt, ended) -> {
+            if (attempt.isCommitted()) {
+                committed.increment();
+            }
+        });
+    }
+
+    /** Returns the number of transfers that have committed since the start. */
+    long committed() {
+        return committed.sum();
     }
 
     List<BankDatabase> databases() {

@@ -17,7 +17,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param quick whether to run a smoke test with windows too short for meaningful results
  * @param jar the executable coordinator; by default the one that testing/benchmarks/run unpacks
  * @param bankJar the executable sample bank
- * @param baseline another build that is measured in alternating windows: of the sample bank in the transfers stage,
+ * @param baseline another build that is measured in alternating windows: of the sample bank in the stages with transfers,
  *     and of the coordinator in the comparison with peers
  * @param bankLibrary the jar that adds the benchmark endpoints to the bank
  * @param engines the database engines to measure

@@ -6,14 +6,18 @@ import io.assent.benchmarks.report.Rounds;
 import io.assent.benchmarks.report.Table;
 import io.assent.benchmarks.report.Target;
 import io.assent.benchmarks.stage.TransferFixture.Approach;
+import java.util.DoubleSummaryStatistics;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.Collectors;
 
 /** The results of the alternating rounds of transfers on one database engine. */
 final class TransferFigures {
+
+    private static final List<Approach> ASSENT_VARIANTS = List.of(Approach.ASSENT, Approach.LAST_CALL);
 
     private final Map<TransferLoad, Map<Approach, Rounds<TransferSlice>>> loads = new LinkedHashMap<>();
     private final Rounds<Double> overheads = new Rounds<>();
@@ -36,8 +40,8 @@ final class TransferFigures {
     }
 
     /** Returns the throughput and latency of the coordinated approaches under each load. */
-    Table throughput() {
-        Table table = new Table("Load", "Coordinator", "Transfers/s", "p50 ms", "Assent's throughput, relative");
+    Table throughput(Approach reference) {
+        Table table = new Table("Load", "Variant", "Transfers/s", "p50 ms", "Rate relative to " + reference.title());
         loads.forEach((load, approaches) -> approaches.forEach((approach, rounds) -> {
             if (approach.isCoordinated()) {
                 table.row(
@@ -45,13 +49,36 @@ final class TransferFigures {
                         approach.title(),
                         rounds.withRange(TransferSlice::rate),
                         rounds.median(TransferSlice::median),
-                        approach == Approach.ASSENT ? "" : ratio(load, Approach.ASSENT, approach, TransferSlice::rate));
+                        approach == reference ? "" : ratio(load, approach, reference, TransferSlice::rate));
             }
         }));
         return table;
     }
 
-    /** Returns the cost of each approach under the usual load. */
+    /** Returns the CPU time of each kind of process, and the HTTP exchanges, under the usual load. */
+    Table costByProcess() {
+        Table table = new Table(
+                "Per transfer, " + TransferLoad.USUAL.title(),
+                "Coordinators, core-us",
+                "Services, core-us",
+                "Databases, core-us",
+                "HTTP requests to / from the coordinators");
+        of(TransferLoad.USUAL)
+                .forEach((approach, rounds) -> table.row(
+                        approach.title(),
+                        rounds.median(TransferSlice::coordinators),
+                        rounds.median(TransferSlice::services),
+                        rounds.median(TransferSlice::databases),
+                        approach.usesAssent() ? describeExchanges(rounds) : ""));
+        return table;
+    }
+
+    private static String describeExchanges(Rounds<TransferSlice> rounds) {
+        return Table.number(rounds.median(slice -> slice.exchanges().received())) + " / "
+                + Table.number(rounds.median(slice -> slice.exchanges().sent()));
+    }
+
+    /** Returns the cost of each approach under the usual load, compared with two local transactions. */
     Table cost() {
         Table table = new Table(
                 "Variant, " + TransferLoad.USUAL.title(),
@@ -72,23 +99,66 @@ final class TransferFigures {
         return table;
     }
 
+    /** Returns a sentence about the mean number of cores that something used in each coordinated approach's windows. */
+    String describeCores(String subject, ToDoubleFunction<TransferSlice> cores) {
+        Map<Approach, DoubleSummaryStatistics> windows = new EnumMap<>(Approach.class);
+        loads.values()
+                .forEach(approaches -> approaches.forEach((approach, rounds) -> rounds.all().stream()
+                        .mapToDouble(cores)
+                        .forEach(windows.computeIfAbsent(approach.owner(), none -> new DoubleSummaryStatistics()))));
+        return windows.entrySet().stream()
+                .filter(entry -> entry.getKey().isCoordinated())
+                .map(entry -> Table.number(entry.getValue().getAverage()) + " cores in the windows of "
+                        + entry.getKey().title())
+                .collect(Collectors.joining(", and ", subject + " used ", "."));
+    }
+
     String describeOverheadOfSdk() {
         return "With both variants of the local transactions running at the same time, the banks with the SDK used "
                 + overheads.withRange(Double::doubleValue) + " times the CPU time per transfer of those without it.";
     }
 
-    void reportTargets(Report report) {
-        report.target(Target.SDK_OVERHEAD, overheads.median(Double::doubleValue));
-        report.target(
-                Target.TRANSFER_COST, ratio(TransferLoad.USUAL, Approach.ASSENT, Approach.LOCAL, TransferSlice::cost));
-        for (Approach seata : List.of(Approach.SEATA_XA, Approach.SEATA_AT)) {
-            for (TransferLoad load : List.copyOf(loads.keySet())) {
-                report.target(
-                        "transfers",
-                        "Transfers per second relative to " + seata.title() + ", " + load.title(),
-                        Limit.atLeast(seata == Approach.SEATA_XA ? 1.25 : 1, " x"),
-                        ratio(load, Approach.ASSENT, seata, TransferSlice::rate));
-            }
+    void reportTargetsOnOneHost(Report report) {
+        TransferLoad usual = TransferLoad.USUAL;
+        for (Approach assent : ASSENT_VARIANTS) {
+            report.target(
+                    "transfers",
+                    assent.title() + ": HTTP exchanges with the coordinator per transfer, " + usual.title(),
+                    Limit.atMost(1.8, ""),
+                    of(usual)
+                            .getOrDefault(assent, new Rounds<>())
+                            .median(slice -> slice.exchanges().total()));
+            report.target(
+                    "transfers",
+                    assent.title() + ": CPU time of the databases relative to Seata XA, " + usual.title(),
+                    Limit.atMost(1.2, " x"),
+                    ratio(usual, assent, Approach.SEATA_XA, TransferSlice::databases));
+            loads.keySet().forEach(load -> reportRate(report, "transfers", load, assent, Approach.SEATA_XA, 0.9));
         }
+    }
+
+    /** Reports the loads whose rate depends on the steps in sequence. The others are limited by the shared cores. */
+    void reportTargetsInProduction(Report report) {
+        for (Approach assent : ASSENT_VARIANTS) {
+            loads.keySet().stream()
+                    .filter(load -> load.callers() == 1 || load.contended())
+                    .forEach(load -> reportRate(report, "production", load, assent, Approach.SEATA_XA, 1.25));
+        }
+    }
+
+    void reportTargetsOfAlternatives(Report report) {
+        Approach assent = Approach.LAST_CALL;
+        report.target(Target.SDK_OVERHEAD, overheads.median(Double::doubleValue));
+        report.target(Target.TRANSFER_COST, ratio(TransferLoad.USUAL, assent, Approach.LOCAL, TransferSlice::cost));
+        loads.keySet().forEach(load -> reportRate(report, "alternatives", load, assent, Approach.SEATA_AT, 1));
+    }
+
+    private void reportRate(
+            Report report, String stage, TransferLoad load, Approach assent, Approach seata, double minimum) {
+        report.target(
+                stage,
+                assent.title() + ": transfers per second relative to " + seata.title() + ", " + load.title(),
+                Limit.atLeast(minimum, " x"),
+                ratio(load, assent, seata, TransferSlice::rate));
     }
 }

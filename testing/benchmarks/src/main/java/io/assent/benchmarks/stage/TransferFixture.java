@@ -6,7 +6,10 @@ import io.assent.benchmarks.bank.Seata;
 import io.assent.benchmarks.bank.Transfers;
 import io.assent.benchmarks.load.ClosedLoop;
 import io.assent.benchmarks.load.Measured;
+import io.assent.benchmarks.process.CompilerThreads;
 import io.assent.benchmarks.process.CoordinatorCluster;
+import io.assent.benchmarks.process.DelayedNetwork;
+import io.assent.benchmarks.process.HttpExchanges;
 import io.assent.benchmarks.process.KernelCounters;
 import io.assent.benchmarks.process.PeerProgram;
 import io.assent.benchmarks.process.Pinning;
@@ -17,6 +20,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -27,11 +31,8 @@ import org.jspecify.annotations.Nullable;
 /** The processes of each way to make a transfer, on one database engine. */
 final class TransferFixture implements AutoCloseable {
 
-    /** The callers in each turn of the warm-up. The second turn fills the pools, and the third sends no batches. */
-    private static final List<Integer> WARM_UP_CALLERS = List.of(16, 64, 4, 16);
-
     private final CoordinatorCluster cluster;
-    private final Set<Approach> approaches;
+    private final @Nullable DelayedNetwork network;
     private final Map<Approach, BankPair> pairs = new EnumMap<>(Approach.class);
     private final List<String> jtaFailures = new ArrayList<>();
     private @Nullable Seata seata;
@@ -40,6 +41,7 @@ final class TransferFixture implements AutoCloseable {
     /** A way to make a transfer. */
     enum Approach {
         ASSENT("Assent"),
+        LAST_CALL("Assent with `LastCall`"),
         BASELINE("Assent, baseline build"),
         SEATA_XA("Seata XA"),
         SEATA_AT("Seata AT"),
@@ -59,25 +61,47 @@ final class TransferFixture implements AutoCloseable {
 
         /** Returns whether two services make the transfer atomically. */
         boolean isCoordinated() {
-            return this == ASSENT || this == BASELINE || this == SEATA_XA || this == SEATA_AT;
+            return usesAssent() || this == SEATA_XA || this == SEATA_AT;
+        }
+
+        boolean usesAssent() {
+            return this == ASSENT || this == LAST_CALL || this == BASELINE;
+        }
+
+        /** Returns the approach whose banks or databases this one uses. */
+        Approach owner() {
+            return switch (this) {
+                case LAST_CALL -> ASSENT;
+                case JTA -> LOCAL;
+                default -> this;
+            };
+        }
+
+        String route() {
+            if (this == LAST_CALL) {
+                return Transfers.LAST_CALL;
+            }
+            return isCoordinated() ? Transfers.JOINT : Transfers.PLAIN;
         }
     }
 
     /**
      * Starts the databases and the processes that use them.
      *
+     * @param network the network of the production comparison, in which Seata runs as a cluster, or null
      * @param directory an existing directory for data and logs
      */
     TransferFixture(
             Engine engine,
             Set<Approach> approaches,
             CoordinatorCluster cluster,
+            @Nullable DelayedNetwork network,
             Settings settings,
-            Pinning pinning,
             Path directory)
             throws IOException {
         this.cluster = cluster;
-        this.approaches = approaches;
+        this.network = network;
+        Pinning pinning = cluster.pinning();
         Path library = settings.bankLibrary();
         BankProgram plain = BankProgram.withoutSdk(settings.bankJar(), library, directory.resolve("plain"), pinning);
         BankProgram sample = BankProgram.sample(settings.bankJar(), library, directory.resolve("sample"), pinning);
@@ -90,14 +114,17 @@ final class TransferFixture implements AutoCloseable {
                     Approach.BASELINE,
                     BankProgram.sample(settings.baseline(), library, directory.resolve("other-build"), pinning));
         }
-        if (approaches.contains(Approach.SEATA_XA)) {
-            seata = new Seata(pinning, directory);
+        if (approaches.contains(Approach.SEATA_XA) || approaches.contains(Approach.SEATA_AT)) {
+            seata = network == null
+                    ? Seata.startSingle(pinning, directory)
+                    : Seata.startCluster(settings.nodes(), pinning, directory);
             programs.put(Approach.SEATA_XA, seata.addTo(plain, "XA"));
             programs.put(Approach.SEATA_AT, seata.addTo(plain, "AT"));
         }
+        programs.keySet().retainAll(approaches);
         for (Map.Entry<Approach, BankProgram> program : programs.entrySet()) {
             Path own = directory.resolve(program.getKey().name());
-            pairs.put(program.getKey(), new BankPair(engine, program.getValue(), cluster.urls(), own));
+            pairs.put(program.getKey(), new BankPair(engine, program.getValue(), cluster.urls(), network, own));
         }
         if (approaches.contains(Approach.JTA)) {
             jta = JtaTransfers.start(
@@ -110,28 +137,11 @@ final class TransferFixture implements AutoCloseable {
     }
 
     private BankPair pair(Approach approach) {
-        return Objects.requireNonNull(pairs.get(approach == Approach.JTA ? Approach.LOCAL : approach));
-    }
-
-    /**
-     * Warms up each coordinated approach for the given time. The two variants of the local transactions are faster and
-     * share that time, so that their code is equally well compiled.
-     */
-    void warmUp(Duration time) {
-        Duration half = time.dividedBy(2L * WARM_UP_CALLERS.size());
-        for (int callers : WARM_UP_CALLERS) {
-            approaches.stream()
-                    .filter(Approach::isCoordinated)
-                    .forEach(approach -> slice(approach, new TransferLoad(callers, false), half, half));
-            overheadOfSdk(half, half);
-        }
-        if (jta != null) {
-            jta.run(time.dividedBy(10));
-        }
+        return Objects.requireNonNull(pairs.get(approach.owner()));
     }
 
     private ClosedLoop start(Approach approach, TransferLoad load) {
-        return pair(approach).start(approach.isCoordinated() ? Transfers.JOINT : Transfers.PLAIN, load);
+        return pair(approach).start(approach.route(), load);
     }
 
     /** Measures one window after a ramp-up. Narayana JTA always runs the usual load. */
@@ -139,10 +149,29 @@ final class TransferFixture implements AutoCloseable {
         if (approach == Approach.JTA) {
             return sliceOfJta(Objects.requireNonNull(jta), ramp, window);
         }
+        CompilerThreads compilers = CompilerThreads.ofChildren();
         try (ClosedLoop loop = start(approach, load)) {
             loop.runFor(ramp);
-            return TransferSlice.of(loop.window(window, () -> cpu(approach)));
+            if (network != null) {
+                network.sampleRoundTrip();
+            }
+            // The meters are slow to read, so they enclose the window and have a count of transfers of their own.
+            HttpExchanges before = exchanges(approach);
+            long committedBefore = pair(approach).committed();
+            Measured measured = loop.window(window, () -> {
+                Map<String, Double> counters = new HashMap<>(cpu(approach));
+                counters.put(TransferSlice.COMPILERS, micros(compilers.cpu()));
+                counters.put(TransferSlice.RELAY, network == null ? 0 : micros(network.cpu()));
+                return counters;
+            });
+            HttpExchanges after = exchanges(approach);
+            long transfers = pair(approach).committed() - committedBefore;
+            return TransferSlice.of(measured, after.perTransactionSince(before, transfers));
         }
+    }
+
+    private HttpExchanges exchanges(Approach approach) {
+        return approach.usesAssent() ? cluster.exchanges() : HttpExchanges.NONE;
     }
 
     private TransferSlice sliceOfJta(JtaTransfers process, Duration ramp, Duration window) {
@@ -178,7 +207,7 @@ final class TransferFixture implements AutoCloseable {
     /** Returns the CPU microseconds of the processes that the approach involves, and the context switches. */
     private Map<String, Double> cpu(Approach approach) {
         Duration coordinators = switch (approach) {
-            case ASSENT, BASELINE -> cluster.cpu();
+            case ASSENT, LAST_CALL, BASELINE -> cluster.cpu();
             case SEATA_XA, SEATA_AT -> Objects.requireNonNull(seata).cpu();
             default -> Duration.ZERO;
         };

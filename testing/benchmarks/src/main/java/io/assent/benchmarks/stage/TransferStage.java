@@ -3,16 +3,22 @@ package io.assent.benchmarks.stage;
 import io.assent.benchmarks.bank.Databases;
 import io.assent.benchmarks.process.Control;
 import io.assent.benchmarks.process.CoordinatorCluster;
+import io.assent.benchmarks.process.DelayedNetwork;
 import io.assent.benchmarks.process.Pinning;
 import io.assent.benchmarks.report.Report;
+import io.assent.benchmarks.report.Table;
 import io.assent.benchmarks.stage.TransferFixture.Approach;
 import io.assent.launcher.Engine;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -23,17 +29,29 @@ import java.util.stream.Stream;
  */
 public final class TransferStage {
 
+    private final Comparison comparison;
     private final Settings settings;
     private final Pinning pinning;
     private final Path directory;
 
-    public TransferStage(Settings settings, Pinning pinning, Path directory) {
+    /** What Assent is compared with. Each constant has the name of its stage. */
+    public enum Comparison {
+        /** Seata XA, on one host. */
+        TRANSFERS,
+        /** Seata XA, with replicated coordinators and a delay between all services and coordinators. */
+        PRODUCTION,
+        /** Seata AT, two local transactions and Narayana JTA, on one host. */
+        ALTERNATIVES
+    }
+
+    public TransferStage(Comparison comparison, Settings settings, Pinning pinning, Path directory) {
+        this.comparison = comparison;
         this.settings = settings;
         this.pinning = pinning;
         this.directory = directory;
     }
 
-    /** Compares a transfer through Assent with Seata, with two local transactions and with Narayana JTA. */
+    /** Runs the comparison on each engine. */
     public void run(Report report) throws IOException {
         makeTraversable(directory);
         for (Engine engine : settings.engines()) {
@@ -54,15 +72,22 @@ public final class TransferStage {
     }
 
     private Set<Approach> approaches(Engine engine) {
-        Set<Approach> approaches = EnumSet.of(Approach.ASSENT, Approach.LOCAL, Approach.LOCAL_WITH_SDK, Approach.JTA);
+        Set<Approach> approaches = EnumSet.of(Approach.ASSENT, Approach.LAST_CALL);
+        if (comparison == Comparison.ALTERNATIVES) {
+            approaches.addAll(List.of(Approach.LOCAL, Approach.LOCAL_WITH_SDK, Approach.JTA));
+        }
         if (settings.baseline() != null) {
             approaches.add(Approach.BASELINE);
         }
         // Seata's XA mode supports neither H2 nor the current MariaDB driver.
         if (engine == Engine.POSTGRES) {
-            approaches.addAll(List.of(Approach.SEATA_XA, Approach.SEATA_AT));
+            approaches.add(seata());
         }
         return approaches;
+    }
+
+    private Approach seata() {
+        return comparison == Comparison.ALTERNATIVES ? Approach.SEATA_AT : Approach.SEATA_XA;
     }
 
     private List<TransferLoad> loads() {
@@ -79,37 +104,98 @@ public final class TransferStage {
         Path folder = Files.createDirectories(directory.resolve(engine.name()));
         makeTraversable(folder);
         Set<Approach> approaches = approaches(engine);
-        try (CoordinatorCluster cluster = CoordinatorCluster.start(settings.cluster(pinning), new Control(), folder);
-                TransferFixture fixture = new TransferFixture(engine, approaches, cluster, settings, pinning, folder)) {
-            report.progress("warm-up, " + settings.warmUp().toSeconds() + " s for each coordinator");
-            fixture.warmUp(settings.warmUp());
+        String stage = comparison.name().toLowerCase(Locale.ROOT);
+        try (DelayedNetwork network = comparison == Comparison.PRODUCTION ? new DelayedNetwork(pinning, folder) : null;
+                CoordinatorCluster cluster =
+                        CoordinatorCluster.start(settings.cluster(pinning), new Control(), folder);
+                TransferFixture fixture = new TransferFixture(engine, approaches, cluster, network, settings, folder)) {
+            warmUp(fixture, approaches, report);
             TransferFigures figures = new TransferFigures();
+            NetworkAudit audit = new NetworkAudit();
+            List<Approach> order = List.copyOf(approaches);
             for (int round = 1; round <= settings.rounds(); round++) {
                 report.progress("round " + round);
-                measureRound(fixture, approaches, figures);
+                measureRound(fixture, round % 2 == 1 ? order : order.reversed(), figures, report);
+                if (network != null) {
+                    audit.add(network.delayedSockets());
+                }
             }
-            report.section(
-                    "Transfers on " + engine.title(),
-                    figures.throughput(),
-                    figures.cost(),
-                    figures.describeOverheadOfSdk());
+            report(engine, figures, report);
+            if (network != null) {
+                report.paragraph(figures.describeCores("The relay that delays the packets", TransferSlice::relay));
+                audit.report(stage, network.sampledRoundTrips(), report);
+            }
             fixture.describeFailures().forEach(report::failedRequests);
-            if (engine == Engine.POSTGRES) {
-                figures.reportTargets(report);
-            }
             report.requireZero(
-                    "transfers", engine.title() + ": pairs of banks whose total changed", fixture.countWrongTotals());
+                    stage, engine.title() + ": pairs of banks whose total changed", fixture.countWrongTotals());
         }
     }
 
-    private void measureRound(TransferFixture fixture, Set<Approach> approaches, TransferFigures figures) {
+    /**
+     * Warms up each pair of banks for the same time. Assent's two variants share their banks, and thus that time. So
+     * do the two variants of the local transactions, which are faster.
+     */
+    private void warmUp(TransferFixture fixture, Set<Approach> approaches, Report report) {
+        report.progress("warm-up, " + settings.warmUp().toSeconds() + " s for each product");
+        // Each load comes early, because the JVM discards compiled code when a new path runs.
+        List<TransferLoad> turns = new ArrayList<>(loads());
+        if (!settings.quick()) {
+            turns.addAll(Collections.nCopies(2 * turns.size(), TransferLoad.USUAL));
+        }
+        Duration half = settings.warmUp().dividedBy(2L * turns.size());
+        for (TransferLoad load : turns) {
+            for (Approach approach : approaches) {
+                if (approach.isCoordinated()) {
+                    Duration time = approach.owner() == Approach.ASSENT ? half.dividedBy(2) : half;
+                    report.progress(describe(approach, load, fixture.slice(approach, load, time, time)));
+                }
+            }
+            if (comparison == Comparison.ALTERNATIVES) {
+                fixture.overheadOfSdk(half, half);
+                fixture.slice(Approach.JTA, load, half.dividedBy(10), half.dividedBy(10));
+            }
+        }
+    }
+
+    private void measureRound(
+            TransferFixture fixture, List<Approach> approaches, TransferFigures figures, Report report) {
         for (TransferLoad load : loads()) {
             for (Approach approach : approaches) {
                 if (approach.isCoordinated() || load.equals(TransferLoad.USUAL)) {
-                    figures.add(load, approach, fixture.slice(approach, load, settings.ramp(), settings.window()));
+                    TransferSlice slice = fixture.slice(approach, load, settings.ramp(), settings.window());
+                    report.progress(describe(approach, load, slice));
+                    figures.add(load, approach, slice);
                 }
             }
         }
-        figures.addOverheadOfSdk(fixture.overheadOfSdk(settings.ramp(), settings.window()));
+        if (comparison == Comparison.ALTERNATIVES) {
+            figures.addOverheadOfSdk(fixture.overheadOfSdk(settings.ramp(), settings.window()));
+        }
+    }
+
+    private static String describe(Approach approach, TransferLoad load, TransferSlice slice) {
+        return approach.title() + ", " + load.title() + ": " + Table.number(slice.rate()) + " transfers/s, "
+                + Table.number(slice.cost()) + " core-us, JIT " + Table.number(slice.compilers()) + " cores"
+                + (approach.usesAssent() ? ", " + Table.number(slice.exchanges().total()) + " exchanges" : "");
+    }
+
+    private void report(Engine engine, TransferFigures figures, Report report) {
+        boolean withSeata = approaches(engine).contains(seata());
+        report.section("Transfers on " + engine.title(), figures.throughput(withSeata ? seata() : Approach.ASSENT));
+        if (comparison == Comparison.ALTERNATIVES) {
+            report.paragraph(figures.cost().toString());
+            report.paragraph(figures.describeOverheadOfSdk());
+        } else {
+            report.paragraph(figures.costByProcess().toString());
+        }
+        report.paragraph("Each product warmed up for " + settings.warmUp().toSeconds() + " s. "
+                + figures.describeCores("The JIT compilers still", TransferSlice::compilers));
+        if (withSeata) {
+            switch (comparison) {
+                case TRANSFERS -> figures.reportTargetsOnOneHost(report);
+                case PRODUCTION -> figures.reportTargetsInProduction(report);
+                case ALTERNATIVES -> figures.reportTargetsOfAlternatives(report);
+            }
+        }
     }
 }

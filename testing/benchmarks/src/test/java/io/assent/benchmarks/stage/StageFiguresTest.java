@@ -8,7 +8,14 @@ import io.assent.benchmarks.load.Measured;
 import io.assent.benchmarks.load.Tally;
 import io.assent.benchmarks.load.Timeline;
 import io.assent.benchmarks.process.Elections;
+import io.assent.benchmarks.process.HttpExchanges;
+import io.assent.benchmarks.process.TcpSocket;
+import io.assent.benchmarks.report.Report;
 import io.assent.benchmarks.stage.FailoverStage.Failover;
+import io.assent.benchmarks.stage.TransferFixture.Approach;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -17,6 +24,49 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the figures that the benchmark stages compute from their raw measurements. */
 class StageFiguresTest {
+
+    private final ByteArrayOutputStream output = new ByteArrayOutputStream();
+    private final Report report = new Report(new PrintStream(output, true, StandardCharsets.UTF_8), System.err);
+
+    @Test
+    void comparesBothVariantsOfAssentWithTheTargetsOnOneHost() {
+        TransferFigures figures = new TransferFigures();
+        figures.add(TransferLoad.USUAL, Approach.ASSENT, transfers(80, 1_500, new HttpExchanges(1, 1.5)));
+        figures.add(TransferLoad.USUAL, Approach.LAST_CALL, transfers(95, 1_100, new HttpExchanges(1, 0.7)));
+        figures.add(TransferLoad.USUAL, Approach.SEATA_XA, transfers(100, 1_000, HttpExchanges.NONE));
+
+        figures.reportTargetsOnOneHost(report);
+        report.printTargets();
+
+        assertThat(output.toString(StandardCharsets.UTF_8))
+                .containsSubsequence(
+                        "Assent: HTTP",
+                        "| 2.50 | **No**",
+                        "| 1.50 x | **No**",
+                        "| 0.80 x | **No**",
+                        "`LastCall`: HTTP",
+                        "| 1.70 | Yes",
+                        "| 1.10 x | Yes",
+                        "| 0.95 x | Yes");
+    }
+
+    private static TransferSlice transfers(double rate, double databases, HttpExchanges exchanges) {
+        return new TransferSlice(rate, 0, 0, 0, databases, 0, 0, 0, exchanges);
+    }
+
+    @Test
+    void aConnectionThatBypassesTheDelayFailsTheStage() {
+        NetworkAudit audit = new NetworkAudit();
+        audit.add(List.of(new TcpSocket(1, 2, 2.1), new TcpSocket(2, 1, 2.05)));
+        audit.report("production", List.of(2.2), report);
+        assertThat(report.hasFailed()).isFalse();
+
+        audit.add(List.of(new TcpSocket(3, 2, 0.02)));
+        audit.report("production", List.of(2.2), report);
+
+        assertThat(report.hasFailed()).isTrue();
+        assertThat(output.toString(StandardCharsets.UTF_8)).contains("2 connections", "0.02 ms");
+    }
 
     @Test
     void computesRateLatencyAndCpuPerTransferFromTheOutputOfAJtaRun() {
@@ -32,7 +82,7 @@ class StageFiguresTest {
                         TransferSlice.SWITCHES,
                         4_000.0));
 
-        assertThat(slice).isEqualTo(new TransferSlice(250, 12.5, 0, 200, 100, 8));
+        assertThat(slice).isEqualTo(new TransferSlice(250, 12.5, 0, 200, 100, 8, 0, 0, HttpExchanges.NONE));
         assertThat(JtaTransfers.RunResult.parse("500 12.500 0 ").failed()).isZero();
     }
 
