@@ -28,61 +28,22 @@
             <groupId>org.springframework.boot</groupId>
             <artifactId>spring-boot-starter-test</artifactId>
         </dependency>
-        <!-- The executable jar becomes a resource of this module. This dependency only orders the build. -->
+        <!-- The executable jar nests its classes and libraries, so the application does not see them. "mvn test" does
+             not package it, so the tests that start the coordinator are integration tests. -->
         <dependency>
             <groupId>io.assent</groupId>
             <artifactId>assent-coordinator</artifactId>
             <version>${project.version}</version>
-            <type>pom</type>
+            <classifier>exec</classifier>
             <exclusions>
                 <exclusion>
                     <groupId>*</groupId>
                     <artifactId>*</artifactId>
                 </exclusion>
             </exclusions>
-            <scope>test</scope>
+            <scope>runtime</scope>
         </dependency>
     </dependencies>
-
-    <build>
-        <plugins>
-            <plugin>
-                <groupId>org.apache.maven.plugins</groupId>
-                <artifactId>maven-resources-plugin</artifactId>
-                <executions>
-                    <!-- "mvn test" does not package the coordinator, so the tests that start it are integration tests. -->
-                    <execution>
-                        <id>embed-the-coordinator</id>
-                        <phase>prepare-package</phase>
-                        <goals>
-                            <goal>copy-resources</goal>
-                        </goals>
-                        <configuration>
-                            <outputDirectory>${project.build.outputDirectory}/io/assent/test</outputDirectory>
-                            <resources>
-                                <resource>
-                                    <directory>${project.basedir}/../../coordinator/target</directory>
-                                    <includes>
-                                        <include>assent-coordinator.jar</include>
-                                    </includes>
-                                </resource>
-                            </resources>
-                        </configuration>
-                    </execution>
-                </executions>
-            </plugin>
-            <plugin>
-                <groupId>org.apache.maven.plugins</groupId>
-                <artifactId>maven-jar-plugin</artifactId>
-                <configuration>
-                    <archive>
-                        <!-- Nearly all of the content is compressed already. -->
-                        <compress>false</compress>
-                    </archive>
-                </configuration>
-            </plugin>
-        </plugins>
-    </build>
 
     <profiles>
         <profile>

@@ -1,5 +1,6 @@
 package io.assent.coordinator;
 
+import io.assent.coordinator.config.CoordinatorDefaults;
 import io.assent.coordinator.config.DnsCacheSettings;
 import io.assent.coordinator.config.StartupCheck;
 import java.nio.charset.StandardCharsets;
@@ -34,7 +35,7 @@ public class CoordinatorApplication {
     static ConfigurableApplicationContext start(String... args) {
         DnsCacheSettings.shorten();
         SpringApplication application = new SpringApplication(CoordinatorApplication.class);
-        application.addListeners(new StartupCheck(), new StartupNotice());
+        application.addListeners(new CoordinatorDefaults(), new StartupCheck(), new StartupNotice());
         return application.run(args);
     }
 

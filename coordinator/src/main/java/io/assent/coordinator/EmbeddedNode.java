@@ -1,5 +1,6 @@
 package io.assent.coordinator;
 
+import io.assent.coordinator.config.CoordinatorDefaults;
 import io.assent.coordinator.node.ProcessEnd;
 import java.io.IOException;
 import java.net.URI;
@@ -85,6 +86,7 @@ public final class EmbeddedNode implements Supplier<URI>, AutoCloseable {
         application.setListeners(application.getListeners().stream()
                 .filter(listener -> !(listener instanceof LoggingApplicationListener))
                 .toList());
+        application.addListeners(new CoordinatorDefaults());
         application.addInitializers((GenericApplicationContext beans) -> beans.registerBean(
                 "embeddedProcessEnd", ProcessEnd.class, () -> this::fail, bean -> bean.setPrimary(true)));
         return application;

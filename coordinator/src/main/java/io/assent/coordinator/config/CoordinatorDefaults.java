@@ -4,9 +4,10 @@ import io.assent.coordinator.node.OpenFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Map;
-import org.springframework.boot.EnvironmentPostProcessor;
-import org.springframework.boot.SpringApplication;
+import org.springframework.boot.context.event.ApplicationEnvironmentPreparedEvent;
+import org.springframework.boot.context.logging.LoggingApplicationListener;
 import org.springframework.boot.env.YamlPropertySourceLoader;
+import org.springframework.context.ApplicationListener;
 import org.springframework.core.Ordered;
 import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.MapPropertySource;
@@ -16,9 +17,10 @@ import org.springframework.core.io.ClassPathResource;
  * Adds the coordinator's default properties with the lowest precedence.
  *
  * <p>The defaults have their own file, because an {@code application.yaml} in this jar would apply to every application
- * that has the jar on its class path.
+ * that has the jar on its class path. For the same reason, the coordinator adds this listener itself. In
+ * {@code spring.factories}, it would fail the tests of an application, which see that file but not this class.
  */
-public final class CoordinatorDefaults implements EnvironmentPostProcessor, Ordered {
+public final class CoordinatorDefaults implements ApplicationListener<ApplicationEnvironmentPreparedEvent>, Ordered {
 
     /** Given by name, because the application depends on this package. */
     private static final String APPLICATION = "io.assent.coordinator.CoordinatorApplication";
@@ -26,12 +28,13 @@ public final class CoordinatorDefaults implements EnvironmentPostProcessor, Orde
     private static final String FILE = "assent-coordinator.yaml";
 
     @Override
-    public void postProcessEnvironment(ConfigurableEnvironment environment, SpringApplication application) {
-        if (application.getAllSources().stream()
+    public void onApplicationEvent(ApplicationEnvironmentPreparedEvent event) {
+        if (event.getSpringApplication().getAllSources().stream()
                 .noneMatch(source ->
                         source instanceof Class<?> type && type.getName().equals(APPLICATION))) {
             return;
         }
+        ConfigurableEnvironment environment = event.getEnvironment();
         environment
                 .getPropertySources()
                 .addLast(new MapPropertySource(
@@ -45,9 +48,9 @@ public final class CoordinatorDefaults implements EnvironmentPostProcessor, Orde
         }
     }
 
-    /** Returns the lowest precedence, so that this runs after the user's configuration files have been loaded. */
+    /** Returns an order between the loading of the user's configuration files and the start of logging. */
     @Override
     public int getOrder() {
-        return Ordered.LOWEST_PRECEDENCE;
+        return LoggingApplicationListener.DEFAULT_ORDER - 1;
     }
 }

@@ -7,6 +7,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.SpringApplication;
+import org.springframework.boot.bootstrap.DefaultBootstrapContext;
+import org.springframework.boot.context.event.ApplicationEnvironmentPreparedEvent;
 import org.springframework.core.env.StandardEnvironment;
 import org.springframework.util.ResourceUtils;
 
@@ -15,7 +17,9 @@ class CoordinatorDefaultsTest {
 
     private static StandardEnvironment environmentOf(Class<?> application) {
         StandardEnvironment environment = new StandardEnvironment();
-        new CoordinatorDefaults().postProcessEnvironment(environment, new SpringApplication(application));
+        new CoordinatorDefaults()
+                .onApplicationEvent(new ApplicationEnvironmentPreparedEvent(
+                        new DefaultBootstrapContext(), new SpringApplication(application), new String[0], environment));
         return environment;
     }
 

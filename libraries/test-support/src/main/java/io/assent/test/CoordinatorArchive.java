@@ -1,25 +1,28 @@
 package io.assent.test;
 
-import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.JarURLConnection;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
-import java.util.zip.ZipEntry;
-import java.util.zip.ZipInputStream;
+import java.util.jar.JarEntry;
+import java.util.jar.JarFile;
 
-/** The coordinator's executable jar, which is a resource of this module and thus not on any class path. */
+/**
+ * The coordinator's executable jar. It is on the class path of the tests, but its classes and libraries are nested in
+ * {@code BOOT-INF}, where the application's class loader does not find them.
+ */
 final class CoordinatorArchive {
 
-    private static final String RESOURCE = "assent-coordinator.jar";
     private static final String CLASSES = "BOOT-INF/classes/";
     private static final String LIBRARIES = "BOOT-INF/lib/";
-    private static final int BUFFER_SIZE = 256 * 1024;
+    private static final String MARKER = CLASSES + "io/assent/coordinator/EmbeddedNode.class";
 
     private CoordinatorArchive() {}
 
@@ -30,18 +33,20 @@ final class CoordinatorArchive {
         for (Path root : List.of(classes, classes.resolve("embedded"))) {
             classPath.add(Files.createDirectories(root).toUri().toURL());
         }
-        try (ZipInputStream jar = new ZipInputStream(new BufferedInputStream(open(), BUFFER_SIZE))) {
-            for (ZipEntry entry = jar.getNextEntry(); entry != null; entry = jar.getNextEntry()) {
+        try (JarFile jar = open()) {
+            for (JarEntry entry : Collections.list(jar.entries())) {
                 String name = entry.getName();
                 if (entry.isDirectory()) {
                     continue;
                 }
                 if (name.startsWith(LIBRARIES)) {
-                    classPath.add(copy(jar, directory.resolve(name)).toUri().toURL());
+                    classPath.add(
+                            copy(jar, entry, directory.resolve(name)).toUri().toURL());
                 } else if (name.startsWith(CLASSES)) {
-                    copy(jar, directory.resolve(name));
+                    copy(jar, entry, directory.resolve(name));
                 } else if (name.startsWith("META-INF/spring")) {
-                    copy(jar, classes.resolve(name)); // An executable jar keeps the application's META-INF at its root.
+                    // An executable jar keeps the application's META-INF at its root.
+                    copy(jar, entry, classes.resolve(name));
                 }
             }
         }
@@ -49,18 +54,22 @@ final class CoordinatorArchive {
                 "assent-coordinator", classPath.toArray(URL[]::new), ClassLoader.getPlatformClassLoader());
     }
 
-    private static InputStream open() throws IOException {
-        InputStream resource = CoordinatorArchive.class.getResourceAsStream(RESOURCE);
-        if (resource == null) {
-            throw new IOException("This build of assent-test does not contain the coordinator. Run"
-                    + " \"mvn -pl :assent-test -am -DskipTests package\" in Assent's repository.");
+    static JarFile open() throws IOException {
+        URL marker = CoordinatorArchive.class.getClassLoader().getResource(MARKER);
+        if (marker == null || !(marker.openConnection() instanceof JarURLConnection connection)) {
+            throw new IOException("The coordinator's executable jar is not on the class path. Add the test dependency"
+                    + " io.assent:assent-coordinator with the classifier exec, and exclude all of its dependencies.");
         }
-        return resource;
+        // A cached file is shared with other readers, and must not be closed.
+        connection.setUseCaches(false);
+        return connection.getJarFile();
     }
 
-    private static Path copy(InputStream content, Path file) throws IOException {
+    private static Path copy(JarFile jar, JarEntry entry, Path file) throws IOException {
         Files.createDirectories(Objects.requireNonNull(file.getParent()));
-        Files.copy(content, file);
+        try (InputStream content = jar.getInputStream(entry)) {
+            Files.copy(content, file);
+        }
         return file;
     }
 }

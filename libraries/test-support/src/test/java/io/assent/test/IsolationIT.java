@@ -19,13 +19,23 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Properties;
 import java.util.Set;
+import java.util.jar.JarEntry;
+import java.util.jar.JarFile;
 import java.util.logging.Logger;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
+import org.springframework.boot.SpringBootExceptionReporter;
+import org.springframework.boot.diagnostics.FailureAnalyzer;
+import org.springframework.boot.web.server.PortInUseException;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.support.GenericApplicationContext;
+import org.springframework.core.io.support.SpringFactoriesLoader;
+import org.springframework.core.io.support.SpringFactoriesLoader.ArgumentResolver;
 import org.springframework.util.ClassUtils;
 import org.springframework.web.client.RestClient;
 
@@ -97,9 +107,37 @@ class IsolationIT {
                         "io.assent.coordinator.CoordinatorApplication",
                         "org.apache.ratis.server.RaftServer",
                         "org.rocksdb.RocksDB",
-                        "org.springdoc.core.utils.Constants",
-                        "org.springframework.boot.loader.launch.JarLauncher"))
+                        "org.springdoc.core.utils.Constants"))
                 .noneMatch(name -> ClassUtils.isPresent(name, null));
+    }
+
+    @Test
+    void theCoordinatorsJarExposesOnlySpringBootsLauncherAndMetadata() throws IOException {
+        try (JarFile jar = CoordinatorArchive.open()) {
+            assertThat(jar.stream().map(JarEntry::getName))
+                    .filteredOn(
+                            name -> !name.matches(".*/|(BOOT-INF|META-INF/maven|org/springframework/boot/loader)/.*"))
+                    .containsExactlyInAnyOrder(
+                            "META-INF/MANIFEST.MF",
+                            "META-INF/LICENSE",
+                            "META-INF/NOTICE",
+                            "META-INF/services/java.nio.file.spi.FileSystemProvider",
+                            "META-INF/spring-configuration-metadata.json",
+                            "META-INF/spring.factories");
+            Properties factories = new Properties();
+            factories.load(jar.getInputStream(jar.getEntry("META-INF/spring.factories")));
+            assertThat(factories).containsOnlyKeys(FailureAnalyzer.class.getName());
+        }
+    }
+
+    @Test
+    void springBootStillExplainsAnApplicationsFailureAlthoughItCannotLoadTheCoordinatorsAnalyzers() {
+        List<SpringBootExceptionReporter> reporters = SpringFactoriesLoader.forDefaultResourceLocation()
+                .load(
+                        SpringBootExceptionReporter.class,
+                        ArgumentResolver.of(ConfigurableApplicationContext.class, new GenericApplicationContext()));
+
+        assertThat(reporters).anyMatch(reporter -> reporter.reportException(new PortInUseException(1)));
     }
 
     @Test

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.protocol.Repository;
 import io.assent.system.Maven;
+import io.assent.system.TestJars;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,6 +31,8 @@ record ExternalBuild(Path directory, String version) {
         build.installModule("libraries/transport", "assent-transport");
         build.installModule("participant-sdk", "assent-participant-sdk");
         build.installModule("libraries/test-support", "assent-test");
+        build.install("assent-coordinator", ".pom", Repository.path("coordinator/pom.xml"));
+        build.install("assent-coordinator", "-exec.jar", TestJars.COORDINATOR);
         Maven.writeSettings(directory);
         return build;
     }
