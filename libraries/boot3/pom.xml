@@ -31,9 +31,11 @@
             <email>${release.email}</email>
         </developer>
     </developers>
-    <scm child.scm.url.inherit.append.path="false" child.scm.connection.inherit.append.path="false">
+    <scm child.scm.url.inherit.append.path="false" child.scm.connection.inherit.append.path="false"
+         child.scm.developerConnection.inherit.append.path="false">
         <url>${release.url}</url>
         <connection>${release.scm}</connection>
+        <developerConnection>${release.scm}</developerConnection>
     </scm>
 
     <properties>

@@ -18,16 +18,6 @@
         <java.version>21</java.version>
     </properties>
 
-    <repositories>
-        <repository>
-            <id>assent</id>
-            <url>@repository@</url>
-            <releases>
-                <checksumPolicy>fail</checksumPolicy>
-            </releases>
-        </repository>
-    </repositories>
-
     <dependencyManagement>
         <dependencies>
             <dependency>
@@ -68,4 +58,24 @@
     <build>
         <finalName>shop</finalName>
     </build>
+
+    <profiles>
+        <profile>
+            <id>remote-repository</id>
+            <activation>
+                <property>
+                    <name>assent.repository</name>
+                </property>
+            </activation>
+            <repositories>
+                <repository>
+                    <id>assent</id>
+                    <url>${assent.repository}</url>
+                    <releases>
+                        <checksumPolicy>fail</checksumPolicy>
+                    </releases>
+                </repository>
+            </repositories>
+        </profile>
+    </profiles>
 </project>

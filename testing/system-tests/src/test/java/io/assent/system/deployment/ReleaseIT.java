@@ -2,6 +2,7 @@ package io.assent.system.deployment;
 
 import static io.assent.system.deployment.BuiltRelease.VERSION;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.contentOf;
 
 import com.marcnuri.helm.Helm;
@@ -28,6 +29,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
@@ -36,13 +38,15 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.SpringBootVersion;
 import org.springframework.util.FileSystemUtils;
 
 /**
- * Builds a release of the current commit, without uncommitted changes, and uses it outside the checkout. The services
- * are in the resource directory {@code release}. Every file of Assent that they use comes from the release. Their Java
- * and Python libraries are those that this build has downloaded.
+ * Builds a release of the current commit, without uncommitted changes, and installs it in an empty home directory with
+ * the commands of its manual. The services are in the resource directory {@code release}. Every file of Assent that they
+ * use comes from the release. Their Java and Python libraries are those that this build has downloaded.
  */
 @FullTierTest
 class ReleaseIT {
@@ -60,11 +64,23 @@ class ReleaseIT {
     private static Path home;
 
     @BeforeAll
-    static void buildAndUnpackTheRelease() throws IOException {
+    static void buildAndInstallTheRelease() throws IOException {
         new RequiredProgram("gpg", "gnupg").assumeInstalled();
         new RequiredProgram("gpgv", "gpgv").assumeInstalled();
+        new RequiredProgram("unzip", "unzip").assumeInstalled();
         release = BuiltRelease.in(directory);
-        run(directory, "tar", "-xzf", release.file("assent-VERSION-bin.tar.gz").toString());
+        String page = run(
+                release.directory(),
+                "tar",
+                "-xzOf",
+                "assent-" + VERSION + "-sources.tar.gz",
+                "assent-" + VERSION + "/docs/getting-started/installation.md");
+        assertThat(Command.of("sh", "-ec", find("(?s)```sh\n(VERSION=.*?)```", page))
+                        .in(release.directory())
+                        .environment(variables -> variables.putAll(
+                                Map.of("HOME", directory.toString(), "JAVA_HOME", System.getProperty("java.home"))))
+                        .output())
+                .contains(VERSION);
         home = directory.resolve("assent-" + VERSION);
     }
 
@@ -111,6 +127,57 @@ class ReleaseIT {
         assertThat(release.file(artifact("bom", ".pom"))).content().doesNotContain("springframework");
     }
 
+    @Test
+    void mavenRepositoryHasTheCoordinatorOnlyOnce() throws IOException {
+        assertThat(release.filesIn("maven"))
+                .filteredOn(file -> release.file(file).toFile().length() > 10_000_000)
+                .containsExactly(artifact("coordinator", "-exec.jar"));
+    }
+
+    @Test
+    void bundleHasTheSignedArtifactsAndMeetsTheRequirementsOfMavenCentral() throws Exception {
+        Path bundle = directory.resolve("bundle");
+        run(directory, "unzip", "-q", release.file("assent-VERSION-maven.zip").toString(), "-d", bundle.toString());
+
+        run(
+                directory,
+                "diff",
+                "-r",
+                "--exclude=maven-metadata.xml*",
+                "--exclude=*.asc.*",
+                "bundle",
+                release.file("maven").toString());
+        CentralRequirements.check(bundle);
+        assertThatThrownBy(() -> CentralRequirements.check(release.file("maven")))
+                .as("The repository itself, which has metadata files")
+                .hasMessageContaining("has files but no POM");
+    }
+
+    @Test
+    void archiveHasEveryFileThatItsReadmeNames() throws IOException {
+        String readme = Files.readString(home.resolve("README.md"));
+
+        assertThat(readme).startsWith("# Assent " + VERSION);
+        assertThat(Pattern.compile("(?:]\\(|\\| `|`, `)([\\w./-]+)")
+                        .matcher(readme)
+                        .results())
+                .map(name -> name.group(1))
+                .contains("assent.jar", "docs/README.md")
+                .allSatisfy(name -> assertThat(home.resolve(name)).exists());
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "docs/getting-started/tutorial.md",
+                "docs/developing/spring-boot.md",
+                "docs/developing/testing.md",
+                "deploy/helm/assent/Chart.yaml"
+            })
+    void guidesAndChartInTheArchiveHaveTheVersionOfTheRelease(String file) {
+        assertThat(home.resolve(file)).content().contains(VERSION).doesNotContain("SNAPSHOT");
+    }
+
     private static String artifact(String name, String ending) {
         return "maven/io/assent/assent-%1$s/%2$s/assent-%1$s-%2$s%3$s".formatted(name, VERSION, ending);
     }
@@ -135,7 +202,7 @@ class ReleaseIT {
     @Test
     @EnabledOnOs(value = OS.LINUX, architectures = "amd64")
     void helmRendersTheChartWithTheImageOfTheRelease() {
-        Path chart = release.file("assent-VERSION.tgz");
+        Path chart = release.file("assent-helm-chart-VERSION.tgz");
 
         assertThat(new Helm(chart).show().chart().call()).contains("\nversion: " + VERSION);
         RenderedChart rendered = RenderedChart.withValuesFile(
@@ -149,16 +216,20 @@ class ReleaseIT {
     }
 
     @Test
-    void applicationOnSpringBoot3PassesItsTest() throws IOException {
+    void applicationOnSpringBoot3PassesItsTestWithTheReleaseAsARemoteRepository() throws IOException {
         String boot = find("<version>(3\\.5\\.\\d+)<", Files.readString(Repository.path("libraries/boot3/pom.xml")));
 
-        buildShop(boot, "web", "-boot3", "test");
+        Path shop = writeShop(boot, "web", "-boot3");
+
+        build(shop, shop, "-Dassent.repository=" + release.file("maven").toUri(), "test");
     }
 
     @Test
     void transferBetweenSpringNodeAndPythonCommitsAndAFailedOneChangesNothing() throws IOException {
-        Path shopJar = buildShop(SpringBootVersion.getVersion(), "webmvc", "", "package", "spring-boot:repackage")
-                .resolve("target/shop.jar");
+        Path project = writeShop(SpringBootVersion.getVersion(), "webmvc", "");
+        build(project, directory.resolve(".m2"), "package", "spring-boot:repackage");
+        Path shopJar = project.resolve("target/shop.jar");
+        assertThat(run(project, "unzip", "-l", shopJar.toString())).doesNotContain("assent-coordinator");
         String walletDatabase = newDatabase();
         String feesDatabase = newDatabase();
         try (ChildProcess dev = startDevOnAJre("wallet=" + walletDatabase, "fees=" + feesDatabase);
@@ -187,8 +258,7 @@ class ReleaseIT {
         }
     }
 
-    /** Builds and tests the Spring service with an empty local repository, and returns its directory. */
-    private static Path buildShop(String boot, String web, String suffix, String... goals) throws IOException {
+    private static Path writeShop(String boot, String web, String suffix) throws IOException {
         Path project = directory.resolve("shop" + suffix);
         FileSystemUtils.copyRecursively(SERVICES.resolve("shop"), project);
         Files.writeString(
@@ -197,20 +267,23 @@ class ReleaseIT {
                         .replace("@boot@", boot)
                         .replace("@web@", web)
                         .replace("@suffix@", suffix)
-                        .replace("@version@", VERSION)
-                        .replace("@repository@", release.file("maven").toUri().toString()));
+                        .replace("@version@", VERSION));
+        return project;
+    }
+
+    /** Builds and tests the project with the local repository in {@code m2}, which stands for {@code ~/.m2}. */
+    private static void build(Path project, Path m2, String... goals) throws IOException {
         assertThat(Maven.localRepository().resolve("io/assent/assent-protocol/" + VERSION))
                 .doesNotExist();
-        Maven.writeSettings(project);
+        Maven.writeSettings(m2);
         List<String> arguments = new ArrayList<>(List.of(
-                "--settings=settings.xml",
+                "--settings=" + m2.resolve("settings.xml"),
                 // Only this version has been downloaded.
                 "-Dmaven-surefire-plugin.version=" + System.getProperty("assent.test.surefire-version"),
                 "-DargLine=-XX:TieredStopAtLevel=1 -XX:+UseSerialGC"));
         arguments.addAll(List.of(goals));
         assertThat(Maven.command(arguments.toArray(String[]::new)).in(project).output())
                 .contains("Tests run: 1, Failures: 0, Errors: 0, Skipped: 0");
-        return project;
     }
 
     /** Installs the npm package, and returns the command of the service. */
