@@ -98,7 +98,8 @@ final class LraRequests implements HandlerInterceptor, WebMvcConfigurer {
     }
 
     /**
-     * Like {@link #execute}, but rejects the request if it lists {@link KnownReceipts} and a step has another.
+     * Like {@link #execute}, but rejects the request if it lists {@link KnownReceipts} and a step has another, or
+     * if it would keep a step twice (S17).
      *
      * @param strict whether the receipts are required, and must cover every participant that can be compensated
      */
@@ -112,14 +113,14 @@ final class LraRequests implements HandlerInterceptor, WebMvcConfigurer {
         if (strict && (header == null || header.isBlank())) {
             throw RejectedRequestException.ofField(LraHeaders.RECEIPTS, "is required for a strict close");
         }
-        if (header == null) {
-            return execute(named, request, event, responder);
-        }
-        KnownReceipts known = KnownReceipts.parse(header);
+        EventFactory checked = header == null
+                ? event
+                : (saga, scope, now) -> new SagaEvent.WithReceipts(
+                        scope, KnownReceipts.parse(header), strict, event.create(saga, scope, now));
         return execute(
                 named,
                 request,
-                (saga, scope, now) -> new SagaEvent.WithReceipts(scope, known, strict, event.create(saga, scope, now)),
+                checked,
                 (leader, change, scope) -> change.rejection() == SagaRejection.UNKNOWN_RECEIPT
                         ? LraResponses.text(
                                 HttpStatus.CONFLICT,

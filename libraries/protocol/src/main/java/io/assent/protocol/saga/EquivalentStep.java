@@ -1,9 +1,7 @@
 package io.assent.protocol.saga;
 
 import java.util.List;
-import java.util.Set;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * A step that another attempt of the same call has run in another nested saga.
@@ -23,40 +21,14 @@ public record EquivalentStep(String rowId, boolean kept) {
     private static final String KEPT = " closed";
     private static final String UNDECIDED = " active";
 
-    /** Returns the equivalents of a participant that are not cancelled. They belong to the same service. */
+    /** Returns the equivalents of a participant. They exclude steps that a successful run has claimed (S17). */
     public static List<EquivalentStep> of(Saga saga, Participant joined) {
-        if (callsOf(joined).findAny().isEmpty() || joined.links().rowId().isEmpty()) {
-            return List.of();
-        }
-        List<Participant> namesakes = saga.participants().stream()
-                .filter(step -> step.links().rowId().isPresent() && nameOf(step).equals(nameOf(joined)))
-                .toList();
-        // Several calls can reach one row, and each instance of the service can join with its own link.
-        Set<String> calls = namesakes.stream()
-                .filter(step -> step.links().rowId().equals(joined.links().rowId()))
-                .flatMap(EquivalentStep::callsOf)
-                .collect(Collectors.toSet());
-        return namesakes.stream()
-                .filter(step -> step.scope() != joined.scope()
-                        && !saga.scope(step.scope()).isCancelled())
-                .filter(step -> callsOf(step).anyMatch(calls::contains))
+        return new StepClaims(saga)
+                .unclaimedLike(joined)
+                .filter(step -> step.scope() != joined.scope())
                 .map(step -> new EquivalentStep(step.links().rowId().orElseThrow(), isKeptWith(saga, step, joined)))
                 .distinct()
                 .toList();
-    }
-
-    /** Returns the participant ID and the name of a step, which precede the row's ID in its link. */
-    private static String nameOf(Participant step) {
-        String link = Links.withoutQuery(step.links().identity());
-        return link.substring(
-                link.indexOf(Links.SDK_PATH),
-                link.lastIndexOf(step.links().rowId().orElseThrow()));
-    }
-
-    private static Stream<String> callsOf(Participant step) {
-        return JoinData.all(step.data())
-                .flatMap(data -> Stream.of(data.split(" ", -1)))
-                .filter(word -> word.startsWith(CALL_MARK));
     }
 
     private static boolean isKeptWith(Saga saga, Participant other, Participant joined) {

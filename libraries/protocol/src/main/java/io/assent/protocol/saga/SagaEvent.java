@@ -45,7 +45,13 @@ public sealed interface SagaEvent {
      * @param strict whether every participant that can be compensated needs a receipt. A sender sets this if it does
      *     not know the result of a call, because any participant may have joined through that call (S15).
      */
-    record WithReceipts(int scope, KnownReceipts known, boolean strict, SagaEvent request) implements OfClient {}
+    record WithReceipts(int scope, KnownReceipts known, boolean strict, SagaEvent request) implements OfClient {
+
+        /** Returns whether all of the sender's work has succeeded. The close of a nested saga ends only a part. */
+        boolean reportsSuccess() {
+            return request instanceof Tick || (request instanceof End end && scope == Scope.ROOT && !end.cancel());
+        }
+    }
 
     /** Replaces the links of a participant that has moved. */
     record Relink(int participant, Links links) implements OfClient {}

@@ -16,7 +16,7 @@ public enum SagaRejection {
     OTHER_LINK,
     /** A renewal would outlast the time limit with which a participant has joined. */
     LIMITED_BY_PARTICIPANT,
-    /** A step has none of the sender's {@link KnownReceipts}. */
+    /** A step has none of the sender's {@link KnownReceipts}, or its executions do not match its runs (S17). */
     UNKNOWN_RECEIPT,
 
     /** The participant has neither failed nor a callback that is due. */

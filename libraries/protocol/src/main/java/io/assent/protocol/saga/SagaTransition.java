@@ -158,6 +158,12 @@ public final class SagaTransition {
         if (!scope.isActive() && !(end.cancel() && saga.isCancellable(end.scope()))) {
             return scope.isCancelled() == end.cancel() ? null : SagaRejection.WRONG_STATE;
         }
+        if (end.scope() == Scope.ROOT && !end.cancel()) {
+            Participant surplus = new StepClaims(saga).firstSurplus().orElse(null);
+            if (surplus != null) {
+                return rejectAsHidden(surplus);
+            }
+        }
         Participant sender = end.identity() == null ? null : find(end.scope(), end.identity());
         if (sender != null && !end.data().isEmpty()) {
             saga = saga.with(sender.with(sender.links(), end.data()));
@@ -167,15 +173,27 @@ public final class SagaTransition {
         return null;
     }
 
-    /** Checks in the same change as the request, so that no join can come between the two (S14, S15). */
+    /** Checks in the same change as the request, so that no join can come between the two (S14, S15, S17). */
     private @Nullable SagaRejection checkReceipts(SagaEvent.WithReceipts checked) {
         Participant unknown = checked.known()
                 .firstUnknown(saga, checked.scope(), checked.strict())
                 .orElse(null);
-        if (unknown == null) {
-            return handle(checked.request());
+        if (unknown != null) {
+            return rejectAsHidden(unknown);
         }
-        number = unknown.number();
+        if (checked.reportsSuccess() && saga.scope(checked.scope()).isActive()) {
+            StepClaims claims = new StepClaims(saga);
+            Participant lost = claims.firstLostBy(checked.known().initiator()).orElse(null);
+            if (lost != null) {
+                return rejectAsHidden(lost);
+            }
+            saga = claims.claimFor(checked.known().initiator());
+        }
+        return handle(checked.request());
+    }
+
+    private SagaRejection rejectAsHidden(Participant step) {
+        number = step.number();
         return SagaRejection.UNKNOWN_RECEIPT;
     }
 

@@ -55,11 +55,65 @@ class SagaRequestsTest {
     }
 
     private List<EquivalentStep> joinInNewScope(int parent, String service, String call) {
+        return joinInNewScope(parent, service, call, "token");
+    }
+
+    private List<EquivalentStep> joinInNewScope(int parent, String service, String call, String run) {
         int scope = on(new SagaEvent.Nest(parent, "part", Scope.NO_DEADLINE)).number();
         String link = "http://p" + Links.SDK_PATH + service + "/room/"
                 + String.valueOf(scope).repeat(64) + "/compensate";
-        on(new SagaEvent.Join(scope, Links.of(Map.of(Relation.COMPENSATE, link)), "token =" + call, Scope.NO_DEADLINE));
+        on(new SagaEvent.Join(
+                scope, Links.of(Map.of(Relation.COMPENSATE, link)), run + " receipt =" + call, Scope.NO_DEADLINE));
         return EquivalentStep.of(saga, saga.participants().getLast());
+    }
+
+    /** Joins a step of the run in a nested saga, which then closes. */
+    private List<EquivalentStep> book(String run, String call) {
+        List<EquivalentStep> equivalents = joinInNewScope(Scope.ROOT, "hotel", call, run);
+        int scope = saga.scopes().getLast().number();
+        present(run, scope, new SagaEvent.End(scope, false));
+        return equivalents;
+    }
+
+    private SagaChange present(String run, int scope, SagaEvent request) {
+        return on(new SagaEvent.WithReceipts(scope, KnownReceipts.parse(run + " receipt"), false, request));
+    }
+
+    private SagaChange succeed(String run) {
+        return present(run, Scope.ROOT, new SagaEvent.Tick());
+    }
+
+    @Test
+    @Tag("S17")
+    void successfulRunClaimsOnlyItsOwnStepsAndTheirEquivalents() {
+        book("failed", "n-1");
+        book("failed", "n-2");
+        assertThat(book("repeated", "n-1")).hasSize(1);
+
+        succeed("repeated");
+
+        // Later releases must read these marks.
+        assertThat(saga.participants())
+                .extracting(Participant::data)
+                .containsExactly("failed receipt -n-1", "failed receipt =n-2", "repeated receipt +n-1");
+        assertThat(book("next", "n-1")).isEmpty();
+        assertThat(book("next", "n-2")).hasSize(1);
+        SagaChange duplicate = succeed("repeated");
+        assertThat(duplicate.rejection()).isNull();
+        assertThat(duplicate.isChanged()).isFalse();
+        assertThat(succeed("failed").rejection()).isEqualTo(SagaRejection.UNKNOWN_RECEIPT);
+    }
+
+    @Test
+    @Tag("S17")
+    void onlyItsOwnRunClosesASagaWithAnUnclaimedCopyOfAClaimedStep() {
+        book("first", "n-1");
+        succeed("first");
+        book("late", "n-1");
+        SagaEvent close = new SagaEvent.End(Scope.ROOT, false);
+
+        assertThat(on(close).rejection()).isEqualTo(SagaRejection.UNKNOWN_RECEIPT);
+        assertThat(present("late", Scope.ROOT, close).rejection()).isNull();
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.assent.test.ordinary;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.assent.participant.saga.SagaCancelledException;
 import io.assent.participant.saga.Sagas;
 import io.assent.protocol.SystemTest;
 import java.time.Duration;
@@ -69,6 +70,43 @@ class RepeatedRunIT extends ShopFixture {
 
         assertThat(run(route)).isEqualTo(items);
         assertClosesWith(items);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"attempt", "same-key", "via/bundles/attempt"})
+    void equalRequestAfterASuccessfulRunRunsAnew(String route) {
+        assertThat(run(route)).isEqualTo("tea1");
+        runAndFail(route);
+        assertThat(run(route)).isEqualTo("tea2");
+        assertThat(run(route)).isEqualTo("tea3");
+
+        assertClosesWith("tea1 tea2 tea3");
+    }
+
+    @Test
+    void overlappingRunsCannotBothSucceedWithOneStep() {
+        assertThatThrownBy(() -> sagas.run(saga, () -> {
+                    order("attempt");
+                    CompletableFuture.runAsync(() -> run("attempt"), PLAIN).join();
+                }))
+                .isInstanceOf(SagaCancelledException.class);
+
+        assertThat(items()).isEmpty();
+    }
+
+    @Test
+    void requestOfAFailedRunThatArrivesAfterItsRepetitionPreventsTheClose() {
+        assertThatThrownBy(() -> sagas.run(saga, () -> {
+                    CompletableFuture.runAsync(() -> run("attempt"), PLAIN).join();
+                    order("attempt");
+                    soldOut();
+                }))
+                .hasMessage("sold out");
+
+        assertThatThrownBy(() -> sagas.close(saga))
+                .isInstanceOf(SagaCancelledException.class)
+                .hasMessageContaining("/cup may have run twice");
+        assertThat(items()).isEmpty();
     }
 
     @Test

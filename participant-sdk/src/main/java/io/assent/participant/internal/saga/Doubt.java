@@ -80,7 +80,7 @@ record Doubt(String cause, String remedy, boolean certain) {
      * @param candidates the calls that may have reached it
      */
     static Doubt ofRefusal(String link, List<Doubt> candidates) {
-        String participant = link.strip().replaceFirst("/[0-9a-f]{64}/compensate$", "");
+        String participant = participantOf(link);
         String host = participant.replaceFirst("^(\\w+://[^/]+).*", "$1/");
         Doubt call = candidates.stream()
                 .filter(doubt -> doubt.cause.contains(host))
@@ -90,12 +90,26 @@ record Doubt(String cause, String remedy, boolean certain) {
             return new Doubt(
                     "the result of the step " + participant + " has not reached it",
                     "Its service must finish the step before it responds, and the response must reach the saga with"
-                            + " the header " + SagaCall.EFFECTS_HEADER + " and without a redirect.",
+                            + " the header " + SagaCall.EFFECTS_HEADER + " and without a redirect."
+                            + " Calls of Sagas.run with equal requests must not overlap.",
                     true);
         }
         return participant.equals(link.strip())
                 ? call.unverified("the participant " + participant + ", which has no receipts, may have executed it")
                 : new Doubt(call.cause + ", and the step " + participant + " may be in effect", call.remedy, true);
+    }
+
+    /** Explains a coordinator's refusal to keep a step beside an equal one of a successful run. */
+    static Doubt ofSurplus(String link) {
+        return new Doubt(
+                "the step " + participantOf(link) + " may have run twice, once for a Sagas.run that has not succeeded",
+                "Repeat failed work before you close the saga. If a request arrived after its repetition, raise the"
+                        + " client's timeout.",
+                true);
+    }
+
+    private static String participantOf(String link) {
+        return link.strip().replaceFirst("/[0-9a-f]{64}/compensate$", "");
     }
 
     /** Returns this doubt with the reason why no coordinator can exclude a hidden step. */

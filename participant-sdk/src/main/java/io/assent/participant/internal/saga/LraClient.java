@@ -176,7 +176,10 @@ public final class LraClient implements Sagas, SagaLifecycle {
         return result;
     }
 
-    /** Describes a step without a receipt. Only a status of the saga shows that there is none. */
+    /**
+     * Describes a step without a receipt. Only a status of the saga shows that there is none. The request also tells
+     * the coordinator that the run has succeeded (S17).
+     */
     private Optional<Doubt> checkReceipts(SagaContext saga, Map<String, String> receipts) {
         Reply reply = requestStatus(saga, receipts);
         if (isTooLate(reply)) {
@@ -218,7 +221,15 @@ public final class LraClient implements Sagas, SagaLifecycle {
     @Override
     public void close(String saga) {
         SagaContext context = SagaContext.of(saga);
-        requireClosed(context, end(context, "close", () -> statusAfter(context, "close", Map.of())));
+        requireClosed(context, end(context, "close", () -> requestCloseAfterRuns(context)));
+    }
+
+    private SagaStatus requestCloseAfterRuns(SagaContext saga) {
+        Reply reply = requestEnd(saga, "close", "close", Map.of());
+        if (reply.status() == HttpStatus.CONFLICT.value() && reply.body().startsWith("http")) {
+            throw cancelBecause(saga, Doubt.ofSurplus(reply.body()));
+        }
+        return statusOf(saga, "close", reply);
     }
 
     @Override
