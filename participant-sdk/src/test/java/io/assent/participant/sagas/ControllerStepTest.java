@@ -112,6 +112,32 @@ class ControllerStepTest extends HotelFixture {
         assertThat(guests(hotel)).isEmpty();
     }
 
+    @Test
+    void applicationsOwnAdviceHandlesARequestWithoutASaga() {
+        assertThat(post("/annex").getBody()).isEqualTo("Book through an agency");
+    }
+
+    @Test
+    void writeOnlyPropertyReachesTheStepAndIsNotStored() throws Exception {
+        Desk desk = service.getBean(Desk.class);
+        Lra saga = startSaga();
+
+        in(saga, () -> desk.lockSafe(new Desk.Safe("ada", "4711")));
+
+        assertThat(hotel.queryForObject("SELECT argument_json FROM assent_saga_step", String.class))
+                .endsWith("&{\"safe\":{\"guest\":\"ada\"}}");
+        ignore("with a different argument", () -> in(saga, () -> desk.lockSafe(new Desk.Safe("bob", "4711"))));
+        sagas.cancel(saga.url);
+        assertThat(steps.compensated()).containsExactly("safe 4");
+    }
+
+    @Test
+    void writeOnlyPropertyIsRejectedIfTheCompensationTakesItsArgument() {
+        Desk desk = service.getBean(Desk.class);
+
+        ignore("value.code", () -> in(startSaga(), () -> desk.lockVault(new Desk.Safe("ada", "4711"), 1)));
+    }
+
     private String compensateRecord(String step, String arguments) throws Exception {
         Lra saga = startSaga();
         in(saga, () -> steps.room(ADA));

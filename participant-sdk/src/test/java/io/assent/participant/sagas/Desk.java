@@ -1,7 +1,11 @@
 package io.assent.participant.sagas;
 
 import com.fasterxml.jackson.annotation.JsonAlias;
+import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.annotation.JsonProperty.Access;
 import io.assent.participant.saga.Compensate;
+import io.assent.participant.saga.Saga;
+import io.assent.participant.saga.SagaPropagation;
 import io.assent.participant.saga.SagaStep;
 import io.assent.participant.sagas.Hotel.Stay;
 import jakarta.servlet.http.HttpServletRequest;
@@ -10,13 +14,16 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.ResponseEntity;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.annotation.Transactional;
+import org.springframework.web.bind.annotation.ExceptionHandler;
 import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RequestBody;
 import org.springframework.web.bind.annotation.RequestHeader;
 import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.RestController;
+import org.springframework.web.bind.annotation.RestControllerAdvice;
 import org.springframework.web.util.UriComponentsBuilder;
 
 /** A controller of the {@link Hotel} whose methods are steps. Its compensations record their arguments. */
@@ -24,6 +31,28 @@ import org.springframework.web.util.UriComponentsBuilder;
 class Desk {
 
     record Bill(BigDecimal total) {}
+
+    record Safe(
+            String guest,
+            @JsonProperty(access = Access.WRITE_ONLY) String code) {}
+
+    /** A controller whose advice has its own response to a missing saga. */
+    @RestController
+    static class Annex {
+
+        @PostMapping("/annex")
+        @Saga(propagation = SagaPropagation.MANDATORY)
+        void book() {}
+    }
+
+    @RestControllerAdvice(assignableTypes = Annex.class)
+    static class AnnexErrors {
+
+        @ExceptionHandler(IllegalTransactionStateException.class)
+        ResponseEntity<String> handle() {
+            return ResponseEntity.badRequest().body("Book through an agency");
+        }
+    }
 
     private final JdbcTemplate hotel;
     private final Hotel.Steps steps;
@@ -66,6 +95,22 @@ class Desk {
     void collectTowel() {
         steps.compensated().add("towel");
     }
+
+    @SagaStep("safe")
+    int lockSafe(Safe safe) {
+        return safe.code().length();
+    }
+
+    @Compensate("safe")
+    void resetSafe(int digits) {
+        steps.compensated().add("safe " + digits);
+    }
+
+    @SagaStep("vault")
+    void lockVault(Safe safe, int floor) {}
+
+    @Compensate("vault")
+    void openVault(Safe safe) {}
 
     /** An earlier release took a {@link Stay} and returned a string. */
     @SagaStep("bed")

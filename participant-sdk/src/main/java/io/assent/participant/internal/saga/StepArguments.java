@@ -30,6 +30,10 @@ record StepArguments(List<StoredParameter> values, boolean byName) {
             return parameter.getName();
         }
 
+        StoredParameter forComparison() {
+            return new StoredParameter(index, parameter, codec.forComparison());
+        }
+
         boolean hasTypeOf(StoredParameter other) {
             return codec.type().equals(other.codec.type());
         }

@@ -96,12 +96,20 @@ record StepSignature(BeanMethod source, String step, List<StoredParameter> param
         Match match = byPosition
                 ? new Match(new StepArguments(single, false), compensation.bind(false, taken.size() == 2))
                 : new Match(
-                        new StepArguments(stored, true),
+                        byName(stored, taken),
                         compensation.bind(true, !taken.isEmpty() && !contains(stored, taken.getLast())));
         requireStorable(match.stored());
         compensation.requireStorable(match.binding().arguments());
         requireFit(compensation, match);
         return match;
+    }
+
+    private static StepArguments byName(List<StoredParameter> stored, List<StoredParameter> taken) {
+        return new StepArguments(
+                stored.stream()
+                        .map(value -> contains(taken, value) ? value : value.forComparison())
+                        .toList(),
+                true);
     }
 
     /** Binds this compensation to the stored arguments of a step that the application no longer has. */

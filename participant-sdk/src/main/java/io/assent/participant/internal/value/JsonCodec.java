@@ -20,12 +20,23 @@ import tools.jackson.databind.module.SimpleModule;
  * Converts the argument or the result of one action or saga step to and from JSON. Values are read only as the declared type.
  *
  * @param description names the value in error messages
+ * @param onlyCompared whether the application never receives the stored value, which may then lack write-only properties
  */
-public record JsonCodec(JsonMapper json, JavaType type, String description) {
+public record JsonCodec(JsonMapper json, JavaType type, String description, boolean onlyCompared) {
 
     static final int MAX_LENGTH = 65_536;
 
     private static final String BEFORE_PROBLEM = " of this release: ";
+
+    /** Creates a codec for a value that must be stored in full. */
+    public JsonCodec(JsonMapper json, JavaType type, String description) {
+        this(json, type, description, false);
+    }
+
+    /** Returns the codec for a value that is stored only to be compared with that of a repeated call. */
+    public JsonCodec forComparison() {
+        return new JsonCodec(json, type, description, true);
+    }
 
     /**
      * Creates a mapper that is independent of the application's, whose settings may change while actions are pending.
@@ -65,8 +76,8 @@ public record JsonCodec(JsonMapper json, JavaType type, String description) {
             Object copy = json.readerFor(type).withHandler(properties).readValue(text);
             // This comes first, because it lets the copy's getters initialize the same lazy fields as the value's.
             List<String> lost = findLost(properties, text, copy);
-            Optional<String> difference =
-                    new DeepComparison((one, other) -> false).findDifference(value, copy, type.getRawClass());
+            Optional<String> difference = new DeepComparison((one, other) -> false, onlyCompared)
+                    .findDifference(value, copy, type.getRawClass());
             if (difference.isPresent() || !lost.isEmpty()) {
                 throw new IllegalArgumentException(description + " loses data in JSON: "
                         + difference.orElse("the properties " + lost + " would not be read back")
@@ -115,7 +126,7 @@ public record JsonCodec(JsonMapper json, JavaType type, String description) {
     }
 
     private JsonCodec fallback() {
-        return new JsonCodec(FallbackMapper.INSTANCE, type, description);
+        return new JsonCodec(FallbackMapper.INSTANCE, type, description, onlyCompared);
     }
 
     /** Returns whether two stored texts, possibly of different releases, stand for the same value. */

@@ -11,11 +11,11 @@ import org.springframework.web.bind.annotation.ExceptionHandler;
 import org.springframework.web.bind.annotation.RestControllerAdvice;
 
 /**
- * Responds with status 428 and the cause if a request lacks the saga that it needs. It takes precedence over the
- * application's advice, whose handler for all exceptions would hide the cause.
+ * Responds with status 428 and the cause if a request lacks the saga that it needs. The application's own advice comes
+ * first, even without an order, because Spring Boot registers its beans before those of an auto-configuration.
  */
 @RestControllerAdvice
-@Order(Ordered.HIGHEST_PRECEDENCE)
+@Order(Ordered.LOWEST_PRECEDENCE)
 public final class SagaRequiredAdvice {
 
     private static final Logger LOG = LoggerFactory.getLogger(SagaRequiredAdvice.class);
