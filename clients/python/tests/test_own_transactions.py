@@ -42,6 +42,51 @@ def test_commit_keeps_and_rollback_undoes_work_until_the_outcome(
     assert counter.values() == [3, 0]
 
 
+@WITHOUT_AUTOCOMMIT
+@pytest.mark.parametrize("earlier", ["write", "read", "savepoint"])
+def test_rollback_in_a_route_that_never_commits_aborts(
+    service: Service, beta: Assent[Any], counter: Counter, earlier: str
+) -> None:
+    async def work() -> None:
+        db = service.assent.db
+        if earlier == "savepoint":
+            async with entered(db.begin_nested() if service.library == "sqlalchemy" else db.transaction()):
+                await service.execute(counter.add)
+        else:
+            await service.execute(counter.add if earlier == "write" else "select 1")
+        await done(db.rollback())
+
+    with pytest.raises(TransactionAbortedError, match="never called `commit"), beta.transaction() as tx:
+        tx.db.execute(counter.add)
+        service.call(tx.http, work)
+    assert counter.values() == [0, 0]
+
+
+@pytest.mark.only("flask-sqlalchemy")
+def test_rollback_in_an_initiator_that_never_commits_aborts(service: Service, counter: Counter) -> None:
+    with service.app.app_context(), pytest.raises(TransactionAbortedError), service.assent.transaction() as tx:
+        tx.db.rollback()
+        run_blocking(service.execute(counter.add))
+    assert counter.values() == [0, 0]
+
+
+@pytest.mark.only("sqlalchemy")
+def test_rollback_after_a_failed_first_commit_lets_the_route_continue(
+    service: Service, beta: Assent[Any], counter: Counter
+) -> None:
+    async def work() -> None:
+        db = service.assent.db
+        db.add(Row(id=counter.id, value=0))
+        with pytest.raises(exc.IntegrityError):
+            await done(db.commit())
+        await done(db.rollback())
+        await service.execute(counter.add)
+
+    with beta.transaction() as tx:
+        service.call(tx.http, work)
+    assert counter.values() == [1, 0]
+
+
 @pytest.mark.only("sqlalchemy")
 def test_failed_commit_needs_a_rollback_and_keeps_earlier_objects(
     service: Service, beta: Assent[Any], counter: Counter

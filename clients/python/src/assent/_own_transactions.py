@@ -2,6 +2,9 @@
 
 A savepoint marks the last commit. `commit()` moves it, and `rollback()` returns to it. Work after the last commit
 belongs to the branch too, so the application does not have to commit.
+
+Code that never calls `commit()` treats the whole branch as its transaction, so its `rollback()` aborts. Otherwise the
+other services would commit their part of the work that it has declined.
 """
 
 from collections.abc import Awaitable, Callable
@@ -15,6 +18,8 @@ class OwnTransactions:
         self._query = query
         # Whether the handler has returned with writes that nothing has committed since.
         self._handler_left_writes = False
+        # Whether the application has called `commit()`, even without success, or the session's `begin()`.
+        self.commit_requested = False
 
     async def start(self) -> None:
         await self._query("SAVEPOINT assent_commit")
@@ -49,6 +54,15 @@ class OwnTransactions:
             scope.fail(error)
             raise
         scope.savepoints.record_rollback()
+        if scope.distributed and not scope.handler_returned:
+            scope.checks[self] = self._require_commit
+
+    def _require_commit(self) -> None:
+        if not (self.commit_requested or self._scope.savepoints.violation):
+            self._scope.abort(
+                "The branch was rolled back, by `rollback()` or a failed flush, and its code never called `commit()`. "
+                "To let the transaction continue, call `rollback()` and then `commit()`, or use a savepoint."
+            )
 
     def reject_close(self) -> None:
         self._scope.misuse(

@@ -47,6 +47,7 @@ class SessionTakeover:
             "connection": functools.partial(connection_with_options, session, connection, scope),
         }
         vars(session).update(self._methods)
+        event.listen(session, "before_commit", self._before_commit)
         event.listen(session, "after_transaction_create", self._on_create)
         dispatch: Any = session.dispatch
         self._listeners = dispatch.after_commit.for_modify(dispatch)
@@ -76,6 +77,9 @@ class SessionTakeover:
         if not root.parent:
             root._connection_for_bind = connection_for_bind
 
+    def _before_commit(self, session: Session) -> None:
+        self.own.commit_requested |= not session.in_nested_transaction()
+
     def _begin(self, nested: bool = False) -> SessionTransaction:
         """Lets the application begin, although opening the branch has already begun the session's transaction."""
         session, root = self._session, self._session.get_transaction()
@@ -83,6 +87,7 @@ class SessionTakeover:
             return type(session).begin(session, nested)
         session.flush()
         self.keep_work()
+        self.own.commit_requested = True
         root._take_snapshot()
         return root
 
@@ -107,6 +112,7 @@ class SessionTakeover:
 
     def end(self) -> None:
         """Restores the session's methods. Its `after_commit` listeners stay muted until `unmute`."""
+        event.remove(self._session, "before_commit", self._before_commit)
         event.remove(self._session, "after_transaction_create", self._on_create)
         for name in self._methods:
             del vars(self._session)[name]

@@ -148,6 +148,7 @@ class _Transaction[C](LocalTransaction[C]):
     async def _on_commit(self) -> None:
         if self._depth:
             raise ended_by_application(self._scope)
+        self._own.commit_requested = True
         await self._own.commit()
 
     async def _on_rollback(self) -> None:
