@@ -27,7 +27,7 @@ from assent import (
     UsageError,
     independent,
 )
-from assent._headers import Branch, parse_branches
+from assent._headers import Branch, branches_of, parse_list
 
 pytestmark = pytest.mark.only("flask-psycopg")
 forward = httpx.HTTPTransport().handle_request
@@ -181,7 +181,7 @@ def test_counts_responses_instead_of_copying_calls() -> None:
 
 def test_header_keeps_special_characters() -> None:
     branch = Branch("end", "http://service.test", seen=2, refused=True, reason='a", "b";vote=yes \\')
-    assert parse_branches(branch.to_header() + ", end") == [branch]
+    assert branches_of(parse_list(branch.to_header() + ", end")) == [branch]
 
 
 def test_call_in_flight_aborts(service: Service, beta: Assent[Any], counter: Counter) -> None:

@@ -1,4 +1,4 @@
-import { type BareItem, type Item, parseList, serializeList, Token } from "structured-headers";
+import { type BareItem, type Item, type List, parseList, serializeList, Token } from "structured-headers";
 import type { AbortReason } from "./errors.js";
 import { PARTICIPANT_ID } from "./options.js";
 
@@ -24,8 +24,7 @@ function text(parameters: Parameters, name: string): string | undefined {
 const isBranch = ([id]: [unknown, Parameters]) => !(id instanceof Token && id.toString() === "end");
 
 /** Returns whether an `Assent-Branch` header lists branches of another transaction. Earlier releases name none. */
-export function isForeign(header: string, transaction: string): boolean {
-    const entries = parseList(header);
+export function isForeign(entries: List, transaction: string): boolean {
     return (
         entries.some(isBranch) &&
         entries.some(([, parameters]) => (text(parameters, "transaction") ?? transaction) !== transaction)
@@ -37,8 +36,8 @@ export class Branches {
     private readonly known = new Map<string, Parameters>();
 
     /** Adds the entries of a header and returns their number. Throws if one is malformed or contradicts another. */
-    merge(header: string): number {
-        const entries = parseList(header).filter(isBranch);
+    merge(header: List): number {
+        const entries = header.filter(isBranch);
         for (const [id, parameters] of entries) {
             const seen = parameters.get("seen") ?? 1;
             if (

@@ -1,4 +1,4 @@
-import { serializeList } from "structured-headers";
+import { parseList, serializeList } from "structured-headers";
 import { isForeign } from "./branches.js";
 import { messageOf, TransactionAbortedError, warn } from "./errors.js";
 import { isoDuration } from "./options.js";
@@ -66,7 +66,7 @@ export function describe({ method, url }: Request): string {
 
 /** Adds the branches of a response to the scope, and returns whether it has any. */
 function adoptBranches(scope: Scope, response: Response, writes: boolean): boolean {
-    const header = response.headers.get("assent-branch") ?? "";
+    const header = parseList(response.headers.get("assent-branch") ?? "");
     if (!isForeign(header, scope.id)) return scope.branches.merge(header) > 0;
     if (!writes) return false;
     throw new Error("Its response belongs to another transaction. Keep caches and gateways from replaying it.");

@@ -15,6 +15,8 @@ _PARAMETER = re.compile(rf"; *([a-z*][a-z0-9_.*-]*)(?:=({_VALUE}))?")
 _MEMBER = re.compile(rf"\s*({_VALUE})((?:{_PARAMETER.pattern})*)\s*(?:,|\Z)")
 _DURATION = re.compile(r"P(?:(\d+)D)?(?:T(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:\.\d*)?)S)?)?", re.IGNORECASE)
 
+type Members = list[tuple[str, dict[str, str]]]
+
 
 @dataclass
 class Branch:
@@ -66,7 +68,7 @@ def unquote(value: str) -> str:
     return re.sub(r"\\(.)", r"\1", value[1:-1]) if value.startswith('"') else value
 
 
-def parse_list(header: str) -> list[tuple[str, dict[str, str]]]:
+def parse_list(header: str) -> Members:
     """Parses a structured list (RFC 9651) into its members, which keep their quotes, and their parameters."""
     if len(header) > MAX_BRANCH_HEADER:
         raise ValueError("it exceeds 6 KiB")
@@ -80,17 +82,17 @@ def parse_list(header: str) -> list[tuple[str, dict[str, str]]]:
     return members
 
 
-def is_foreign(header: str, transaction_id: str) -> bool:
+def is_foreign(members: Members, transaction_id: str) -> bool:
     """Returns whether `Assent-Branch` names another transaction. Earlier releases name none."""
-    return any(parameters.get("transaction", transaction_id) != transaction_id for _, parameters in parse_list(header))
+    return any(parameters.get("transaction", transaction_id) != transaction_id for _, parameters in members)
 
 
 def format_branches(branches: Iterable[Branch], transaction_id: str) -> str:
     return ", ".join(branch.to_header() for branch in branches) + f";transaction={quote(transaction_id)}"
 
 
-def parse_branches(header: str) -> list[Branch]:
-    return [_branch(unquote(member), parameters) for member, parameters in parse_list(header) if member != "end"]
+def branches_of(members: Members) -> list[Branch]:
+    return [_branch(unquote(member), parameters) for member, parameters in members if member != "end"]
 
 
 def _branch(participant: str, parameters: dict[str, str]) -> Branch:

@@ -7,7 +7,7 @@ from contextvars import ContextVar
 
 import httpx
 
-from ._headers import Branch, format_duration, is_foreign, parse_branches, quote
+from ._headers import Branch, branches_of, format_duration, is_foreign, parse_list, quote
 from ._http import SAFE_METHODS, SECOND_CALL, Propagation, Recorder, describe_call, remove_copied_headers
 from ._scope import Scope, using
 
@@ -72,10 +72,10 @@ def _call(scope: Scope, request: httpx.Request) -> Iterator[Recorder]:
 def _record(scope: Scope, request: httpx.Request, joined: Callable[[], None], response: httpx.Response) -> None:
     if "Assent-Branch-Prepared" in response.headers:
         response.extensions["reason_phrase"] = SECOND_CALL.encode()
-    header = response.headers.get("Assent-Branch", "")
     try:
-        branches = parse_branches(header)
-        if branches and is_foreign(header, scope.id):
+        members = parse_list(response.headers.get("Assent-Branch", ""))
+        branches = branches_of(members)
+        if branches and is_foreign(members, scope.id):
             branches = []
             if request.method not in SAFE_METHODS:
                 scope.abort(
