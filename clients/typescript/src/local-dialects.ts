@@ -1,6 +1,7 @@
 import type { Query } from "./connection.js";
 import type { Dialect } from "./dialects.js";
 import { UsageError } from "./errors.js";
+import { MAX_TIMEOUT } from "./options.js";
 
 // The statements of an ordinary local transaction, which needs neither a resolver nor prepared transactions.
 // Its `prepare` only checks that all of the application's work can commit.
@@ -8,17 +9,21 @@ import { UsageError } from "./errors.js";
 const NO_SUCH_SAVEPOINT = 1305;
 /** Lets the server release the locks of a process that has frozen. */
 const IDLE_MARGIN = 5000;
+/** The longest timeout, less an allowance for the time that borrowing a connection has taken. */
+const UNLIMITED = MAX_TIMEOUT - 60_000;
 
 export function localPostgresDialect(query: Query): Dialect {
     let role: unknown;
     return {
         afterPrepare: "keep",
         async enter(isolation, millis) {
+            // Work without a limit of its own keeps those of the server.
+            const limited = millis < UNLIMITED;
             [role] = await query(`
                 BEGIN ${isolation ? `ISOLATION LEVEL ${isolation}` : ""};
-                SET LOCAL idle_in_transaction_session_timeout = ${millis + IDLE_MARGIN};
+                ${limited ? `SET LOCAL idle_in_transaction_session_timeout = ${millis + IDLE_MARGIN};` : ""}
                 SELECT pg_catalog.quote_ident(current_user);
-                SELECT set_config('statement_timeout', '${millis}', true) WHERE current_setting('statement_timeout') = '0';
+                SELECT set_config('statement_timeout', '${millis}', true) WHERE ${limited} AND current_setting('statement_timeout') = '0';
                 SELECT set_config('synchronous_commit', 'on', true) WHERE current_setting('synchronous_commit') = 'off'`);
         },
         // This fails after an error that the application has caught, whereas COMMIT would roll back silently.

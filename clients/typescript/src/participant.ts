@@ -7,7 +7,7 @@ import { BranchRejectedError, messageOf, UsageError, warn } from "./errors.js";
 import { scopeOf } from "./incoming.js";
 import { replace } from "./intercept.js";
 import type { LocalBranch } from "./local-branch.js";
-import { type BranchOptions, DEFAULT_TIMEOUT, oneOf, rejectUnknown } from "./options.js";
+import { type BranchOptions, MAX_TIMEOUT, oneOf, rejectUnknown } from "./options.js";
 import { overrideHeader } from "./responses.js";
 import { Scope } from "./scope.js";
 import { isDeadlock, type Service, type Work } from "./service.js";
@@ -60,7 +60,7 @@ async function runAlone<Db, T>(
     work: Work<Db, T>,
     options: BranchOptions,
 ): Promise<T> {
-    const scope = Scope.local(DEFAULT_TIMEOUT);
+    const scope = Scope.local(MAX_TIMEOUT);
     scopes.set(response, scope);
     const initialStatus = response.statusCode;
     const local = await service.enter(scope, options.isolation);

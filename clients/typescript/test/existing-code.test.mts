@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
+import { IncomingMessage, ServerResponse } from "node:http";
+import { Socket } from "node:net";
 import { after, describe, it } from "node:test";
 import { Assent } from "@assent/client";
 import { branch } from "@assent/client/express";
@@ -52,6 +54,25 @@ for (const [site, assent] of [
             await assent.db.query(insert(later));
             await Promise.all([site.assertAbsent(undone), site.assertPresent(kept), site.assertPresent(later)]);
             await eventually(async () => assert.deepEqual([hooks.get(undone), hooks.get(kept)], [undefined, 1]));
+        });
+
+        it("gives a call without a transaction more than an hour, under the database's own limits", async (t) => {
+            const [id, request] = [randomUUID(), new IncomingMessage(new Socket())];
+            const limits = "SELECT name, setting FROM pg_settings WHERE name LIKE '%timeout' ORDER BY name";
+            const timers = t.mock.method(globalThis, "setTimeout");
+            const work = async () => {
+                // The client sets the deadline's timer as soon as this callback has started.
+                timers.mock.resetCalls();
+                await assent.db.query(insert(id));
+                assert.ok(Number(timers.mock.calls[0]?.arguments[1]) > 3_600_000);
+                if (site.postgres)
+                    assert.deepEqual(
+                        ((await assent.db.query(limits)) as pg.QueryResult).rows,
+                        await site.query(limits),
+                    );
+            };
+            await assent.branch(request, new ServerResponse(request), work, { outside: "local" });
+            await site.assertPresent(id);
         });
 
         it("rejects a call whose caller has withheld its transaction", async () => {
