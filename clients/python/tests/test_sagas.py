@@ -1,9 +1,11 @@
 """Sagas, with every framework and database library."""
 
 import functools
+import re
+import secrets
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import suppress
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from decimal import Decimal
 from queue import SimpleQueue
@@ -159,6 +161,62 @@ def test_retries_run_the_step_and_the_compensation_once_and_a_late_step_is_rejec
     started.put(f"{link}/compensate")
     assert booking.call(started, "a").status_code == 409
     assert (counter.values(), booking.links()) == ([101, 0], [])
+
+
+@contextmanager
+def nested(parent: httpx.Client, ending: str = "strict-close") -> Iterator[httpx.Client]:
+    """Acts as a Spring service that nests a new saga for each repetition of one request."""
+    query = {"ParentLRA": parent.headers["Long-Running-Action"]}
+    url = parent.post(f"{COORDINATOR}/lra-coordinator/start", params=query).raise_for_status().text
+    receipts = [secrets.token_hex(4)]
+    with httpx.Client(headers=parent.headers, timeout=60, trust_env=False) as client:
+        client.headers.update({"Long-Running-Action": url, "Assent-Call": f"n-1;{receipts[0]}"})
+        client.event_hooks["response"].append(
+            lambda response: receipts.extend(re.findall("[0-9a-f]{8}", response.headers["Assent-Call-Effects"]))
+        )
+        yield client
+    parent.put(f"{url}/{ending}", headers={"Assent-Receipts": " ".join(receipts)}).raise_for_status()
+
+
+@FRAMEWORKS
+def test_step_returns_its_result_from_an_earlier_nested_saga_of_the_same_call(
+    booking: Booking, counter: Counter, started: httpx.Client
+) -> None:
+    for ending in ("strict-close", "cancel", "strict-close"):
+        with nested(started, ending) as http:
+            assert booking.call(http, "a").json() == {"results": ["A"]}
+    assert (counter.values(), len(booking.links())) == ([1, 0], 1)
+    cancel(started)
+    assert (booking.await_undone(), counter.values()) == ("aA", [101, 0])
+
+
+@ONE
+def test_step_behind_another_service_finds_its_earlier_nested_saga(
+    service: Service, booking: Booking, counter: Counter, started: httpx.Client
+) -> None:
+    async def relay() -> None:
+        booking.call(service.assent.http, "a")
+
+    for _ in range(2):
+        with nested(started) as http:
+            service.call(http, relay, "plain").raise_for_status()
+    assert counter.values() == [1, 0]
+
+
+@ONE
+def test_step_runs_anew_after_a_failure_but_not_beside_an_active_nested_saga_or_with_other_arguments(
+    booking: Booking, counter: Counter, started: httpx.Client
+) -> None:
+    booking.in_step = lambda: 1 / 0
+    with nested(started) as http:
+        assert booking.call(http, "a").status_code == 500
+    booking.in_step = dict
+    with nested(started) as first, nested(started) as second:
+        booking.call(first, "a").raise_for_status()
+        assert "still active" in booking.call(second, "a").text
+    with nested(started) as http:
+        assert booking.call(http, "b").status_code == 500
+    assert (counter.values(), len(booking.links())) == ([1, 0], 1)
 
 
 @ONE

@@ -22,6 +22,10 @@ const MISMATCH =
     "A service joined the transaction, but no response reported its branch. Check whether a gateway drops the " +
     "Assent-Branch header, repeats calls or times out, and make every call with tx.fetch.";
 
+const MAX_WARNINGS = 256;
+/** The names of the transactions that have caused a warning. A path can have an ID, so it does not identify a route. */
+const warned = new Set<string | undefined>();
+
 /** Begins a transaction, runs the callback, and commits or aborts. */
 export async function initiate<Db, T>(
     service: Service<Db>,
@@ -44,6 +48,7 @@ export async function initiate<Db, T>(
     const timeout = duration("timeout", options.timeout);
     const commitTimeout = duration("commitTimeout", options.commitTimeout);
     const protocol = oneOf("protocol", options.protocol ?? "TWO_PHASE", ["TWO_PHASE", "PAXOS_COMMIT"]);
+    warnIfWithheld(options.name);
     const id = await begin(service.coordinators, service.name, { ...options, protocol }, timeout);
     const scope = new Scope(id, new Deadline(timeout), { protocol, waiting: [], branches: "" });
     const { result, local } = await prepare(service, scope, options, work);
@@ -51,6 +56,16 @@ export async function initiate<Db, T>(
     if (local?.used && !(await awaitVisibility(service, scope, reply))) return result;
     await runHooks(scope.hooks);
     return result;
+}
+
+function warnIfWithheld(name: string | undefined): void {
+    const request = currentContext()?.transactionWithheldFrom;
+    if (!request || warned.has(name) || warned.size >= MAX_WARNINGS) return;
+    warned.add(name);
+    warn(
+        `A transaction began in ${JSON.stringify(request.slice(0, 200))}, whose caller did not send its own, so the two ` +
+            "commit separately. To join the caller's, use branch() and list this host in its assent.propagation.hosts.",
+    );
 }
 
 /** Runs the callback and prepares the service's own branch, or aborts. */

@@ -146,6 +146,27 @@ async function cancelled(work: (saga: Saga) => unknown, expected?: assert.Assert
     return id;
 }
 
+/** Starts a saga that only the test ends, and returns its URL. */
+const begin = async (parent = "") =>
+    (await fetch(`${coordinator}/lra-coordinator/start?ParentLRA=${encodeURIComponent(parent)}`, POST)).text();
+
+/** Starts a saga, whose `attempt` acts as a Spring service that nests a new saga for each repetition of one request. */
+async function nesting(url: string, next?: string) {
+    const parent = await begin();
+    const id = /[0-9a-f]{44}/.exec(parent)![0];
+    const end = async (saga: string, route: string, headers = {}) =>
+        assert.equal((await fetch(`${saga}/${route}`, { method: "PUT", headers })).status, 200);
+    async function attempt(ending?: string) {
+        const [saga, token] = [await begin(parent), randomUUID().slice(0, 8)];
+        const headers = { "long-running-action": saga, "assent-call": `n-1;${token}` };
+        const response = await fetch(url, order({ id, next }, headers));
+        const receipts = response.headers.get("assent-call-effects")?.match(/[0-9a-f]{8}/g) ?? [];
+        if (ending) await end(saga, ending, { "assent-receipts": [token, ...receipts].join(" ") });
+        return response.text();
+    }
+    return { id, attempt, end: (route: string) => end(parent, route) };
+}
+
 /** Starts a gateway. `relay` can forward the request to a URL, and returns the response to send. */
 async function gateway(relay: (forward: (url: string) => Promise<Response>) => Promise<Response | undefined>) {
     const { url, close } = await serve(async (request, response) => {
@@ -172,7 +193,7 @@ for (const [name, framework] of Object.entries(frameworks)) {
         const alone = await fetch(service.url, order({ id: "none" }));
         assert.deepEqual([alone.status, alone.headers.get("assent-call-effects")], [428, null]);
         assert.match(await alone.text(), /needs a saga/);
-        assert.equal((await fetch(service.url, order({ id: "none" }, { "long-running-action": "x" }))).status, 400);
+        assert.equal((await fetch(service.url, order({ id: "none" }, { "long-running-action": "x" }))).status, 428);
     });
 }
 
@@ -233,6 +254,25 @@ for (const { site, assent, url, callbacks, step, audit } of [hotel, airline]) {
             await audit(await cancelled(twice, /responded with 500/), "do", "undo");
         });
 
+        it("returns its result from an earlier nested saga of the same call, as do the steps behind it", async () => {
+            const next = url === hotel.url ? airline : hotel;
+            const { id, attempt, end } = await nesting(url, next.url);
+            const first = await attempt("strict-close");
+            assert.deepEqual([await attempt("cancel"), await attempt("strict-close")], [first, first]);
+            assert.equal(await attempt("strict-close"), first);
+            await end("close");
+            await Promise.all([audit(id, "do"), next.audit(id, "do")]);
+        });
+
+        it("runs anew after a cancelled nested saga, but not beside an active one", async () => {
+            const { id, attempt, end } = await nesting(url);
+            await attempt("cancel");
+            await attempt();
+            assert.match(await attempt("cancel"), /still active/);
+            await end("cancel");
+            await audit(id, "do", "do", "undo", "undo");
+        });
+
         it("commits a write before it returns a stored result (P14)", async () => {
             const once = assent.step("once", { run: ignore, compensate: ignore, key: () => 1 });
             await closed(async ({ id }) => {
@@ -282,6 +322,28 @@ for (const { site, assent, url, callbacks, step, audit } of [hotel, airline]) {
         });
     });
 }
+
+describe("The middleware", () => {
+    async function call(route: () => Promise<unknown>, headers: Record<string, string>) {
+        const { url, close } = await serve(frameworks.Express(hotel.assent, () => route().then(() => ({}))));
+        closers.push(close);
+        return (await fetch(url, order({ id: "none" }, headers))).status;
+    }
+
+    it("serves a route without steps in the saga of another coordinator", async () =>
+        assert.equal(await call(async () => {}, { "long-running-action": "urn:other:1" }), 200));
+
+    it("warns once of a transaction whose caller has withheld its own, unless it is independent", async (t) => {
+        const { mock } = t.mock.method(process, "emitWarning", ignore);
+        const warnings = () => mock.calls.filter((call) => /propagation\.hosts/.test(String(call.arguments[0]))).length;
+        const [own, headers] = [() => initiator.transaction(ignore), { "assent-unpropagated": "?1" }];
+        assert.deepEqual(
+            [await call(own, {}), await call(() => initiator.outside(own), headers), warnings()],
+            [200, 200, 0],
+        );
+        assert.deepEqual([await call(own, headers), await call(own, headers), warnings()], [200, 200, 1]);
+    });
+});
 
 describe("A saga", { timeout: 120_000 }, () => {
     const through =
@@ -338,10 +400,8 @@ describe("A saga", { timeout: 120_000 }, () => {
     });
 
     it("compensates the step of a nested saga that has closed", async () => {
-        const begin = async (query = "") =>
-            (await fetch(`${coordinator}/lra-coordinator/start?ClientID=test${query}`, POST)).text();
         const parent = await begin();
-        const nested = await begin(`&ParentLRA=${encodeURIComponent(parent)}`);
+        const nested = await begin(parent);
         const id = /[0-9a-f]{44}/.exec(parent)![0];
         await fetch(hotel.url, order({ id }, { "long-running-action": nested }));
         for (const url of [`${nested}/close`, `${parent}/cancel`]) assert.ok((await fetch(url, { method: "PUT" })).ok);

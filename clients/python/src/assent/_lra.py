@@ -1,5 +1,6 @@
 """The requests that start, join and end a saga."""
 
+import re
 from urllib.parse import quote, urlencode
 
 import httpx
@@ -19,6 +20,7 @@ _PATIENCE = 15.0
 _END_PATIENCE = 30.0
 # A node holds a request during an election, and then waits for the callbacks.
 _ATTEMPT_TIMEOUT = 20.0
+_EQUIVALENT = re.compile(r"^([0-9a-f]{64}) (closed|active)$", re.MULTILINE)
 _CLOSED = ("Closing", "Closed", "FailedToClose")
 _CANCELLED = ("Cancelling", "Cancelled", "FailedToCancel")
 
@@ -35,12 +37,18 @@ class LraClient:
             raise CoordinatorRefusedError(response.status_code, "about:blank", _describe(response))
         return response.text.strip()
 
-    async def join(self, saga: SagaScope, link: str, success: str, failure: str) -> None:
-        """Registers the callbacks below `link`, and the receipts for the two results of their step."""
+    async def join(
+        self, saga: SagaScope, link: str, receipts: tuple[str, str], lasting_id: str | None
+    ) -> dict[str, bool]:
+        """Registers the callbacks below `link`, and the receipts for the success and the failure of their step.
+
+        Returns the row IDs of the steps with this `lasting_id` in other nested sagas, and whether those have closed.
+        """
         links = (f'<{link}/{relation}>; rel="{relation}"' for relation in ("compensate", "complete", "forget"))
         headers = {"Link": ", ".join(links)}
         if saga.token:
-            headers["Narayana-LRA-Participant-Data"] = f"{saga.token} {success} {failure}"
+            data = " ".join([saga.token, *receipts])
+            headers["Narayana-LRA-Participant-Data"] = f"{data} ={lasting_id}" if lasting_id else data
         try:
             response = await self._send("PUT", saga.handle, headers, _PATIENCE)
         except CoordinatorUnavailableError as error:
@@ -51,6 +59,7 @@ class LraClient:
             raise StepRejectedError(409, "transaction-over", f"Saga {saga.id} has ended or is unknown.")
         if response.status_code != 200:
             raise StepRejectedError(500, "about:blank", f"The step could not join its saga. {_describe(response)}")
+        return {row: state == "closed" for row, state in _EQUIVALENT.findall(response.text)}
 
     async def close(self, saga: SagaScope) -> None:
         route = "strict-close" if "unconfirmed" in saga.effects else "close"

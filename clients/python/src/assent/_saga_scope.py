@@ -24,6 +24,8 @@ _RECEIPT = re.compile(r"[0-9a-f]{8}")
 _TAG = re.compile(r"[0-9a-f-]{1,64}")
 _PASSED_ON = {"applied", "nested", "unconfirmed"}
 _MAX_RECEIPTS = 256
+# Starts the ID of a call whose repetition arrives in another nested saga.
+_LASTING = "n-"
 
 
 def digest(text: str) -> str:
@@ -50,7 +52,9 @@ class SagaScope(Scope):
         # Identifies the initiator that checks the receipts.
         self.token = token
         # Identifies the request and its retries. It is empty in the initiator.
-        self.call = call
+        self.call = call and digest(call)
+        # Whether an earlier attempt of the request can have run its steps in another nested saga.
+        self.lasting = bool(token) and call.startswith(_LASTING)
         self.effects: set[str] = set()
         self.receipts: list[str] = []
         self.unkeyed_steps: set[str] = set()
@@ -66,7 +70,7 @@ class SagaScope(Scope):
         return SagaScope(
             re.split(r", *(?=https?://)", url)[-1],
             token if _RECEIPT.fullmatch(token) else None,
-            digest(call or route),
+            call or route,
             tag if call and tagged == call and _TAG.fullmatch(tag) else None,
         )
 
@@ -82,7 +86,7 @@ class SagaScope(Scope):
         target = digest(f"{self.call} {request.method} {request.url}")
         with self.lock:
             self._calls[target] += 1
-            return digest(f"{target} {self._calls[target]}")[:32]
+            return (_LASTING if self.lasting else "") + digest(f"{target} {self._calls[target]}")[:32]
 
     @property
     def has_effects(self) -> bool:

@@ -7,6 +7,7 @@ the step, or precedes a join that the coordinator rejects.
 
 import secrets
 import time
+from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 from weakref import WeakKeyDictionary
 
@@ -41,6 +42,8 @@ class StepRow:
     call: str | None = None
     arguments: str = ""
     result: str = ""
+    # The ID by which a new step finds its equivalents, if it can have any. It is not stored.
+    lasting_id: str | None = None
 
     @property
     def is_partial(self) -> bool:
@@ -53,17 +56,34 @@ class StepBranch[D](CommittingBranch[D]):
 
     # The row that existed before the claim.
     stored: StepRow | None = None
+    # The row that the same call has committed in another nested saga. The step then keeps no row of its own.
+    equivalent: StepRow | None = None
     result = ""
 
-    def __init__(self, participant: Participant[D], scope: Scope, row: StepRow, *, callback: bool) -> None:
+    def __init__(
+        self, participant: Participant[D], scope: Scope, row: StepRow, join: Callable[[], Awaitable[None]] | None = None
+    ) -> None:
+        """A step passes `join`, which runs after the claim and before the application can select another role."""
         super().__init__(participant, scope)
         self.row = row
-        self._callback = callback
+        self._join = join
+        self._callback = join is None
 
     async def _enter(self) -> None:
         self._table = f"{await self._find_schema()}.assent_saga_step"
         await super()._enter()
-        query, row, marker = self._local.query, self.row, f"?{secrets.token_hex(8)}"
+        self.stored = await self._claim(self.row)
+        if self._join:
+            await self._join()
+
+    async def find(self, step_id: str) -> StepRow | None:
+        """Returns the committed row of another step, after waiting for that step to end."""
+        if not (found := await self._claim(StepRow(step_id, self.row.saga, self.row.name))):
+            await self._local.query(f"DELETE FROM {self._table} WHERE step_id = {literal(step_id)}")
+        return found
+
+    async def _claim(self, row: StepRow) -> StepRow | None:
+        query, marker = self._local.query, f"?{secrets.token_hex(8)}"
         arguments = row.arguments if row.call is None else f"!{row.call}\n{row.arguments}"
         values = ", ".join(map(literal, (row.id, row.saga, row.name, arguments, marker)))
         lock_timeout = await query(_SETTINGS.format("2s" if self._callback else "30s"))
@@ -75,9 +95,10 @@ class StepBranch[D](CommittingBranch[D]):
             RETURNING ARRAY[saga_id::text, argument_json, result_json]
         """)
         await query(f"SELECT set_config('lock_timeout', {literal(lock_timeout)}, true)")
-        if result != marker:
-            call, _, arguments = arguments.rpartition("\n")
-            self.stored = StepRow(row.id, saga, row.name, call[1:] if call else None, arguments, result)
+        if result == marker:
+            return None
+        call, _, arguments = arguments.rpartition("\n")
+        return StepRow(row.id, saga, row.name, call[1:] if call else None, arguments, result)
 
     async def _find_schema(self) -> str:
         participant, query = self._participant, self._local.query
@@ -108,7 +129,7 @@ class StepBranch[D](CommittingBranch[D]):
     async def _leave(self) -> None:
         await self._restore_role()
         row = f"step_id = {literal(self.row.id)}"
-        if self._callback:
+        if self._callback or self.equivalent:
             await self._local.query(f"DELETE FROM {self._table} WHERE {row}")
         elif not self.stored:
             await self._local.query(f"UPDATE {self._table} SET result_json = {literal(self.result)} WHERE {row}")

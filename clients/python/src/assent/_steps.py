@@ -23,6 +23,10 @@ if TYPE_CHECKING:
     from ._client import Client
 
 STEP_NAME = re.compile(r"(?!\.+$)[A-Za-z0-9._-]{1,64}")
+_UNDECIDED = (
+    "has run in another attempt of this request, whose nested saga is still active. "
+    "Repeat the request when that saga has ended or timed out, or cancel the top-level saga."
+)
 _PARTIAL = "The step committed on the driver's connection before it ended, so an operator must check its work."
 
 # The steps of this process, by participant ID and name. Every framework module serves their callbacks.
@@ -135,24 +139,23 @@ class Step:
             raise UsageError(f'The key of the step "{self.name}" must not be None or blank.')
         step_id = digest(f"{self.client.require_participant().id} {saga.handle} {self.name} {key}")
         call = None if self._key else saga.call
-        return StepRow(step_id, saga.handle, self.name, call, self._codec.write_arguments(arguments))
+        lasting_id = digest(f"{saga.call} {self.name} {key}")[:32] if saga.lasting else None
+        values = self._codec.write_arguments(arguments)
+        return StepRow(step_id, saga.handle, self.name, call, values, lasting_id=lasting_id)
 
     async def _run(self, saga: SagaScope, arguments: dict[str, Any]) -> Any:
-        client, participant, row = self.client, self.client.require_participant(), self._row(saga, arguments)
+        row = self._row(saga, arguments)
         scope = LocalScope(f'step "{self.name}" of saga {saga.id}')
-        branch = StepBranch(participant, scope, row, callback=False)
-        link = f"{client._url}/assent/v1/sagas/{participant.id}/{self.name}/{row.id}"
         success, failure = row.id[:8], new_receipt()
+        branch: StepBranch[Any] = StepBranch(
+            self.client.require_participant(), scope, row, lambda: self._join(saga, branch, success, failure)
+        )
         try:
             async with self._transaction(scope, branch):
-                if branch.stored:
-                    self._require_retry(saga, row, branch.stored)
                 if not self._key:
                     saga.unkeyed_steps.add(row.id)
-                # Only the receipt of the success accounts for a step that has committed.
-                await client._lra.join(saga, link, success, success if branch.stored else failure)
-                if branch.stored:
-                    result = self._codec.read_result(branch.stored.result)
+                if earlier := branch.stored or branch.equivalent:
+                    result = self._codec.read_result(earlier.result)
                 else:
                     result = await self._work(scope, branch, arguments)
         except BaseException:
@@ -161,12 +164,31 @@ class Step:
             elif scope.shared:
                 saga.cancel(f"{self._subject} failed after it had called another service.")
             elif not branch.stored:
-                saga.unkeyed_steps.discard(row.id)
+                if not branch.equivalent:
+                    saga.unkeyed_steps.discard(row.id)
                 saga.add_receipt(failure)
             raise
         saga.effects.add("applied")
         saga.add_receipt(success)
         return result
+
+    async def _join(self, saga: SagaScope, branch: StepBranch[Any], success: str, failure: str) -> None:
+        """Joins the saga, and looks for the row that this call has committed in an earlier nested saga."""
+        client, row = self.client, branch.row
+        link = f"{client._url}/assent/v1/sagas/{client.require_participant().id}/{self.name}/{row.id}"
+        if branch.stored:
+            self._require_retry(saga, row, branch.stored)
+            # Only the receipt of the success accounts for a step that has committed.
+            await client._lra.join(saga, link, (success, success), row.lasting_id)
+            return
+        equivalents = await client._lra.join(saga, link, (success, failure), row.lasting_id)
+        for step_id, closed in equivalents.items():
+            branch.equivalent = await branch.find(step_id)
+            if branch.equivalent:
+                if not closed:
+                    raise StepRejectedError(503, "not-ready", f"{self._subject} {_UNDECIDED}")
+                self._require_retry(saga, row, branch.equivalent)
+                return
 
     async def _work(self, scope: LocalScope, branch: StepBranch[Any], arguments: dict[str, Any]) -> Any:
         with self.client.working(scope, branch):
@@ -195,7 +217,7 @@ class Step:
         """Deletes the step's row, in one transaction with its compensation. Without a row, there is nothing to undo."""
         scope = LocalScope(f'callback of step "{self.name}" in saga {saga.id}')
         row = StepRow(step_id, saga.handle, self.name)
-        branch = StepBranch(self.client.require_participant(), scope, row, callback=True)
+        branch = StepBranch(self.client.require_participant(), scope, row)
         with using(context, None):
             async with self._transaction(scope, branch):
                 if (stored := branch.stored) and stored.saga != saga.handle:

@@ -130,11 +130,14 @@ class _Sagas(LraClient):
     async def start(self, name: str, key: str | None, timeout: float) -> str:
         return self.create_url()
 
-    async def join(self, saga: SagaScope, link: str, success: str, failure: str) -> None:
+    async def join(
+        self, saga: SagaScope, link: str, receipts: tuple[str, str], lasting_id: str | None
+    ) -> dict[str, bool]:
         if saga.url not in self._links:
             detail = "This service runs under assent.testing, which cannot take part in a real saga."
             raise StepRejectedError(500, "about:blank", detail)
         self._links[saga.url].append(link)
+        return {}
 
     async def close(self, saga: SagaScope) -> None:
         await self._end(saga, compensate=False)

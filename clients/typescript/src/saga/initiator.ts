@@ -41,7 +41,7 @@ export async function runSaga<T>(
 
     const { sagas } = service;
     const url = await sagas.start(options.name ?? service.name ?? "saga", String(options.key ?? ""), timeout);
-    const work = new SagaWork(url, newToken(), "");
+    const work = new SagaWork(url, newToken());
     let result: T;
     try {
         result = await runIn(service, work, callback).finally(() => work.end());

@@ -1,5 +1,5 @@
 import { randomUUID } from "node:crypto";
-import { type Enlistment, type SagaCoordinator, sagaEnded } from "./lra.js";
+import { type Enlistment, type Equivalent, type SagaCoordinator, sagaEnded } from "./lra.js";
 import type { SagaWork } from "./work.js";
 
 /** Stands in for the coordinators in a unit test. It runs each callback once, and throws the error of one that fails. */
@@ -12,8 +12,8 @@ export class LocalSagas implements SagaCoordinator {
         return Promise.resolve(url);
     }
 
-    join(work: SagaWork, step: Enlistment): Promise<void> {
-        return this.active.get(work.url)?.set(step.link, step) ? Promise.resolve() : Promise.reject(sagaEnded(work));
+    join(work: SagaWork, step: Enlistment): Promise<Equivalent[]> {
+        return this.active.get(work.url)?.set(step.link, step) ? Promise.resolve([]) : Promise.reject(sagaEnded(work));
     }
 
     close(work: SagaWork): Promise<void> {

@@ -9,14 +9,24 @@ export interface Enlistment {
     link: string;
     /** The receipts of its success and of its failure. */
     receipts: [string, string];
+    /** The ID that the step shares with its equivalents, if it can have any. */
+    lastingId: string | undefined;
     /** Runs a callback without HTTP, for a unit test. */
     finish: (compensate: boolean) => Promise<void>;
+}
+
+/** A step that another attempt of the same call has joined in another nested saga. */
+export interface Equivalent {
+    /** The ID of the row that it has if it has committed. */
+    id: string;
+    /** Whether its nested sagas have closed. */
+    kept: boolean;
 }
 
 export interface SagaCoordinator {
     /** Returns the URL of a new saga. */
     start(name: string, key: string, timeout: number): Promise<string>;
-    join(work: SagaWork, step: Enlistment, deadline: Deadline): Promise<void>;
+    join(work: SagaWork, step: Enlistment, deadline: Deadline): Promise<Equivalent[]>;
     /** Returns only if the saga has closed. */
     close(work: SagaWork): Promise<void>;
     cancel(work: SagaWork, reason: string): Promise<void>;
@@ -26,6 +36,7 @@ const START_TIMEOUT = 10_000;
 const END_TIMEOUT = 30_000;
 /** A node holds a request to end a saga during an election, and then during one round of callbacks. */
 const END_ATTEMPT_TIMEOUT = 20_000;
+const EQUIVALENT = /^([0-9a-f]{64}) (closed|active)$/gm;
 const CLOSED = ["Closing", "Closed", "FailedToClose"];
 const CANCELLED = ["Cancelling", "Cancelled", "FailedToCancel"];
 
@@ -49,10 +60,11 @@ export class LraClient implements SagaCoordinator {
         return reply.text;
     }
 
-    async join(work: SagaWork, { link, receipts }: Enlistment, deadline: Deadline): Promise<void> {
+    async join(work: SagaWork, { link, receipts, lastingId }: Enlistment, deadline: Deadline): Promise<Equivalent[]> {
+        const data = [work.token, ...receipts].join(" ") + (lastingId ? ` =${lastingId}` : "");
         const headers = {
             link: ["compensate", "complete", "forget"].map((name) => `<${link}/${name}>; rel="${name}"`).join(", "),
-            ...(work.token && { "narayana-lra-participant-data": [work.token, ...receipts].join(" ") }),
+            ...(work.token && { "narayana-lra-participant-data": data }),
         };
         const reply = await this.coordinators
             .send({ method: "PUT", path: `/lra-coordinator/${work.handle}`, headers, read }, deadline)
@@ -61,6 +73,7 @@ export class LraClient implements SagaCoordinator {
             });
         if (reply.status === 404 || reply.status === 412) throw sagaEnded(work);
         if (reply.status !== 200) throw refusal(`add a step to saga ${work.id}`, reply);
+        return [...reply.text.matchAll(EQUIVALENT)].map(([, id = "", state]) => ({ id, kept: state === "closed" }));
     }
 
     async close(work: SagaWork): Promise<void> {

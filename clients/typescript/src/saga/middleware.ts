@@ -4,7 +4,7 @@ import { inContext } from "../context.js";
 import { BranchRejectedError, messageOf, PermanentCompensationError, UsageError, warn } from "../errors.js";
 import { replace } from "../intercept.js";
 import { overrideHeader } from "../responses.js";
-import { digest, handleOf, SagaWork, TOKEN } from "./work.js";
+import { findHandle, handleOf, SagaWork, TOKEN } from "./work.js";
 
 /** A response that the middleware sends in place of the application. */
 export interface OwnResponse {
@@ -39,15 +39,14 @@ export class SagaMiddleware {
     ): T | Promise<unknown> {
         const link = CALLBACK.exec(request.url ?? "");
         if (link) return this.callback(request, link).catch(failureResponse).then(send);
-        if (request.headers["long-running-action"] === undefined)
-            return request.headers["assent-call"] === "unpropagated" ? inContext({ sagaWithheld: true }, next) : next();
-        let work: SagaWork;
-        try {
-            work = bound.get(response) ?? bind(request, response);
-        } catch (error) {
-            return Promise.resolve(failureResponse(error)).then(send);
-        }
-        return work.run(next);
+        const { headers } = request;
+        const serve =
+            "assent-unpropagated" in headers
+                ? () => inContext({ transactionWithheldFrom: routeOf(request) }, next)
+                : next;
+        // A URL of another form belongs to another coordinator. A step then finds no saga.
+        if (findHandle(sagaUrlOf(request))) return (bound.get(response) ?? bind(request, response)).run(serve);
+        return headers["assent-call"] === "unpropagated" ? inContext({ sagaWithheld: true }, serve) : serve();
     }
 
     /** The coordinator retries after every status except 200 and 409, and shows the text to operators. */
@@ -96,6 +95,10 @@ function failureResponse(error: unknown): OwnResponse {
     return respond(error instanceof BranchRejectedError ? error.status : 500, messageOf(error));
 }
 
+function routeOf({ method, url }: IncomingMessage): string {
+    return `${method} ${url?.replace(/\?.*/, "")}`;
+}
+
 /** An LRA client that repeats the header sends the innermost saga last. */
 function sagaUrlOf({ headers }: IncomingMessage): string {
     return String(headers["long-running-action"]).split(", ").at(-1)!;
@@ -105,9 +108,9 @@ function sagaUrlOf({ headers }: IncomingMessage): string {
 function bind(request: IncomingMessage, response: ServerResponse): SagaWork {
     const parts = (name: string) => request.headers[name]?.toString().split(";") ?? [];
     // Other LRA clients send no ID, so their requests to one path count as retries.
-    const [call = `${request.method} ${request.url?.replace(/\?.*/, "")}`, token = ""] = parts("assent-call");
+    const [call = routeOf(request), token = ""] = parts("assent-call");
     const [taggedCall, tag = ""] = parts("assent-call-tag");
-    const work = new SagaWork(sagaUrlOf(request), TOKEN.test(token) ? token : "", digest(call));
+    const work = new SagaWork(sagaUrlOf(request), TOKEN.test(token) ? token : "", call);
     bound.set(response, work);
     replace(response, "writeHead", (writeHead) => (status, ...rest) => {
         work.end();

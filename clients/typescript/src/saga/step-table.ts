@@ -13,6 +13,8 @@ export interface StepRow {
     argument: string;
 }
 
+export type StoredRow = StepRow & { result: string };
+
 /** Starts the result of a row whose step or compensation is running. Only an implicit commit makes it visible. */
 export const UNFINISHED = "?";
 
@@ -80,7 +82,7 @@ export class StepTable {
      * It changes even an existing row. The commit that follows therefore waits for a synchronous standby, which may
      * lack what this transaction has read (rule P14).
      */
-    async claim(query: Query, row: StepRow): Promise<(StepRow & { result: string }) | undefined> {
+    async claim(query: Query, row: StepRow): Promise<StoredRow | undefined> {
         const marker = UNFINISHED + randomUUID();
         const argument = (row.call === undefined ? "" : `!${row.call}\n`) + row.argument;
         const values = [row.id, row.saga, row.name, argument, marker].map((value) => this.literal(value));

@@ -6,11 +6,15 @@ import { LocalBranch } from "../local-branch.js";
 import { duration, rejectUnknown, type StepDefinition } from "../options.js";
 import { Scope } from "../scope.js";
 import type { Service } from "../service.js";
-import { type StepRow, StepTable, UNFINISHED } from "./step-table.js";
+import type { Equivalent } from "./lra.js";
+import { type StepRow, StepTable, type StoredRow, UNFINISHED } from "./step-table.js";
 import { restore, store } from "./stored-values.js";
 import { digest, newToken, SagaWork } from "./work.js";
 
 type Definition<Db> = StepDefinition<Db, unknown, unknown>;
+
+/** The row that a call of a step is about to write, and the ID by which it finds its equivalents. */
+type NewRow = StepRow & { lastingId: string | undefined };
 
 /** The local transaction of a step or a callback. */
 interface Unit<Db> {
@@ -25,6 +29,9 @@ const IN_TRANSACTION =
 const NO_SAGA =
     "needs a saga. Call it in assent.saga(), or in a route behind the middleware sagas(assent), before the response. " +
     "The route's caller must send its saga, for example with assent.fetch.";
+const UNDECIDED =
+    "has run in another attempt of this request, whose nested saga is still active. " +
+    "Repeat the request when that saga has ended or timed out, or cancel the top-level saga.";
 const PARTIAL = "committed a part of its work, through a statement such as TRUNCATE or DDL. Repair its data manually.";
 
 /**
@@ -68,8 +75,10 @@ export class Steps<Db> {
         try {
             currentContext()?.reject(IN_TRANSACTION);
             if (currentContext()?.local?.open) throw new UsageError(IN_TRANSACTION);
+            const key = keyOf(name, step, argument);
             const row = {
-                id: digest(this.service.participant!.id, work.handle, name, keyOf(name, step, argument)),
+                id: digest(this.service.participant!.id, work.handle, name, key),
+                lastingId: work.lasting ? digest(work.call, name, key).slice(0, 32) : undefined,
                 saga: work.handle,
                 name,
                 call: step.key ? undefined : work.call,
@@ -86,7 +95,7 @@ export class Steps<Db> {
         }
     }
 
-    private async run(unit: Unit<Db>, work: SagaWork, row: StepRow, callback: (db: Db) => unknown): Promise<unknown> {
+    private async run(unit: Unit<Db>, work: SagaWork, row: NewRow, callback: (db: Db) => unknown): Promise<unknown> {
         const { scope, local, table } = unit;
         const stored = await table.claim(local.query, row);
         if (stored) requireRetry(work, row, stored);
@@ -94,14 +103,18 @@ export class Steps<Db> {
         const [success, failure] = [row.id.slice(0, 8), newToken()];
         const join = () => this.join(work, row, [success, stored ? success : failure], scope);
         local.onRestart = async () => {
-            if (await table.claim(local.query, row)) throw new Error("Another request has run the step");
-            await join();
+            if ((await table.claim(local.query, row)) ?? (await findEquivalent(unit, work, row, await join())))
+                throw new Error("Another request has run the step");
         };
         let committing = false;
         try {
-            await join();
-            const result = stored ? restore(stored.result) : await this.invoke(unit, callback);
-            if (!stored) await table.setResult(local.query, row, store(result, `The result of the step "${row.name}"`));
+            const equivalents = await join();
+            const earlier = stored ?? (await findEquivalent(unit, work, row, equivalents));
+            const result = earlier ? restore(earlier.result) : await this.invoke(unit, callback);
+            // The work of an equivalent step stays in its own nested saga, so this one has nothing to compensate.
+            if (earlier && !stored) await table.delete(local.query, row);
+            if (!earlier)
+                await table.setResult(local.query, row, store(result, `The result of the step "${row.name}"`));
             if (row.call !== undefined) work.unkeyedSteps.add(row.id);
             committing = true;
             await local.commit();
@@ -115,11 +128,11 @@ export class Steps<Db> {
         }
     }
 
-    private join(work: SagaWork, row: StepRow, receipts: [string, string], { deadline }: Scope): Promise<void> {
+    private join(work: SagaWork, row: NewRow, receipts: [string, string], { deadline }: Scope): Promise<Equivalent[]> {
         const { url, id } = this.service.participant!;
         const link = `${url}/assent/v1/sagas/${id}/${row.name}/${row.id}`;
         const finish = (compensate: boolean) => this.finish(row, compensate);
-        return this.service.sagas.join(work, { link, receipts, finish }, deadline);
+        return this.service.sagas.join(work, { link, receipts, lastingId: row.lastingId, finish }, deadline);
     }
 
     /** Deletes the row of a step, together with its compensation if the saga is cancelled. It waits for a running step. */
@@ -138,11 +151,7 @@ export class Steps<Db> {
         return detached(() => this.inTransaction(step, false, work));
     }
 
-    private async compensate(
-        unit: Unit<Db>,
-        step: Definition<Db> | undefined,
-        row: StepRow & { result: string },
-    ): Promise<void> {
+    private async compensate(unit: Unit<Db>, step: Definition<Db> | undefined, row: StoredRow): Promise<void> {
         const { local, table } = unit;
         if (!step) throw new UsageError(`This service no longer defines the step "${row.name}". Define it at startup.`);
         if (row.result.startsWith(UNFINISHED))
@@ -188,8 +197,28 @@ function keyOf(name: string, step: Definition<never>, argument: unknown): string
     throw new UsageError(`The key of the step "${name}" must be a number or a string that is not blank.`);
 }
 
+/** Returns the row that this call has committed in an earlier nested saga. It waits for a running step. */
+async function findEquivalent(
+    { local, table }: Unit<unknown>,
+    work: SagaWork,
+    row: StepRow,
+    equivalents: Equivalent[],
+): Promise<StoredRow | undefined> {
+    for (const { id, kept } of equivalents) {
+        const probe = { ...row, id, argument: "" };
+        const stored = await table.claim(local.query, probe);
+        if (stored) {
+            if (!kept) throw new BranchRejectedError(503, "not-ready", `The step "${row.name}" ${UNDECIDED}`);
+            requireRetry(work, row, stored);
+            return stored;
+        }
+        await table.delete(local.query, probe);
+    }
+    return undefined;
+}
+
 /** Throws unless the call repeats the one that has stored the row. */
-function requireRetry(work: SagaWork, row: StepRow, stored: StepRow & { result: string }): void {
+function requireRetry(work: SagaWork, row: StepRow, stored: StoredRow): void {
     if (stored.result.startsWith(UNFINISHED)) throw work.fail(`The step "${row.name}" ${PARTIAL}`);
     const same = isDeepStrictEqual(restore(row.argument), restore(stored.argument));
     if (same && stored.call === row.call && !work.unkeyedSteps.has(row.id)) return;

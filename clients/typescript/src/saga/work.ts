@@ -10,13 +10,20 @@ const PRINTABLE = /^[!-~]{1,8192}$/;
 /** Twice the steps of a saga. Losing a receipt can only cancel the saga. */
 const MAX_RECEIPTS = 256;
 const MAX_WRITES = 10_000;
+/** Starts the ID of a call whose repetition arrives in another nested saga. */
+const LASTING = "n-";
 
 export const newToken = () => randomBytes(4).toString("hex");
 export const digest = (...words: unknown[]) => createHash("sha256").update(words.join(" ")).digest("hex");
 
 /** Returns the last segment of a saga's URL, which identifies the saga at every coordinator and includes its secret. */
+export function findHandle(url: string): string | undefined {
+    return PRINTABLE.test(url) ? SAGA_URL.exec(url)?.[1] : undefined;
+}
+
+/** Like `findHandle`, but throws for a URL of another form. */
 export function handleOf(url: string): string {
-    const handle = PRINTABLE.test(url) && SAGA_URL.exec(url)?.[1];
+    const handle = findHandle(url);
     if (handle) return handle;
     const message = "Long-Running-Action must be the URL of a saga, such as http://host/lra-coordinator/id.";
     throw new BranchRejectedError(400, "invalid-request", message);
@@ -33,6 +40,10 @@ export class SagaWork {
     readonly handle: string;
     /** The ID under which operators find the saga. It is safe to log. */
     readonly id: string;
+    /** The digest of the request's ID, or empty in the initiator. */
+    readonly call: string;
+    /** Whether an earlier attempt of the request can have run its steps in another nested saga. */
+    readonly lasting: boolean;
     /** The words of `Assent-Call-Effects`, apart from the receipts. */
     readonly effects = new Set<string>();
     readonly receipts = new Set<string>();
@@ -45,13 +56,15 @@ export class SagaWork {
 
     /**
      * @param token the initiator's token, or empty if the initiator checks no receipts
-     * @param call the ID that the request shares only with its retries, or empty in the initiator
+     * @param call the ID that the request shares only with its retries, which the initiator omits
      */
     constructor(
         readonly url: string,
         readonly token: string,
-        readonly call: string,
+        call?: string,
     ) {
+        this.call = call === undefined ? "" : digest(call);
+        this.lasting = Boolean(token && call?.startsWith(LASTING));
         this.handle = handleOf(url);
         this.id = this.handle.replace(/-.*/, "");
     }
@@ -100,6 +113,6 @@ export class SagaWork {
         const position = (this.writes.get(target) ?? 0) + 1;
         if (this.writes.set(target, position).size > MAX_WRITES)
             throw this.fail(`It has called more than ${MAX_WRITES} URLs. Divide it into several sagas.`);
-        return digest(target, position).slice(0, 32);
+        return (this.lasting ? LASTING : "") + digest(target, position).slice(0, 32);
     }
 }
