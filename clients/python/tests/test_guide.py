@@ -2,7 +2,6 @@
 
 import os
 import re
-import shutil
 import signal
 import subprocess
 import sys
@@ -53,15 +52,15 @@ def blocks(page: str, language: str = r"\w*") -> list[str]:
 class Guide:
     """Hands out the code blocks, and remembers those that no step has asked for."""
 
-    def __init__(self, directory: Path, clone: Path) -> None:
+    def __init__(self, directory: Path, release: Path) -> None:
         self.directory = directory
         self._blocks = blocks("docs/developing/python.md") + blocks("docs/reference/python.md")
         self._blocks += blocks("README.md", "python")
         self.unused = set(self._blocks)
-        self.replacements = {"/path/to/assent": str(clone), "@127.0.0.1/": f"@{SERVER}/"}
+        self.replacements = {"/path/to/release": str(release), "@127.0.0.1/": f"@{SERVER}/"}
         # The libraries come from the development environment, so that pip needs no package index.
         self.environment = os.environ | {
-            "PATH": f"{Path(sys.executable).parent}:{os.environ['PATH']}",
+            "PATH": f"{Path(sys.executable).parent}:{ROOT}/cli:{os.environ['PATH']}",
             "PYTHONPATH": str(directory.parent / "libraries"),
             "PIP_NO_INDEX": "1",
             "PIP_NO_DEPS": "1",
@@ -128,20 +127,15 @@ class Guide:
 
 @pytest.fixture
 def guide(tmp_path: Path, databases: list[psycopg.Connection[Any]]) -> Iterator[Guide]:
-    # The copy includes changes that are not yet committed.
-    clone = tmp_path / "clone"
-    shutil.copytree(PROJECT, clone / "clients/python", ignore=shutil.ignore_patterns(".*", "__pycache__"))
-    commit = (
-        "git init -q && git add . && git -c user.name=Test -c user.email=t@example.com commit --no-gpg-sign -qmTest"
-    )
-    subprocess.run(commit, shell=True, cwd=clone, check=True)
-    (clone / "cli").symlink_to(ROOT / "cli")
+    release = tmp_path / "release"
+    build = ["pip", "wheel", "--quiet", "--no-deps", "--no-index", "--no-build-isolation", "--wheel-dir", str(release)]
+    subprocess.run([sys.executable, "-m", *build, str(PROJECT)], check=True)
     (tmp_path / "libraries").mkdir()
     for entry in Path(sysconfig.get_path("purelib")).iterdir():
         if "assent" not in entry.name:
             (tmp_path / "libraries" / entry.name).symlink_to(entry)
     (tmp_path / "project").mkdir()
-    yield Guide(tmp_path / "project", clone)
+    yield Guide(tmp_path / "project", release)
     for name in ("py_wallet", "py_shop"):
         databases[0].execute(f"drop database if exists {name} with (force)")
     databases[0].execute("drop role if exists py_demo")
@@ -172,7 +166,7 @@ def run_unit_test(guide: Guide) -> None:
 @contextmanager
 def start_assent(guide: Guide) -> Iterator[None]:
     options = f"--port 0 --resolver-port 0 --cache '{ROOT}/target/class-cache'"
-    command = guide.block("/path/to/assent/cli/assent dev").replace(" dev ", f" dev {options} ")
+    command = guide.block("assent dev").replace(" dev ", f" dev {options} ")
     with guide.start(command) as process:
         assert process.stdout
         output = ""

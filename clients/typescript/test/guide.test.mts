@@ -38,7 +38,7 @@ const unused = new Set(blocks);
 /** The guide's paths and addresses, and those of this run. */
 const replacements = new Map([
     ["/path/to/assent/clients/typescript", source],
-    ["/path/to/assent/", `${checkout}/`],
+    ["/path/to/release", project],
     ["postgres://postgres:secret@127.0.0.1:5432", server],
     ['3000, "127.0.0.1"', '0, "127.0.0.1", function () { console.log(`Port ${this.address().port}.`); }'],
 ]);
@@ -54,6 +54,7 @@ function block(pattern: RegExp): string {
 
 const environment = {
     ...process.env,
+    PATH: `${join(checkout, "cli")}:${process.env["PATH"]}`,
     // With this variable, a nested test run would report to this one instead of failing.
     NODE_TEST_CONTEXT: undefined,
     npm_config_prefer_offline: "true",
@@ -161,6 +162,8 @@ after(async () => {
     rmSync(temporary, { recursive: true });
     await Promise.all([alpha.close(), beta.close()]);
 });
+
+it("installs from a release", SLOW, () => install(join(temporary, "released"), block(/to\/release/)));
 
 it("installs from a Git URL", SLOW, () => install(join(temporary, "cloned"), block(/export-git/)));
 
