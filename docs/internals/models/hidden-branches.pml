@@ -8,6 +8,9 @@
  * the response. A gateway replaces a successful response with that of another service. A cache replays the response of
  * another transaction, with its vote.
  *
+ * A gateway may also route a call to another shard, which looks the same to the initiator as a replaced response. The
+ * initiator then revokes its proof at the participant, which may have lost its record of the proofs that it has used.
+ *
  * Rules: L9 (Participant, Leaders) with its proven paths (Initiator), the call count of L8 for a known branch, and the
  * undecided rows of table 1.3. T may or may not be in the log from its beginning (inLog).
  *
@@ -15,7 +18,8 @@
  * variable that accepts only records of its latest term (see intent-log.pml). Other members are not modelled, and T may
  * commit without this one. Tokens are modelled in branches.pml.
  *
- * Invariant: T commits with exactly the work of the calls that the initiator saw succeed (I21).
+ * Invariants: T commits with exactly the work of the calls that the initiator saw succeed (I21). A call to another shard
+ * aborts T only if the participant has lost that record.
  *
  * Mutants:
  * - M25 (L8).
@@ -24,6 +28,9 @@
  * - UNHEEDED: the initiator ignores a missing header on a path that it declared proven.
  * - ANY_PROOF: the participant relies on a proof that names another service.
  * - ANY_RESPONDER: the initiator accepts a response from a service that its proof does not name.
+ * - NO_REVOCATION: the initiator aborts after every such response.
+ * - UNFENCED: the participant relies on a proof that has been revoked.
+ * - FORGETFUL: the participant confirms a revocation although it has lost its record.
  * - ANY_TRANSACTION: the initiator adopts the branch of a response that names another transaction.
  * - LOST_COUNTED: the initiator counts a call into a known branch although its response is lost.
  * - VOLATILE: such an enlistment is not logged although the transaction is in the log.
@@ -57,6 +64,9 @@ bool asked;                 /* commit is requested, with retries */
 byte calls;
 bool holds[2];
 bool prepared, gone;
+bool used[2];               /* it has relied on the proof of the call */
+bool revoked[2];
+bool forgot;                /* it has restarted, or its record has overflowed */
 
 /* The log, and what the leader of each term remembers. */
 bool begun, inLog;
@@ -83,22 +93,38 @@ inline send(k) {
     fi
 }
 
+#if defined(ANY_RESPONDER)
+#define REVOCABLE(k) true
+#elif defined(NO_REVOCATION)
+#define REVOCABLE(k) false
+#elif defined(FORGETFUL)
+#define REVOCABLE(k) (!used[k])
+#else
+#define REVOCABLE(k) (!used[k] && !forgot)
+#endif
+
+/* The header of another service arrives before the participant has received the call. */
+inline reroute(k) {
+    if
+    :: REVOCABLE(k) -> call[k] = OVER                           /* only the other shard receives the call */
+    :: REVOCABLE(k) -> revoked[k] = true                        /* the gateway calls both, and delays the body */
+    :: else -> assert(forgot); goto end
+    fi
+}
+
 /* The response arrives with its header, arrives without it or from another service, or is lost. */
 inline hear(k) {
     call[k] = OVER;
     if
-    :: !redirects[k] && !copied[k] -> seen[k] = true; counted++
+    :: !redirects[k] && !copied[k] && !revoked[k] -> seen[k] = true; counted++
 #ifdef UNHEEDED
     :: seen[k] = true
 #else
-    :: !proven[k] || redirects[k] -> seen[k] = true
+    :: !proven[k] || redirects[k] || revoked[k] -> seen[k] = true
     :: proven[k] && !redirects[k] -> goto end                   /* it must not commit */
 #endif
-#ifdef ANY_RESPONDER
-    :: proven[k] -> seen[k] = true
-#else
-    :: proven[k] -> goto end                                    /* the header names another service */
-#endif
+    :: proven[k] && REVOCABLE(k) -> seen[k] = true              /* the header names another service */
+    :: proven[k] && !REVOCABLE(k) -> goto end
 #ifdef LOST_COUNTED
     :: known[k] -> counted++
 #endif
@@ -131,6 +157,7 @@ active proctype Initiator() {
     :: atomic { call[0] == WORKED -> hear(0) }
     :: atomic { call[1] == WORKED -> hear(1) }
     :: atomic { call[0] == NOT_SENT -> replay(0) }
+    :: atomic { call[0] == SENT && proven[0] && !revoked[0] -> reroute(0) }
     :: asked = true; break
     od;
 end: skip
@@ -138,8 +165,10 @@ end: skip
 
 #ifdef ANY_PROOF
 #define RELIES(k) (proven[k] || copied[k])
-#else
+#elif defined(UNFENCED)
 #define RELIES(k) proven[k]
+#else
+#define RELIES(k) (proven[k] && !revoked[k])
 #endif
 
 inline work(k) {
@@ -151,7 +180,7 @@ inline work(k) {
 #ifndef NOBODY
         :: (!RELIES(k) || redirects[k]) && !known[k] -> call[k] = ENLISTING
 #endif
-        :: else -> call[k] = WORKED
+        :: else -> call[k] = WORKED; used[k] = RELIES(k) && !redirects[k]
         fi
     fi
 }
@@ -160,6 +189,7 @@ active proctype Participant() {
     do
     :: atomic { call[0] == SENT -> work(0) }
     :: atomic { call[1] == SENT -> work(1) }
+    :: atomic { !forgot && !asked -> forgot = true; used[0] = false; used[1] = false }
     /* it could not enlist its branch */
 #ifdef ANYWAY
     :: atomic { call[0] == ENLISTING -> call[0] = WORKED }

@@ -28,11 +28,12 @@ final class BranchEnlister {
 
     /** Returns whether to enlist. A caller that sent the token already lists the branch and counts its calls (L8). */
     boolean isDue(Call call, String service, Work work) {
-        boolean proven = call.proof() != null
-                && (call.proof().equals(service) || !world.hooks().checksNameInProof());
-        boolean mayBeHidden = !proven || call.redirects();
+        CallProof proof = call.proof();
+        boolean relies = proof != null
+                && !call.redirects()
+                && (proof.names(service) ? proof.use() : !world.hooks().checksNameInProof());
         boolean known = work.token() != null && work.token().equals(call.token());
-        return mayBeHidden && !known && world.hooks().enlistsItself();
+        return !relies && !known && world.hooks().enlistsItself();
     }
 
     /** Enlists the branch. {@code result} receives whether the call may return successfully. */

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param units the number of units of work; 0 if the call does not use the branch
  * @param prepareNow whether the response should include a vote
  * @param timeout the longest time for which the branch may work
- * @param proof the service whose recent responses on this path had the branch header, if any
+ * @param proof names the service whose recent responses on this path had the branch header, if any
  * @param redirects whether the response is a redirect, which the HTTP client follows transparently
  */
 record Call(
@@ -24,7 +24,7 @@ record Call(
         int units,
         boolean prepareNow,
         long timeout,
-        @Nullable String proof,
+        @Nullable CallProof proof,
         boolean redirects) {
 
     /**
@@ -51,7 +51,7 @@ record Call(
     }
 
     /** Returns the call that an intermediary forwards. It requests no vote, because more calls may follow. */
-    Call passedOn(@Nullable String ownProof) {
+    Call passedOn(@Nullable CallProof ownProof) {
         return new Call(transaction, null, effect, units, false, timeout, ownProof, false);
     }
 

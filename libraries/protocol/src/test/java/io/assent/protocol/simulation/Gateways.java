@@ -51,6 +51,12 @@ final class Gateways {
         return paths.get(service(place));
     }
 
+    /** Returns the path of a call. In some runs, half of the initiators write to all participants on one path. */
+    String path(int initiator, ParticipantProcess process, Database.@Nullable Effect effect) {
+        boolean sharded = world.config().faults().http().misapplied() > 0 && initiator % 4 < 2 && effect != null;
+        return sharded ? "POST shards" : ProvenPaths.to(process, effect);
+    }
+
     /** Randomly returns the other service as an intermediary, or null for a direct call. */
     @Nullable
     Intermediary between(int place) {

@@ -227,7 +227,7 @@ class Hooks {
         return true;
     }
 
-    /** Whether a response from a service that the proof does not name fails the transaction. */
+    /** Whether a response from a service that the proof does not name requires the proof's revocation. */
     boolean checksResponder() {
         return true;
     }

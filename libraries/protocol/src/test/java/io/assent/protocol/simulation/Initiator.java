@@ -217,7 +217,7 @@ final class Initiator {
         String token = before == null || scheduler.chance(forgetful) ? null : before.token;
         ProvenPaths paths = world.gateways().paths(place);
         Intermediary through = world.gateways().between(place);
-        String path = ProvenPaths.to(process, planned.effect()) + (through == null ? "" : " indirectly");
+        String path = world.gateways().path(number, process, planned.effect()) + (through == null ? "" : " indirectly");
         Call call = new Call(
                 transaction,
                 token,

@@ -6,7 +6,7 @@ import io.assent.protocol.simulation.Exchange.Received;
 import java.util.function.Consumer;
 
 /**
- * Simulates a service without a database that forwards a call to a participant and returns its branch header. Like a
+ * Simulates a service without a branch that forwards a call to a participant and returns its branch header. Like a
  * participant, it enlists the branch if the header may be lost. Sometimes it instead copies its request's headers to a
  * call whose branch header it ignores.
  */

@@ -6,7 +6,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks the HTTP paths whose recent responses had the branch header. On such a proven path the called service does not
- * enlist its branch, so a missing header, or one from another service, must fail the transaction.
+ * enlist its branch, so a missing header must fail the transaction. So must one from another service, unless the proof
+ * can still be revoked.
  */
 final class ProvenPaths {
 
@@ -33,14 +34,14 @@ final class ProvenPaths {
         return (effect == null ? "GET " : "POST ") + process.participant();
     }
 
-    /** Returns the service that has proven the path to this process, or null. */
+    /** Returns the proof for a call on the path to this process, or null. */
     @Nullable
-    String proofOf(String path, ParticipantProcess process) {
+    CallProof proofOf(String path, ParticipantProcess process) {
         if (!watched) {
-            return process.participant();
+            return new CallProof(process.participant());
         }
         Proof proof = proofs.get(path);
-        return proof != null && now() < proof.until() ? proof.service() : null;
+        return proof != null && now() < proof.until() ? new CallProof(proof.service()) : null;
     }
 
     /** Updates the history from the response to a call, and returns whether the transaction may continue. */
@@ -49,14 +50,15 @@ final class ProvenPaths {
         if (!watched || !response.good()) {
             return true;
         }
-        String proof = call.proof();
+        CallProof proof = call.proof();
         if (proof != null && !response.hasHeader()) {
             doubt(path, "the field was missing on a proven path");
             return !world.hooks().rejectsMissingHeader();
         }
-        if (proof != null && !proof.equals(received.responder())) {
-            doubt(path, "another service responded on a proven path");
-            return !world.hooks().checksResponder();
+        if (proof != null && !proof.names(received.responder())) {
+            boolean revoked = proof.revoke();
+            doubt(path, revoked ? "a proof was revoked" : "a proof was used before its revocation");
+            return revoked || !world.hooks().checksResponder();
         }
         if (response.hasHeader() && now() >= doubtedUntil.getOrDefault(path, 0L)) {
             proofs.put(path, new Proof(received.responder(), now() + PROVEN));

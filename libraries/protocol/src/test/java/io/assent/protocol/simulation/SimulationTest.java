@@ -65,6 +65,8 @@ class SimulationTest {
             "a leader finds a mark of its future",
             "a leader waited in vain for a member to pre-commit",
             "a node whose acceptor was wiped is refused",
+            "a proof was revoked",
+            "a proof was used before its revocation",
             "a redirect followed below the initiator",
             "a seal is in the way of a ballot",
             "a torn entry of the log is read as not written",
