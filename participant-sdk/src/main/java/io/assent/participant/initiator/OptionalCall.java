@@ -37,8 +37,9 @@ public final class OptionalCall {
 
     private OptionalCall() {}
 
-    /** Sets the header {@code Assent-Optional: ?1} on a request. */
+    /** Sets the headers {@code Assent-Optional: ?1} and {@code Assent-Undo: ?1} on a request. */
     public static void mark(HttpHeaders headers) {
         headers.set(Headers.OPTIONAL, "?1");
+        headers.set(Headers.UNDO, "?1");
     }
 }

@@ -123,9 +123,9 @@ final class OptionalCallScenarios {
         return changing(optional, headers -> headers.remove(header));
     }
 
-    /** Marks its calls as the TypeScript and Python clients do. */
+    /** Marks its calls as the TypeScript and Python clients do, and as Java programs of earlier releases can. */
     private RestClient asClient() {
-        return changing(plain, OptionalCall::mark);
+        return plain.mutate().defaultHeader(Headers.OPTIONAL, "?1").build();
     }
 
     /** Changes the headers after the SDK has set its own. */

@@ -109,8 +109,8 @@ final class TransactionCall extends OutgoingCall {
     void beforeSend(HttpHeaders headers) {
         super.beforeSend(headers);
         addHeaders(headers);
-        optional = "?1".equals(headers.getFirst(Headers.OPTIONAL));
-        setOrRemove(headers, Headers.UNDO, optional ? "?1" : "");
+        // With the first header alone, a program commits the work of a failed call, such as a recorded decline.
+        optional = "?1".equals(headers.getFirst(Headers.OPTIONAL)) && "?1".equals(headers.getFirst(Headers.UNDO));
         path = CallPath.of(method, uri, template);
         ResponseCheck next = new ResponseCheck(propagator.paths(), path, context, mayWrite());
         check = next;
