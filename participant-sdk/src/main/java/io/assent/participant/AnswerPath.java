@@ -1,8 +1,8 @@
 package io.assent.participant;
 
 /**
- * Internal: indicates whether the {@code Assent-Branch} header of a response is known to reach the caller, as reported
- * in the request's {@code Assent-Path} header.
+ * Internal: indicates whether a request has the {@code Assent-Path} header, so that its caller expects
+ * {@code Assent-Branch} in every response.
  *
  * @hidden
  */
@@ -10,8 +10,8 @@ package io.assent.participant;
 public enum AnswerPath {
     /** The caller reported nothing. It does not support path reporting and may never see a response's branches. */
     UNTOLD,
-    /** No recent response on this path has included branch headers. */
+    /** The request has the header. Any proof in it is examined with the response, when the route is known. */
     UNPROVEN,
-    /** The caller presents a {@link PathProof} of this service, and detects a response that lacks the header. */
+    /** Not used by the SDK. It remains for programs of earlier releases. */
     PROVEN
 }

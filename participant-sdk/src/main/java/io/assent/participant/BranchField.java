@@ -61,7 +61,7 @@ public final class BranchField {
      *     that may be lost
      * @param refusal the reason why a member voted NO, or null
      * @param transaction the transaction that the header is about, or null if it names none
-     * @param proof the service and the route that have responded, or null if the header names none
+     * @param proof the sender of the response, or null if the header names none
      * @param optional what the service has done with the work of a failed optional call, or null if it does not say
      */
     public record Answer(

@@ -106,7 +106,7 @@ final class CallScripts {
     }
 
     static void copiedProof(Trial trial) {
-        for (String proof : List.of("proven", "proven;by=\"another-service\";route=\"1\"")) {
+        for (String proof : List.of("proven", "proven;route=\"1\";instance=\"another\";call=1")) {
             if (trial.open("TWO_PHASE", transaction -> transaction.callUnseenOnPath(proof))
                     .tryCommit()) {
                 throw new Violation("The transaction committed without the branch after Assent-Path: " + proof + ".");

@@ -129,7 +129,7 @@ public enum Scenario {
             Stage.CONCURRENT,
             CallScripts::copiedProof,
             "A branch enlists although its request has the Assent-Path of a call to another service.",
-            "Enlist the branch unless Assent-Path names your service and the route."),
+            "Enlist the branch unless Assent-Path names your instance and the route."),
     CACHED_RESPONSE(
             Stage.CONCURRENT,
             CallScripts::cachedResponse,

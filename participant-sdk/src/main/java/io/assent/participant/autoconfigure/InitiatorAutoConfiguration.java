@@ -5,8 +5,8 @@ import io.assent.participant.LocalBranches;
 import io.assent.participant.initiator.DistributedTransactions;
 import io.assent.participant.internal.http.coordinator.LocalParticipants;
 import io.assent.participant.internal.http.coordinator.RestCoordinatorClient;
+import io.assent.participant.internal.transaction.ProofIssuer;
 import io.assent.participant.internal.transaction.TransactionFilter;
-import java.util.stream.Stream;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -94,16 +94,12 @@ public final class InitiatorAutoConfiguration {
                 ObjectProvider<LocalBranches> local,
                 InitiatorProperties properties,
                 ObjectProvider<ParticipantProperties> participant,
-                Environment environment) {
+                ObjectProvider<ProofIssuer> proofs) {
             TransactionFilter filter = new TransactionFilter(
                     coordinators,
                     properties.initiator().timeout(),
                     SingletonSupplier.of(() -> local.getIfAvailable(() -> LocalBranches.NONE)));
-            filter.setServiceName(Stream.of("assent.participant.id", "spring.application.name")
-                    .map(property -> environment.getProperty(property, ""))
-                    .filter(name -> !name.isBlank())
-                    .findFirst()
-                    .orElse(null));
+            proofs.ifAvailable(filter::setProofIssuer);
             participant.ifAvailable(own -> filter.setFallbackUrl(own.fallbackUrl()));
             FilterRegistrationBean<TransactionFilter> registration = new FilterRegistrationBean<>(filter);
             registration.setName("assentTransactionFilter"); // Avoids a name clash with application filters.

@@ -6,6 +6,7 @@ import io.assent.participant.internal.http.endpoint.CoordinatorKeys;
 import io.assent.participant.internal.http.endpoint.EndpointAccess;
 import io.assent.participant.internal.saga.http.SagaEndpoint;
 import io.assent.participant.internal.transaction.BranchRejectionAdvice;
+import io.assent.participant.internal.transaction.ProofIssuer;
 import io.assent.participant.internal.xa.branch.ParticipantMessages;
 import io.assent.participant.internal.xa.http.BranchEndpoint;
 import io.assent.participant.internal.xa.spring.BranchWork;
@@ -44,6 +45,11 @@ import org.springframework.web.servlet.DispatcherServlet;
 @Import(ParticipantWebAutoConfiguration.Endpoints.class)
 public final class ParticipantWebAutoConfiguration {
 
+    @Bean
+    ProofIssuer assentProofIssuer(ParticipantProperties properties, EndpointUrl url) {
+        return new ProofIssuer(properties.id(), url::ifKnown);
+    }
+
     /** Registers one participant's endpoint with the servlet container. */
     static final class EndpointServlet extends ServletRegistrationBean<BranchEndpoint> {
 
@@ -73,7 +79,8 @@ public final class ParticipantWebAutoConfiguration {
                 .getBeanProvider(LocalParticipants.class)
                 .ifAvailable(local -> local.add(
                         own.id(), endpoint -> endpoint.equals(url.ifKnown().orElse("") + suffix), messages::answer));
-        return new BranchEndpoint(messages, access(own, suffix));
+        ProofIssuer proofs = own.shared(ProofIssuer.class);
+        return new BranchEndpoint(batch -> proofs.answer(batch, messages::answer), access(own, suffix));
     }
 
     /** Returns the authentication of requests that are signed for the participant, at the endpoint with this suffix. */

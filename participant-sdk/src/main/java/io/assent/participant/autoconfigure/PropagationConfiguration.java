@@ -51,7 +51,7 @@ final class PropagationConfiguration {
     Propagator assentPropagator(
             CoordinatorClient coordinators, PropagationProperties properties, SagaHeaderOwnership ownership) {
         return new Propagator(
-                coordinators.coordinators(),
+                coordinators,
                 () -> !(coordinators instanceof RestCoordinatorClient rest) || rest.acceptsVotes(),
                 properties.toPredicate(),
                 ownership);

@@ -70,8 +70,8 @@ public final class Headers {
     public static final String WAITING = "Assent-Waiting";
 
     /**
-     * On a business call: {@code proven}, with the service and the routes whose recent responses on its path have
-     * delivered {@link #BRANCH} to the caller. Any other value, or a proof for another service or route, means unproven.
+     * On a business call: {@code proven}, with the instances and the routes whose recent responses on its path have
+     * delivered {@link #BRANCH} to the caller. Any other value, or a proof for other instances or routes, is unproven.
      */
     public static final String PATH = "Assent-Path";
 

@@ -35,9 +35,9 @@ public final class PropagationInterceptor implements ClientHttpRequestIntercepto
 
     private final Propagator propagator;
 
-    /** Creates an interceptor for a program whose calls all take part. */
+    /** Creates an interceptor for a program whose calls all take part, and whose paths each lead to one service. */
     public PropagationInterceptor(List<URI> coordinators, BooleanSupplier acceptsVotes) {
-        this(new Propagator(coordinators, acceptsVotes, null, () -> true));
+        this(new Propagator(coordinators, new ProofRevoker(null), acceptsVotes, null, () -> true));
     }
 
     /** Creates the interceptor. */
@@ -132,7 +132,9 @@ public final class PropagationInterceptor implements ClientHttpRequestIntercepto
             saga.afterSend(request.getHeaders());
             request.getAttributes().put(ReadFailureObserver.CALL, saga.call());
         }
-        if (!call.onResponse(response.getStatusCode().value(), response.getHeaders())) {
+        boolean isProblem = call.onResponse(response.getStatusCode().value(), response.getHeaders());
+        call.remainingCheck().ifPresent(Runnable::run);
+        if (!isProblem) {
             Runnable onFailure = call.bodyFailureHandler();
             return onFailure == null
                     ? response

@@ -1,6 +1,7 @@
 package io.assent.participant.internal.propagation;
 
 import io.assent.participant.ContextState;
+import io.assent.participant.CoordinatorClient;
 import io.assent.participant.IndependentWork;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.http.SafeMethods;
@@ -32,21 +33,31 @@ public final class Propagator {
     private final BooleanSupplier acceptsVotes;
     private final @Nullable Predicate<URI> listed;
     private final SagaHeaderOwnership ownership;
+    private final ProofRevoker revoker;
     private final ProvenPaths paths = new ProvenPaths(Duration.ofMinutes(10));
 
     /**
      * Creates the propagator.
      *
-     * @param coordinators the base URLs that are sent to called services as a hint
      * @param acceptsVotes whether the coordinators accept early votes; if not, none is requested
      * @param listed whether the host of a URL takes part in transactions and sagas, or null if all hosts do
      */
     public Propagator(
+            CoordinatorClient coordinators,
+            BooleanSupplier acceptsVotes,
+            @Nullable Predicate<URI> listed,
+            SagaHeaderOwnership ownership) {
+        this(coordinators.coordinators(), new ProofRevoker(coordinators), acceptsVotes, listed, ownership);
+    }
+
+    Propagator(
             List<URI> coordinators,
+            ProofRevoker revoker,
             BooleanSupplier acceptsVotes,
             @Nullable Predicate<URI> listed,
             SagaHeaderOwnership ownership) {
         this.coordinators = coordinators.stream().map(URI::toString).collect(Collectors.joining(", "));
+        this.revoker = revoker;
         this.acceptsVotes = acceptsVotes;
         this.listed = listed;
         this.ownership = ownership;
@@ -124,6 +135,10 @@ public final class Propagator {
 
     boolean acceptsVotes() {
         return acceptsVotes.getAsBoolean();
+    }
+
+    ProofRevoker revoker() {
+        return revoker;
     }
 
     ProvenPaths paths() {

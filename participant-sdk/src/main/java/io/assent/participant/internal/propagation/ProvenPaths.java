@@ -37,15 +37,15 @@ final class ProvenPaths {
         DISTRUSTED
     }
 
-    private record PathState(Trust trust, @Nullable PathProof proof, Deadline until) {}
+    private record PathState(Trust trust, @Nullable ProvenService service, Deadline until) {}
 
     /**
      * The requirements for the next successful response on a path.
      *
      * @param header whether it must have the header
-     * @param proof the proof to present, whose service must then respond
+     * @param service the service whose proof to present
      */
-    record Expectation(boolean header, @Nullable PathProof proof) {
+    record Expectation(boolean header, @Nullable ProvenService service) {
         static final Expectation NONE = new Expectation(false, null);
     }
 
@@ -60,22 +60,26 @@ final class ProvenPaths {
         if (state == null || state.trust() == Trust.DISTRUSTED) {
             return Expectation.NONE;
         }
-        put(path, state.trust(), state.proof());
-        return new Expectation(true, state.proof());
+        put(path, state.trust(), state.service());
+        return new Expectation(true, state.service());
     }
 
-    /** Records that a response on the path included the header. Has no effect while the path is distrusted or shared. */
-    synchronized void add(String path, @Nullable PathProof proof) {
+    /**
+     * Records that a response on the path included the header. Has no effect while the path is distrusted or shared.
+     *
+     * @param unnamed whether the response had a branch and came from an earlier release, which issues no proof
+     */
+    synchronized void add(String path, @Nullable PathProof proof, boolean unnamed) {
         PathState state = current(path);
         if (state != null && state.trust() != Trust.PROVEN) {
             return;
         }
-        PathProof known = state == null ? null : state.proof();
-        if (proof == null || proof.equals(PathProof.UNNAMED)) {
-            put(path, Trust.PROVEN, known == null ? proof : known);
-        } else if (known == null || known.equals(PathProof.UNNAMED)) {
-            put(path, Trust.PROVEN, proof);
-        } else if (known.service().equals(proof.service())) {
+        ProvenService known = state == null ? null : state.service();
+        if (proof == null) {
+            put(path, Trust.PROVEN, known == null && unnamed ? ProvenService.UNNAMED : known);
+        } else if (known == null || !known.isNamed()) {
+            put(path, Trust.PROVEN, ProvenService.UNNAMED.plus(proof));
+        } else if (known.name().equals(proof.service())) {
             put(path, Trust.PROVEN, known.plus(proof));
         } else {
             share(path);
@@ -102,7 +106,7 @@ final class ProvenPaths {
         return state != null && (state.trust() == Trust.SHARED || !state.until().isOver()) ? state : null;
     }
 
-    private void put(String path, Trust trust, @Nullable PathProof proof) {
-        paths.put(path, new PathState(trust, proof, Deadline.in(ttl)));
+    private void put(String path, Trust trust, @Nullable ProvenService service) {
+        paths.put(path, new PathState(trust, service, Deadline.in(ttl)));
     }
 }

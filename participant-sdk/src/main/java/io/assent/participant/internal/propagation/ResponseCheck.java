@@ -4,8 +4,10 @@ import io.assent.participant.BranchField;
 import io.assent.participant.ContextState;
 import io.assent.participant.PathProof;
 import io.assent.participant.TransactionContext;
+import io.assent.participant.internal.http.PathHeader;
 import io.assent.protocol.AbortReason;
 import io.assent.protocol.api.Headers;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpHeaders;
 
@@ -20,6 +22,11 @@ final class ResponseCheck {
     private final TransactionContext context;
     private final boolean mayWrite;
     private final ProvenPaths.Expectation expected;
+    private final long call = PathHeader.newCall();
+    private final long sentAt = System.nanoTime();
+
+    /** The service whose proof the request has presented, if another one has responded. */
+    private volatile @Nullable ProvenService bypassed;
 
     ResponseCheck(ProvenPaths paths, String path, TransactionContext context, boolean mayWrite) {
         this.paths = paths;
@@ -31,8 +38,8 @@ final class ResponseCheck {
 
     /** Returns the value of the request's {@code Assent-Path} header. */
     String pathHeader() {
-        PathProof proof = expected.proof();
-        return proof == null ? "unproven" : proof.toHeader();
+        ProvenService service = expected.service();
+        return service == null ? "unproven" : service.pathHeader(call);
     }
 
     /** Returns whether the response belongs to another transaction, so that its branches must be ignored. */
@@ -41,7 +48,7 @@ final class ResponseCheck {
         if (named == null || named.equals(context.idIfBegun().orElseThrow().toString())) {
             return false;
         }
-        if (mayWrite && (!header.members().isEmpty() || expected.proof() != null)) {
+        if (mayWrite && (!header.members().isEmpty() || expected.service() != null)) {
             abort("belongs to another transaction, so a cache or a gateway has replayed it. Let every request with the"
                     + " header " + Headers.TRANSACTION
                     + " reach its service, or use a new idempotency key in each transaction");
@@ -57,21 +64,17 @@ final class ResponseCheck {
      * several services and forward the header of only one.
      */
     void onHeader(BranchField.Answer header, boolean success) {
-        PathProof presented = expected.proof();
+        ProvenService presented = expected.service();
         boolean hasBranches = !header.members().isEmpty();
-        if (success
-                && presented != null
-                && !presented.equals(PathProof.UNNAMED)
-                && isFromElsewhere(header, presented)) {
+        if (success && presented != null && presented.isNamed() && !presented.hasSent(header, mayWrite)) {
             paths.share(path);
-            abort("came from another service or route than earlier ones, and may hide work of " + presented.service()
-                    + ". Retry the transaction. If a gateway routes this path to several services, let it remove the"
-                    + " request header " + Headers.PATH);
+            bypassed = presented;
         } else if (!header.ended()) {
             paths.remove(path);
         } else if (success && (hasBranches || mayWrite)) {
             // A response without a branch needs no proof, and a cache may serve the next one.
-            MarkProven mark = new MarkProven(paths, path, hasBranches ? proofOf(header) : null);
+            MarkProven mark = new MarkProven(
+                    paths, path, hasBranches ? header.proof() : null, hasBranches && header.transaction() == null);
             if (context.isInitiated()) {
                 ContextState.of(context).afterCommit(mark);
             } else {
@@ -80,21 +83,16 @@ final class ResponseCheck {
         }
     }
 
-    private static @Nullable PathProof proofOf(BranchField.Answer header) {
-        boolean earlierRelease = header.proof() == null && header.transaction() == null;
-        return earlierRelease ? PathProof.UNNAMED : header.proof();
+    /** Returns the action that revokes the request's proof or aborts, if another service has responded. */
+    Optional<Runnable> revocation(ProofRevoker revoker) {
+        return Optional.ofNullable(bypassed).map(service -> () -> revoke(revoker, service));
     }
 
-    private boolean isFromElsewhere(BranchField.Answer header, PathProof presented) {
-        PathProof responder = header.proof();
-        if (responder == null) {
-            // A header without a transaction can come from an instance of the same service on an earlier release.
-            return header.transaction() != null;
-        }
-        // One path can have several routes. If another one reports the branch, its call count shows hidden work (L8).
-        return (mayWrite && header.members().isEmpty())
-                ? !presented.covers(responder)
-                : !presented.service().equals(responder.service());
+    private void revoke(ProofRevoker revoker, ProvenService service) {
+        revoker.revoke(service, call, sentAt)
+                .ifPresent(reason -> abort("came from another service or route than earlier ones, and may hide work of "
+                        + service.name() + ". Retry the transaction, and let a gateway send each request to one service"
+                        + " only. The check at " + service.name() + " failed: " + reason));
     }
 
     /** Handles a successful response without the branch header. On a proven path, its service may not have enlisted. */
@@ -121,10 +119,10 @@ final class ResponseCheck {
 
     /** An after-commit action that marks a path as proven. As a record, it is registered only once. */
     private record MarkProven(
-            ProvenPaths paths, String path, @Nullable PathProof proof) implements Runnable {
+            ProvenPaths paths, String path, @Nullable PathProof proof, boolean unnamed) implements Runnable {
         @Override
         public void run() {
-            paths.add(path, proof);
+            paths.add(path, proof, unnamed);
         }
     }
 }

@@ -191,6 +191,11 @@ final class TransactionCall extends OutgoingCall {
         return (status == HttpStatus.CONFLICT.value() || shuttingDown) && ReceivedProblem.isProblem(headers);
     }
 
+    @Override
+    Optional<Runnable> remainingCheck() {
+        return Objects.requireNonNull(check).revocation(propagator.revoker());
+    }
+
     /** If the branch with the earlier work is gone, the transaction must not commit, whatever the application does (L8). */
     @Override
     boolean onProblem(byte[] body, HttpHeaders sent) {

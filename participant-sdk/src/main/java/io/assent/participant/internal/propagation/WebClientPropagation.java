@@ -105,7 +105,13 @@ public final class WebClientPropagation implements ExchangeFilterFunction, AutoC
             OutgoingCall call, ClientRequest request, ClientResponse response) {
         if (!call.onResponse(response.statusCode().value(), response.headers().asHttpHeaders())) {
             Runnable onFailure = call.bodyFailureHandler();
-            return Mono.just(Optional.of(onFailure == null ? response : observeBody(response, onFailure)));
+            Mono<Optional<ClientResponse>> result =
+                    Mono.just(Optional.of(onFailure == null ? response : observeBody(response, onFailure)));
+            return call.remainingCheck()
+                    .map(check -> Mono.fromRunnable(check)
+                            .subscribeOn(Schedulers.boundedElastic())
+                            .then(result))
+                    .orElse(result);
         }
         return response.bodyToMono(byte[].class)
                 .defaultIfEmpty(new byte[0])

@@ -1,17 +1,14 @@
 package io.assent.participant.internal.transaction;
 
-import io.assent.participant.AnswerPath;
 import io.assent.participant.BranchField;
 import io.assent.participant.BranchMember;
 import io.assent.participant.ContextState;
 import io.assent.participant.LocalBranches;
 import io.assent.participant.OptionalWork;
 import io.assent.participant.PathProof;
-import io.assent.participant.ReceivedCall;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.http.InterceptedResponse;
 import io.assent.participant.internal.http.ProblemResponse;
-import io.assent.participant.internal.http.Routes;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.Vote;
 import io.assent.protocol.api.Headers;
@@ -45,13 +42,13 @@ final class BranchReportingResponse extends InterceptedResponse {
     private final TransactionId transaction;
     private final LocalBranches local;
     private final Enlistment enlistment;
-    private final @Nullable String service;
-    private final @Nullable PathProof presented;
-    private final boolean alwaysSendHeader;
+    private final @Nullable ProofIssuer proofs;
+    private final @Nullable String pathHeader;
     private final ReentrantLock lock = new ReentrantLock();
     private @Nullable String reportedValue;
     private @Nullable PathProof issued;
     private OptionalWork.@Nullable Result optionalResult;
+    private boolean proven;
     private boolean replaced;
 
     BranchReportingResponse(
@@ -60,18 +57,15 @@ final class BranchReportingResponse extends InterceptedResponse {
             TransactionContext context,
             LocalBranches local,
             Enlistment enlistment,
-            @Nullable String service) {
+            @Nullable ProofIssuer proofs) {
         super(response);
         this.request = request;
         this.context = context;
         this.transaction = context.id();
         this.local = local;
         this.enlistment = enlistment;
-        this.service = service;
-        this.presented = PathProof.parse(request.getHeader(Headers.PATH));
-        this.alwaysSendHeader =
-                ContextState.of(context).receivedCall().map(ReceivedCall::path).orElse(AnswerPath.UNTOLD)
-                        != AnswerPath.UNTOLD;
+        this.proofs = proofs;
+        this.pathHeader = request.getHeader(Headers.PATH);
     }
 
     @Override
@@ -113,9 +107,8 @@ final class BranchReportingResponse extends InterceptedResponse {
         }
         ContextState.of(context).optionalWork().ifPresent(work -> settle(work, status));
         ContextState.of(context).prepareAnswer();
-        if (issued == null && service != null && alwaysSendHeader) {
-            issued = new PathProof(
-                    service, List.of(Integer.toHexString(Routes.of(request).hashCode())));
+        if (issued == null && proofs != null && pathHeader != null) {
+            issued = proofs.issue(request);
         }
         List<BranchMember> members = members();
         if (isCommitted()) {
@@ -125,13 +118,22 @@ final class BranchReportingResponse extends InterceptedResponse {
             }
             return;
         }
-        boolean proven = presented != null && issued != null && presented.covers(issued);
-        Optional<ProblemResponse> problem = enlistment.enlistOrAbort(status, proven, members);
+        Optional<ProblemResponse> problem =
+                enlistment.enlistOrAbort(!members.isEmpty() && reliesOnProof(status), members);
         if (problem.isPresent()) {
             rollBackAndReject(status, problem.get());
         } else {
             setBranchHeader(status, members);
         }
+    }
+
+    /** Only a success can rely on a proof, because the caller accepts any other response without the header. */
+    private boolean reliesOnProof(int status) {
+        if (status < SC_OK || status >= SC_MULTIPLE_CHOICES || proofs == null || pathHeader == null || issued == null) {
+            return false;
+        }
+        proven = proven || proofs.accept(pathHeader, issued.route());
+        return proven;
     }
 
     /** The status that the caller sees decides, even if the request fails after sending it. */
@@ -193,7 +195,7 @@ final class BranchReportingResponse extends InterceptedResponse {
 
     private String headerValue(List<BranchMember> members) {
         String value = BranchField.write(members, context.rollbackOnlyReason().orElse(null));
-        String list = alwaysSendHeader ? BranchField.ended(value) : value;
+        String list = pathHeader != null ? BranchField.ended(value) : value;
         if (optionalResult != null && !members.isEmpty() && !context.isRollbackOnly()) {
             list = BranchField.withResult(list, optionalResult);
         }

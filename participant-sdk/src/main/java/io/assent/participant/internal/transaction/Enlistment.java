@@ -55,16 +55,14 @@ final class Enlistment {
     }
 
     /**
-     * Enlists the members or aborts the transaction, as required before a response with this status is sent.
+     * Enlists the members or aborts the transaction, as required before a response is sent.
      *
-     * @param proven whether the request has a proof for this service and route
+     * @param proven whether the caller would detect the loss of a header that lists the members
      * @return a problem if the response must not indicate success, because there is no guarantee that a commit would
      *     include the request's work
      */
-    Optional<ProblemResponse> enlistOrAbort(int status, boolean proven, List<BranchMember> members) {
-        boolean success = status >= 200 && status < 300;
-        boolean headerArrives = success && proven;
-        if (headerArrives && !(context.isRollbackOnly() && members.isEmpty())) {
+    Optional<ProblemResponse> enlistOrAbort(boolean proven, List<BranchMember> members) {
+        if (proven) {
             return Optional.empty();
         }
         boolean rejected = members.stream().anyMatch(member -> member.member().vote() == Vote.NO);

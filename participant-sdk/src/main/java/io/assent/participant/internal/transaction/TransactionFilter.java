@@ -7,7 +7,6 @@ import io.assent.participant.ContextState;
 import io.assent.participant.CoordinatorClient;
 import io.assent.participant.LocalBranches;
 import io.assent.participant.MalformedBranchFieldException;
-import io.assent.participant.PathProof;
 import io.assent.participant.ReceivedCall;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.WorkOutsideBranchException;
@@ -16,7 +15,6 @@ import io.assent.participant.internal.http.CallablePropagation;
 import io.assent.participant.internal.http.CredentialDigests;
 import io.assent.participant.internal.http.ProblemResponse;
 import io.assent.protocol.MalformedTransactionIdException;
-import io.assent.protocol.Member;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.Headers;
 import io.assent.protocol.api.ProblemType;
@@ -56,7 +54,7 @@ public final class TransactionFilter extends OncePerRequestFilter {
     private final Duration defaultTimeout;
     private final Supplier<LocalBranches> local;
     private @Nullable URI fallback;
-    private @Nullable String service;
+    private @Nullable ProofIssuer proofs;
 
     /**
      * Creates the filter.
@@ -138,9 +136,9 @@ public final class TransactionFilter extends OncePerRequestFilter {
         fallback = url == null ? null : URI.create(url.getScheme() + "://" + url.getRawAuthority());
     }
 
-    /** Sets the name in this service's {@linkplain PathProof proofs}. A service without one always enlists. */
-    public void setServiceName(@Nullable String name) {
-        service = name == null || Member.isParticipantId(name) ? name : Integer.toHexString(name.hashCode());
+    /** Sets the issuer of this service's proofs. A service that is no participant has none, and always enlists. */
+    public void setProofIssuer(ProofIssuer proofs) {
+        this.proofs = proofs;
     }
 
     private void serve(
@@ -148,7 +146,7 @@ public final class TransactionFilter extends OncePerRequestFilter {
             throws ServletException, IOException {
         LocalBranches branches = local.get();
         BranchReportingResponse reporting = new BranchReportingResponse(
-                request, response, context, branches, new Enlistment(coordinators, context), service);
+                request, response, context, branches, new Enlistment(coordinators, context), proofs);
         WebAsyncUtils.getAsyncManager(request)
                 .registerCallableInterceptor(
                         CallablePropagation.class, new CallablePropagation(() -> context.bind()::close));
@@ -211,15 +209,7 @@ public final class TransactionFilter extends OncePerRequestFilter {
                 NOW.equals(request.getHeader(Headers.PREPARE)),
                 branches.isEmpty() ? List.of() : BranchField.readLive(branches),
                 waiting.isEmpty() ? Set.of() : BranchField.readParticipants(waiting),
-                path(request.getHeader(Headers.PATH)));
-    }
-
-    private AnswerPath path(@Nullable String text) {
-        if (text == null) {
-            return AnswerPath.UNTOLD;
-        }
-        PathProof proof = PathProof.parse(text);
-        return proof != null && proof.service().equals(service) ? AnswerPath.PROVEN : AnswerPath.UNPROVEN;
+                request.getHeader(Headers.PATH) == null ? AnswerPath.UNTOLD : AnswerPath.UNPROVEN);
     }
 
     private Duration timeLeft(@Nullable String text) {

@@ -9,19 +9,29 @@ import com.github.tomakehurst.wiremock.http.Fault;
 import io.assent.participant.BranchField;
 import io.assent.participant.BranchMember;
 import io.assent.participant.ContextState;
+import io.assent.participant.internal.http.PathHeader;
+import io.assent.participant.internal.http.RevocationToken;
+import io.assent.participant.internal.transaction.ProofIssuer;
 import io.assent.protocol.AbortReason;
 import io.assent.protocol.Vote;
 import io.assent.protocol.api.ProblemType;
+import io.assent.protocol.message.MessageBatch;
+import io.assent.protocol.message.MessageForm;
+import io.assent.protocol.message.ReplyBatch;
+import io.assent.protocol.message.ReplyForm;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.http.HttpResponse;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.http.HttpStatus;
 import org.springframework.web.server.ResponseStatusException;
 import tools.jackson.databind.JsonNode;
@@ -34,6 +44,9 @@ class EnlistBeforeResponseTest extends MiddleServiceFixture {
 
     private static final String SUBJECT = ";transaction=\"" + TRANSACTION + "\"";
 
+    @Autowired
+    private ProofIssuer proofs;
+
     /** Obtains the value of {@code Assent-Path} from a first response of the route. */
     private String proofOf(String route) throws Exception {
         Consumer<HttpServletResponse> work = behaviour.work;
@@ -41,7 +54,8 @@ class EnlistBeforeResponseTest extends MiddleServiceFixture {
         String header = branchHeader(inTransaction(route, "Assent-Path", "unproven"));
         behaviour.work = work;
         COORDINATOR.server().resetRequests();
-        return "proven" + header.substring(header.indexOf(";by="));
+        return "proven" + header.substring(header.indexOf(";route="), header.indexOf(";at=")) + ";call="
+                + PathHeader.newCall();
     }
 
     private HttpResponse<String> onProvenPath(String route) throws Exception {
@@ -117,16 +131,74 @@ class EnlistBeforeResponseTest extends MiddleServiceFixture {
     }
 
     @Test
-    void enlistsUnlessTheProofNamesThisServiceAndRoute_L9() throws Exception {
+    void enlistsUnlessTheProofNamesThisInstanceAndRoute_L9() throws Exception {
         behaviour.work = response -> ContextState.of(current()).reportOwn(LOCAL_BRANCH);
 
-        for (String proof :
-                List.of(proofOf("/work").replace("middle", "shop"), proofOf("/other"), "proven", "proven;by=(", "")) {
+        for (String proof : List.of(
+                proofOf("/work").replace("instance=\"", "instance=\"x"),
+                proofOf("/other"),
+                "proven",
+                "proven;by=(",
+                "")) {
             COORDINATOR.server().resetRequests();
             inTransaction("/work", "Assent-Path", proof);
 
             assertThat(enlisted()).as(proof).containsExactly("middle");
         }
+    }
+
+    @Test
+    void lateCallEnlistsIfItsProofIsRevoked_L9() throws Exception {
+        behaviour.work = response -> ContextState.of(current()).reportOwn(LOCAL_BRANCH);
+        String proof = proofOf("/work");
+
+        assertThat(revoke(proof).vote()).isEqualTo("READ_ONLY");
+        inTransaction("/work", "Assent-Path", proof);
+
+        assertThat(enlisted()).containsExactly("middle");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"200, NO", "307, READ_ONLY"})
+    void proofCanBeRevokedAfterACallOnlyIfTheBranchHasEnlisted_L9(int status, String vote) throws Exception {
+        behaviour.work = response -> {
+            ContextState.of(current()).reportOwn(LOCAL_BRANCH);
+            setStatus(response, status);
+        };
+        String proof = proofOf("/work");
+
+        inTransaction("/work", "Assent-Path", proof);
+
+        assertThat(revoke(proof).vote()).isEqualTo(vote);
+    }
+
+    @Test
+    void proofOfAnEarlierProcessCannotBeRevoked_L9() {
+        ReplyForm reply = revoke(new PathHeader(List.of("1"), List.of("earlier"), 1).format());
+
+        assertThat(reply.vote()).isEqualTo("NO");
+        assertThat(reply.reason()).contains("restarted");
+    }
+
+    private ReplyForm revoke(String proof) {
+        PathHeader presented = Objects.requireNonNull(PathHeader.parse(proof));
+        String token = new RevocationToken(presented.instances().getFirst(), presented.call(), 60).format();
+        MessageForm prepare = new MessageForm(
+                TRANSACTION.toString(),
+                "middle",
+                "PREPARE",
+                "TWO_PHASE",
+                1L,
+                List.of(),
+                "PT10S",
+                token,
+                1,
+                null,
+                null,
+                null,
+                null);
+        ReplyBatch replies = proofs.answer(new MessageBatch(List.of(prepare), null), rest -> new ReplyBatch(List.of()));
+        return Objects.requireNonNull(replies.replies()).getFirst();
     }
 
     @Test

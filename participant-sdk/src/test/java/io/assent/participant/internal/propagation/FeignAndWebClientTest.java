@@ -215,6 +215,22 @@ class FeignAndWebClientTest extends InitiatorFixture {
                 .hasMessageContaining("branch bank-a, duplicate key");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"feign", "reactor"})
+    void responseOfAnotherServiceRevokesTheProofBeforeTheCallReturns_L9(String client) {
+        bankA.respondWithBranches(ProvenPathTest.ENDED, B);
+
+        withAuthorizedCall(client, bankA.url(), call -> {
+            template().execute(transaction -> call.get());
+            coordinator.server().resetRequests();
+            template().executeWithoutResult(transaction -> {
+                assertThat(call.get()).isNotNull();
+                assertThat(coordinator.commitBody().at("/branches/0/token").asString())
+                        .startsWith("revoke:i1:");
+            });
+        });
+    }
+
     /** A route whose response has a body. */
     interface Receipts {
         @RequestLine("POST /take")
@@ -223,7 +239,7 @@ class FeignAndWebClientTest extends InitiatorFixture {
 
     /** Runs the test with a call that reads the body, and whose client adds credentials. */
     private void withAuthorizedCall(String client, String url, Consumer<Supplier<String>> test) {
-        Propagator propagator = new Propagator(List.of(coordinator.url()), () -> true, null, () -> true);
+        Propagator propagator = new Propagator(this.client, () -> true, null, () -> true);
         if (client.equals("feign")) {
             test.accept(Feign.builder()
                     .addCapability(new FeignPropagation(propagator))

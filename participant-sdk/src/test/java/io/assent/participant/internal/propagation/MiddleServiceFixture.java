@@ -10,6 +10,7 @@ import io.assent.participant.internal.http.StubCoordinator;
 import io.assent.participant.internal.http.StubService;
 import io.assent.participant.internal.http.coordinator.InitiatorFixture;
 import io.assent.participant.internal.http.coordinator.RestCoordinatorClient;
+import io.assent.participant.internal.transaction.ProofIssuer;
 import io.assent.protocol.Member;
 import jakarta.servlet.http.HttpServletResponse;
 import java.net.URI;
@@ -124,6 +125,12 @@ abstract class MiddleServiceFixture {
         @Bean
         RestCoordinatorClient coordinatorClient() {
             return InitiatorFixture.client(List.of(COORDINATOR.url()));
+        }
+
+        @Bean
+        ProofIssuer proofs() {
+            return new ProofIssuer(
+                    "middle", () -> Optional.of(LOCAL_BRANCH.member().endpoint()));
         }
 
         @Bean

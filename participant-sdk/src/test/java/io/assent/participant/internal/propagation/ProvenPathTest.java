@@ -24,12 +24,14 @@ import org.springframework.web.client.HttpClientErrorException;
  */
 class ProvenPathTest extends InitiatorFixture {
 
-    private static final String PROOF = ";by=\"bank-a\";route=\"1\"";
-    private static final String PROVEN = "proven" + PROOF;
-    private static final String ENDED = A + ";token=\"t\";calls=1, end" + PROOF;
+    private static final String PROOF = ";by=\"bank-a\";route=\"1\";instance=\"i1\";at=\"http://127.0.0.1:1/a\"";
+    private static final String PROVEN = "proven;route=\"1\";instance=\"i1\"";
+    static final String ENDED = A + ";token=\"t\";calls=1, end" + PROOF;
 
     private List<String> sentPathHeaders() {
-        return bankA.calls().stream().map(call -> call.getHeader("Assent-Path")).toList();
+        return bankA.calls().stream()
+                .map(call -> call.getHeader("Assent-Path").replaceFirst(";call=\\d+$", ""))
+                .toList();
     }
 
     private void transfer() {
@@ -133,13 +135,28 @@ class ProvenPathTest extends InitiatorFixture {
 
     @Test
     void pathThatLeadsToTwoServicesStaysUnproven() {
-        bankA.respondWithBranches(ENDED, B + ", end;by=\"bank-b\";route=\"1\"", ENDED);
+        bankA.respondWithBranches(ENDED, B + ", end" + PROOF.replace("bank-a", "bank-b"), ENDED);
 
         template().execute(transaction -> call(bankA) + call(bankA));
         transfer();
         transfer();
 
         assertThat(sentPathHeaders()).containsOnly("unproven");
+    }
+
+    @Test
+    void responseOfAnotherServiceRevokesTheProofAtEachCurrentInstance_L9() {
+        String second = ENDED.replace("i1", "i2").replace(":1/a", ":2/a");
+        String restarted = ENDED.replace("i1", "i3");
+        bankA.respondWithBranches(ENDED, second, restarted, B);
+
+        for (int i = 0; i < 4; i++) {
+            coordinator.server().resetRequests();
+            transfer();
+        }
+
+        assertThat(sentPathHeaders().getLast()).isEqualTo(PROVEN.replace("i1", "i3 i2"));
+        assertThat(coordinator.requests()).containsExactly("begin", "begin", "commit", "begin", "commit", "commit");
     }
 
     @Test
@@ -200,12 +217,12 @@ class ProvenPathTest extends InitiatorFixture {
     @Test
     void provenPathsExpireAndAreEvictedAtTheSizeLimit() {
         ProvenPaths forgetful = new ProvenPaths(Duration.ZERO);
-        forgetful.add("a", null);
+        forgetful.add("a", null, false);
         assertThat(forgetful.expect("a").header()).isFalse();
 
         ProvenPaths paths = new ProvenPaths(Duration.ofHours(1));
         for (int i = 0; i <= ProvenPaths.LIMIT; i++) {
-            paths.add("path " + i, null);
+            paths.add("path " + i, null, false);
         }
         assertThat(paths.expect("path 0").header()).isFalse();
         assertThat(paths.expect("path 1").header()).isTrue();

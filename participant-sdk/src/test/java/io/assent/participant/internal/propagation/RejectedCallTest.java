@@ -11,7 +11,6 @@ import io.assent.participant.internal.http.StubCoordinator;
 import io.assent.participant.internal.http.coordinator.InitiatorFixture;
 import java.net.ConnectException;
 import java.net.http.HttpClient;
-import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -221,8 +220,8 @@ class RejectedCallTest extends InitiatorFixture {
         bankB.respondWithBranches(A);
         RestClient listing = RestClient.builder()
                 .requestFactory(requestFactory(TIMEOUT))
-                .requestInterceptor(new PropagationInterceptor(
-                        new Propagator(List.of(coordinator.url()), () -> true, url -> true, () -> true)))
+                .requestInterceptor(
+                        new PropagationInterceptor(new Propagator(client, () -> true, url -> true, () -> true)))
                 .build();
 
         template().execute(transaction -> callWithCredentials(listing));

@@ -79,6 +79,10 @@ class ThroughAGatewayTest extends MiddleServiceFixture {
         COORDINATOR.server().resetRequests();
     }
 
+    private static void rejectRevocation() {
+        COORDINATOR.onCommit(problem(ProblemType.TRANSACTION_ABORTED, new ReasonView("VOTE_NO", "middle", null), null));
+    }
+
     private String call() {
         return http.post().uri(gateway.url() + "/work").retrieve().body(String.class);
     }
@@ -151,16 +155,18 @@ class ThroughAGatewayTest extends MiddleServiceFixture {
     }
 
     @Test
-    void responseOfAnotherServiceOnAProvenPathAbortsAndMakesLaterCallsEnlist_L9() {
+    void responseOfAnotherServiceAbortsIfTheProofWasUsedAndMakesLaterCallsEnlist_L9() {
         transfer();
-        DOWNSTREAM.respondWithBranches("end;transaction=\"" + TRANSACTION + "\";by=\"bank-b\";route=\"1\"");
+        DOWNSTREAM.respondWithBranches("end;transaction=\"" + TRANSACTION + "\"");
         gateway.continuesAt = DOWNSTREAM.url();
+        rejectRevocation();
 
         assertThatThrownBy(this::transfer)
                 .isInstanceOf(TransactionAbortedException.class)
                 .hasMessageContaining("may hide work of middle");
 
         gateway.continuesAt = null;
+        COORDINATOR.resetToSucceed();
         transfer();
         COORDINATOR.server().resetRequests();
         transfer();
@@ -175,6 +181,7 @@ class ThroughAGatewayTest extends MiddleServiceFixture {
             behaviour.work = next -> {};
         };
         gateway.continuesAt = "http://127.0.0.1:" + port() + "/other";
+        rejectRevocation();
 
         assertThatThrownBy(this::transfer).hasMessageContaining("may hide work of middle");
     }

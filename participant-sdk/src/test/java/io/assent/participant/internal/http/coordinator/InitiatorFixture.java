@@ -7,6 +7,7 @@ import io.assent.participant.internal.http.ClientSecurity;
 import io.assent.participant.internal.http.StubCoordinator;
 import io.assent.participant.internal.http.StubService;
 import io.assent.participant.internal.propagation.PropagationInterceptor;
+import io.assent.participant.internal.propagation.Propagator;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.time.Duration;
@@ -27,7 +28,7 @@ public abstract class InitiatorFixture {
     public final StubCoordinator coordinator = StubCoordinator.succeeding();
     public final StubService bankA = new StubService();
     public final StubService bankB = new StubService();
-    final RestCoordinatorClient client = client(List.of(coordinator.url()));
+    public final RestCoordinatorClient client = client(List.of(coordinator.url()));
     public final RestClient http = http(client);
 
     @AfterEach
@@ -54,7 +55,8 @@ public abstract class InitiatorFixture {
     public static RestClient http(RestCoordinatorClient client) {
         return RestClient.builder()
                 .requestFactory(requestFactory(TIMEOUT))
-                .requestInterceptor(new PropagationInterceptor(client.coordinators(), client::acceptsVotes))
+                .requestInterceptor(
+                        new PropagationInterceptor(new Propagator(client, client::acceptsVotes, null, () -> true)))
                 .build();
     }
 

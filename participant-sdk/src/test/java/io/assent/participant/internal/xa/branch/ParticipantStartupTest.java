@@ -91,7 +91,7 @@ class ParticipantStartupTest {
                     transaction,
                     () -> bank.work().branch(() -> bank.accounts().insert("branch")),
                     "Assent-Path",
-                    "proven" + first.substring(first.indexOf(";by=")));
+                    "proven;call=1" + first.substring(first.indexOf(";by=")));
             assertThat(response.status()).isEqualTo(200);
             assertThat(coordinator
                             .send(bank.endpoint(), prepare(transaction, response.member()))
