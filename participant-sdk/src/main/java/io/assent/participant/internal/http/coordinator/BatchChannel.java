@@ -74,8 +74,9 @@ final class BatchChannel {
      * @param concurrent whether there are enough callers to collect a batch
      * @return the response, or empty if the request must be sent individually
      */
-    Optional<BatchAnswer> send(BatchRequest.Item item, LocalParticipants.@Nullable Branch branch, boolean concurrent) {
-        LocalParticipants.Branch local = noLocalCommitsUntil.isOver() ? branch : null;
+    Optional<BatchAnswer> send(
+            BatchRequest.Item item, LocalParticipants.@Nullable LocalCommit branch, boolean concurrent) {
+        LocalParticipants.LocalCommit local = noLocalCommitsUntil.isOver() ? branch : null;
         if (!noBatchesUntil.isOver() || (local == null && !concurrent)) {
             return Optional.empty();
         }
@@ -100,7 +101,8 @@ final class BatchChannel {
         }
     }
 
-    private static BatchRequest.Item withOffer(BatchRequest.Item item, LocalParticipants.Branch local, boolean later) {
+    private static BatchRequest.Item withOffer(
+            BatchRequest.Item item, LocalParticipants.LocalCommit local, boolean later) {
         return new BatchRequest.Item(
                 item.transaction(),
                 null,
@@ -122,7 +124,7 @@ final class BatchChannel {
     }
 
     /** Commits the local branch and acknowledges that. Returns false if the branch has not confirmed its commit. */
-    private boolean commit(LocalParticipants.Branch local, PendingRequest pending, boolean later, long sentAt) {
+    private boolean commit(LocalParticipants.LocalCommit local, PendingRequest pending, boolean later, long sentAt) {
         boolean late = nanos.getAsLong() - sentAt >= LEADER_TIMEOUT.toNanos();
         if (!local.commit(pending.interim().join().horizon())) {
             return false;

@@ -46,7 +46,8 @@ final class BatchSender {
     }
 
     /** Sends a request once, and commits the local branch of a commit request if the response says so. */
-    Response<TransactionView> send(URI coordinator, BatchRequest.Item item, LocalParticipants.@Nullable Branch local) {
+    Response<TransactionView> send(
+            URI coordinator, BatchRequest.Item item, LocalParticipants.@Nullable LocalCommit local) {
         BatchChannel channel = channels.computeIfAbsent(coordinator, node -> new BatchChannel(http, node, nanos));
         String url = coordinator + item.path();
         try {

@@ -33,12 +33,12 @@ public final class LocalParticipants {
     private record Participant(
             Predicate<String> hasEndpoint, Function<MessageBatch, ReplyBatch> handler, Map<Integer, String> horizons) {}
 
-    /** A branch of one transaction that this process can commit. */
-    static final class Branch {
+    /** The COMMIT of one branch of this process. */
+    static final class LocalCommit {
         private final Participant participant;
         private final Message.Commit message;
 
-        private Branch(Participant participant, Message.Commit message) {
+        private LocalCommit(Participant participant, Message.Commit message) {
             this.participant = participant;
             this.message = message;
         }
@@ -82,13 +82,13 @@ public final class LocalParticipants {
     }
 
     /** Returns the first branch of this process that may need COMMIT. Any others receive requests, so that all commit in parallel. */
-    Optional<Branch> find(TransactionId transaction, List<Member> members) {
+    Optional<LocalCommit> find(TransactionId transaction, List<Member> members) {
         for (Member member : members) {
             Participant own = byId.get(member.participant());
             if (own != null
                     && member.vote() != Vote.READ_ONLY
                     && own.hasEndpoint().test(member.endpoint())) {
-                return Optional.of(new Branch(
+                return Optional.of(new LocalCommit(
                         own, new Message.Commit(transaction, member.participant(), transaction.birthTerm(), members)));
             }
         }

@@ -194,7 +194,7 @@ public final class RestCoordinatorClient implements CoordinatorClient {
     @Override
     public TransactionView commit(TransactionId transaction, List<Member> branches, Deadline until) {
         List<@Nullable CommitBranch> commitBranches = commitBranches(branches);
-        LocalParticipants.Branch local =
+        LocalParticipants.LocalCommit local =
                 localParticipants.find(transaction, branches).orElse(null);
         return callOrThrowUnknown(transaction, until, node -> {
             CommitRequest request =
