@@ -52,12 +52,13 @@ def blocks(page: str, language: str = r"\w*") -> list[str]:
 class Guide:
     """Hands out the code blocks, and remembers those that no step has asked for."""
 
-    def __init__(self, directory: Path, release: Path) -> None:
+    def __init__(self, directory: Path, wheel: Path) -> None:
         self.directory = directory
+        self.wheel = wheel
         self._blocks = blocks("docs/developing/python.md") + blocks("docs/reference/python.md")
         self._blocks += blocks("README.md", "python")
         self.unused = set(self._blocks)
-        self.replacements = {"/path/to/release": str(release), "@127.0.0.1/": f"@{SERVER}/"}
+        self.replacements = {"@127.0.0.1/": f"@{SERVER}/"}
         # The libraries come from the development environment, so that pip needs no package index.
         self.environment = os.environ | {
             "PATH": f"{Path(sys.executable).parent}:{ROOT}/cli:{os.environ['PATH']}",
@@ -135,7 +136,7 @@ def guide(tmp_path: Path, databases: list[psycopg.Connection[Any]]) -> Iterator[
         if "assent" not in entry.name:
             (tmp_path / "libraries" / entry.name).symlink_to(entry)
     (tmp_path / "project").mkdir()
-    yield Guide(tmp_path / "project", release)
+    yield Guide(tmp_path / "project", next(release.glob("*.whl")))
     for name in ("py_wallet", "py_shop"):
         databases[0].execute(f"drop database if exists {name} with (force)")
     databases[0].execute("drop role if exists py_demo")
@@ -143,7 +144,8 @@ def guide(tmp_path: Path, databases: list[psycopg.Connection[Any]]) -> Iterator[
 
 
 def test_every_code_block_runs_and_commits(guide: Guide) -> None:
-    guide.run(guide.block("python3 -m venv"))
+    # The wheel of a checkout has a development version.
+    guide.run(re.sub(r"/path/to/release/\S+\.whl", str(guide.wheel), guide.block("python3 -m venv")))
     guide.run(f"psql -qX -v ON_ERROR_STOP=1 {ALPHA} <<'END'\n{guide.block('alter system')}END")
     run_unit_test(guide)
     with start_assent(guide):
