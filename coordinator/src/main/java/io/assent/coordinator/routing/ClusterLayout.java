@@ -70,8 +70,11 @@ public final class ClusterLayout {
             throw new InvalidConfigurationPropertyValueException(
                     "assent.cluster.join",
                     joinedThrough,
-                    "The value must be the URL of another node, and this node needs addresses of its own. Set"
-                            + " assent.node.url and assent.node.raft, or list this node in assent.cluster.nodes.");
+                    configuredSelf.url() == null
+                            ? "The value must be the URL of another node, and this node needs addresses of its own."
+                                    + " Set assent.node.url and"
+                                    + " assent.node.raft, or list this node in assent.cluster.nodes."
+                            : "This is the node's own URL. The value must be the URL of another node.");
         }
         List<ClusterNode> nodes = cluster.nodes().isEmpty()
                 ? List.of(configuredSelf)

@@ -136,6 +136,7 @@ final class AttentionRules {
                         + (votes
                                 ? endOfVoting(situation)
                                 : "The coordinator retries the commit until it is acknowledged. If the"
+                                        + " participant has a new URL, route the old one to it. If the"
                                         + " participant is permanently lost, commit its branch if that is still"
                                         + " prepared in its database, and then apply any missing changes manually. "
                                         + resolutionAdvice(situation.transaction())));

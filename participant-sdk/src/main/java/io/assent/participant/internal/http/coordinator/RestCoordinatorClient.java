@@ -196,7 +196,7 @@ public final class RestCoordinatorClient implements CoordinatorClient {
         List<@Nullable CommitBranch> commitBranches = commitBranches(branches);
         LocalParticipants.LocalCommit local =
                 localParticipants.find(transaction, branches).orElse(null);
-        return callOrThrowUnknown(transaction, until, node -> {
+        TransactionView committed = callOrThrowUnknown(transaction, until, node -> {
             CommitRequest request =
                     new CommitRequest(commitBranches, null, commitWait(until).toString());
             try {
@@ -206,6 +206,23 @@ public final class RestCoordinatorClient implements CoordinatorClient {
                 throw new Rejection(transaction, e, coordinators()).ofCommit();
             }
         });
+        if ("COMMITTING".equals(committed.state()) || "PRE_COMMITTING".equals(committed.state())) {
+            warnOfWaitingBranches(committed, local == null ? null : local.participant());
+        }
+        return committed;
+    }
+
+    /** Leaves out the local branch, whose acknowledgement may only be delayed. */
+    private static void warnOfWaitingBranches(TransactionView committed, @Nullable String local) {
+        for (BranchView branch : committed.branches()) {
+            if (!"COMMITTED".equals(branch.state()) && !branch.participant().equals(local)) {
+                LOG.warn(
+                        "The transaction has committed, but a participant has not acknowledged that, and its changes may"
+                                + " appear later: transaction={} participant={}",
+                        committed.id(),
+                        branch.participant());
+            }
+        }
     }
 
     private static String path(TransactionId transaction) {

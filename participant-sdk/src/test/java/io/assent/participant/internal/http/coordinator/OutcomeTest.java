@@ -28,8 +28,12 @@ import io.assent.protocol.api.ReasonView;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.transaction.TransactionSystemException;
 import org.springframework.transaction.UnexpectedRollbackException;
 import tools.jackson.databind.JsonNode;
@@ -82,6 +86,22 @@ class OutcomeTest extends TwoCoordinatorsFixture {
             assertThat(client.commit(TRANSACTION, NO_BRANCHES, longDeadline()).state())
                     .isEqualTo("COMMITTING");
             assertThat(coordinator.requests()).containsExactly("commit", "commit");
+        }
+
+        @Test
+        @ExtendWith(OutputCaptureExtension.class)
+        void warnsOfABranchThatHasNotAcknowledgedTheCommit(CapturedOutput output) {
+            List<Map<String, String>> branches = List.of(
+                    Map.of("participant", "done", "state", "COMMITTED"),
+                    Map.of("participant", "down", "state", "PREPARED"));
+            coordinator.onCommit(
+                    json(200, Map.of("id", "t", "state", "COMMITTING", "outcome", "COMMITTED", "branches", branches)));
+
+            client.commit(TRANSACTION, NO_BRANCHES, longDeadline());
+
+            assertThat(output)
+                    .contains("may appear later: transaction=t participant=down")
+                    .doesNotContain("participant=done");
         }
 
         @Test
