@@ -2925,6 +2925,8 @@ paths:
         Combines up to 256 begin, commit and abort requests. Each item has exactly one of `begin`, `commit` and `abort`, and needs the role `INITIATOR`.
 
         The response has one line of JSON for each item, which is a `BatchAnswer` with the status that the request would have received alone. The coordinator writes each line as soon as it is ready, so lines can arrive in any order. If the response ends without a line for an item, retry that item.
+
+        A commit item can name a `local` branch for which the caller has the role `PARTICIPANT`. The leader may then send a line with status 102 before the final one, in place of a COMMIT request to that branch. Commit the branch and list it in the `acknowledgements` of another batch. If it fails to commit, repeat the commit request. The leader sends COMMIT to the endpoint after a repeated request, or after 500 ms without an acknowledgement.
       operationId: sendBatch
       requestBody:
         content:
@@ -5550,11 +5552,32 @@ components:
       properties:
         requests:
           type: array
-          description: "the requests, at most 256"
+          description: "the requests, at most 256; may be empty only if there are\
+            \ acknowledgements"
           items:
             $ref: "#/components/schemas/BatchRequestItem"
+        acknowledgements:
+          type:
+          - array
+          - "null"
+          description: "the branches that the caller has committed after an interim\
+            \ line of an earlier response, at most 256"
+          items:
+            $ref: "#/components/schemas/BatchRequestAcknowledgement"
       required:
       - requests
+    BatchRequestAcknowledgement:
+      type: object
+      properties:
+        transaction:
+          type: string
+          description: the transaction id
+        participant:
+          type: string
+          description: the participant id
+      required:
+      - participant
+      - transaction
     BatchRequestItem:
       type: object
       properties:
@@ -5583,6 +5606,26 @@ components:
           - $ref: "#/components/schemas/AbortRequest"
           - type: "null"
           description: the body of an abort request
+        local:
+          anyOf:
+          - $ref: "#/components/schemas/BatchRequestLocalBranch"
+          - type: "null"
+          description: the branch that the sender of a commit request offers to commit
+            itself
+    BatchRequestLocalBranch:
+      type: object
+      properties:
+        participant:
+          type: string
+          description: the participant id
+        acknowledgesLater:
+          type:
+          - boolean
+          - "null"
+          description: whether the final line is sent without waiting for this branch's
+            acknowledgement; defaults to false
+      required:
+      - participant
     ActionReport:
       type: object
       properties:
@@ -6489,7 +6532,8 @@ components:
         status:
           type: integer
           format: int32
-          description: the HTTP status code
+          description: "the HTTP status code, or 102 in the interim line that tells\
+            \ the caller to commit its local branch"
         retryAfter:
           type:
           - string
@@ -6512,6 +6556,12 @@ components:
           - $ref: "#/components/schemas/ProblemView"
           - type: "null"
           description: the error details; absent if the request succeeded
+        horizon:
+          type:
+          - string
+          - "null"
+          description: "the horizon of the transaction's group, if it has one; present\
+            \ only in an interim line"
       required:
       - request
       - status
