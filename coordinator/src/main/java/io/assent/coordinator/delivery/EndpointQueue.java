@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  * The outgoing queue for one endpoint, shared by all groups.
  *
  * <p>Queued messages are sent as soon as a permit is available, in as few requests as the limits allow, and are retried
- * until they receive a reply. Messages are held back briefly for batching only while another request is in flight.
+ * until they receive a reply.
  *
  * <p>The queue's lock is never held while encoding, sending or notifying a listener. A queue has at most one task
  * queued on the executor and at most one on the timer.
@@ -42,11 +42,6 @@ final class EndpointQueue {
     /** The time after which an outstanding response is reported as slow. */
     private static final long SLOW_MILLIS = 100;
 
-    /**
-     * The maximum time to collect messages while an earlier request is in flight, since each request has a fixed cost.
-     */
-    private static final long BATCH_DELAY_MILLIS = 2;
-
     private final String endpoint;
     private final DeliveryContext context;
     private final Backlog backlog;
@@ -56,7 +51,6 @@ final class EndpointQueue {
     private boolean draining;
     private boolean closed;
     private long idleSince;
-    private long collectUntil;
     private @Nullable Future<?> wakeUpTask;
     private long wakeUpAt;
 
@@ -185,19 +179,14 @@ final class EndpointQueue {
     private synchronized @Nullable Exchange nextExchange() {
         long now = now();
         backlog.promoteDue(now);
-        Exchange exchange = closed || isCollecting(now) ? null : createExchange(now);
+        Exchange exchange = closed ? null : createExchange(now);
         if (exchange == null) {
             draining = false;
             scheduleWakeUp(now);
         } else {
             exchanges.add(exchange);
-            collectUntil = now + BATCH_DELAY_MILLIS;
         }
         return exchange;
-    }
-
-    private boolean isCollecting(long now) {
-        return !exchanges.isEmpty() && now < collectUntil;
     }
 
     private @Nullable Exchange createExchange(long now) {
@@ -359,7 +348,7 @@ final class EndpointQueue {
         Long next = backlog.nextResendAt();
         long at = next == null ? Long.MAX_VALUE : next;
         if (backlog.hasReady()) {
-            at = isCollecting(now) ? collectUntil : Math.min(at, routes.nextAvailableAt(now, backlog.hasPrepare()));
+            at = Math.min(at, routes.nextAvailableAt(now, backlog.hasPrepare()));
         }
         boolean alreadyScheduled = wakeUpTask != null && wakeUpAt <= at;
         if (closed || alreadyScheduled || at == Long.MAX_VALUE) {

@@ -17,10 +17,10 @@ import org.jspecify.annotations.Nullable;
  * Batches a leader's records into log entries and tracks the batches in flight. Every entry costs each replica a write
  * and a message, regardless of how many records it contains.
  *
- * <p>A record that a caller is waiting for is appended immediately if no batch is in flight, and otherwise after a
- * short collection delay. Any other record joins the next batch, or is appended after a linger time.
+ * <p>A record that a caller is waiting for is appended immediately, up to a limit of batches in flight. Any other
+ * record joins the next batch, or is appended after a linger time.
  *
- * <p>Changes of rows are small and numerous, so they are collected for longer. They wait for the batches in flight, and
+ * <p>Changes of rows are small and numerous, so they are collected. They wait for the batches in flight, and
  * for a delay that grows with the number of changes in the previous batch. A single caller is therefore not delayed.
  *
  * <p>Confined to the group's event loop.
@@ -31,9 +31,6 @@ final class AppendPipeline {
     private static final int MAX_IN_FLIGHT = 8;
     private static final int MAX_RECORDS = 128;
     private static final int MAX_BYTES = Log.MAX_ENTRY_BYTES - 8 * 1024;
-
-    /** The maximum time for which awaited records are collected while an earlier batch is in flight. */
-    private static final long BATCH_DELAY_MILLIS = 2;
 
     /** The time for which a record without a waiting caller is held back, so that other records can join it. */
     private static final long LINGER_MILLIS = 20;
@@ -140,10 +137,8 @@ final class AppendPipeline {
     private long nextFlushAt() {
         boolean urgent = awaited || !barriers.isEmpty();
         long readyAt;
-        if (pending.size() >= MAX_RECORDS) {
+        if (urgent || pending.size() >= MAX_RECORDS) {
             readyAt = 0;
-        } else if (urgent) {
-            readyAt = inFlight.isEmpty() ? 0 : lastFlush + BATCH_DELAY_MILLIS;
         } else if (pendingRows > 0 && inFlight.isEmpty()) {
             readyAt = lastFlush + Math.clamp(previousRows - 1L, 0, MAX_ROWS_DELAY_MILLIS);
         } else {

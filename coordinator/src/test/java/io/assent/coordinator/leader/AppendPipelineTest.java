@@ -50,27 +50,19 @@ class AppendPipelineTest {
     }
 
     @Test
-    void appendsImmediatelyWhenIdleAndBatchesWhileAnAppendIsInFlight() {
-        pipeline.add(aborted(1));
-        pipeline.flush(0);
-        assertThat(log.pending).hasSize(1);
-        pipeline.add(aborted(2));
-        pipeline.flush(0);
-        pipeline.add(aborted(3));
-        pipeline.flush(1);
-        assertThat(log.pending).hasSize(1);
-        assertThat(pipeline.millisUntilFlush(1)).isEqualTo(1);
+    void appendsAwaitedRecordsImmediatelyAndCollectsThemOnlyAtTheInFlightLimit() {
+        for (int i = 0; i < MAX_IN_FLIGHT + 2; i++) {
+            pipeline.add(aborted(i));
+            pipeline.flush(0);
+        }
+        assertThat(log.pending)
+                .hasSize(MAX_IN_FLIGHT)
+                .allSatisfy(batch -> assertThat(batch.records()).hasSize(1));
 
-        pipeline.flush(2);
+        pipeline.finish(log.pending.remove().id());
+        pipeline.flush(0);
 
-        assertThat(log.pending.getLast().records())
-                .as("a slow append does not block the next batch")
-                .hasSize(2);
-        pipeline.add(aborted(4));
-        pipeline.finish(log.pending.remove().id());
-        pipeline.finish(log.pending.remove().id());
-        pipeline.flush(2);
-        assertThat(log.pending.getLast().records()).containsExactly(aborted(4));
+        assertThat(log.pending.getLast().records()).containsExactly(aborted(MAX_IN_FLIGHT), aborted(MAX_IN_FLIGHT + 1));
     }
 
     private void addRows(int count) {
