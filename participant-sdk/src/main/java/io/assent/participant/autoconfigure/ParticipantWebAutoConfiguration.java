@@ -10,9 +10,12 @@ import io.assent.participant.internal.transaction.ProofIssuer;
 import io.assent.participant.internal.xa.branch.ParticipantMessages;
 import io.assent.participant.internal.xa.http.BranchEndpoint;
 import io.assent.participant.internal.xa.spring.BranchWork;
+import io.micrometer.observation.ObservationPredicate;
+import jakarta.servlet.http.HttpServletRequest;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -26,6 +29,7 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.core.Ordered;
 import org.springframework.core.annotation.Order;
+import org.springframework.http.server.observation.ServerRequestObservationContext;
 import org.springframework.security.config.annotation.web.configuration.EnableWebSecurity;
 import org.springframework.security.web.DefaultSecurityFilterChain;
 import org.springframework.security.web.SecurityFilterChain;
@@ -99,6 +103,22 @@ public final class ParticipantWebAutoConfiguration {
         return own.shared(ServiceSecurity.class).endpointAccess(keys, properties.peers());
     }
 
+    private static Predicate<HttpServletRequest> endpointMatcher(ConfigurableListableBeanFactory beans) {
+        Set<String> paths = ParticipantBeans.all(beans).stream()
+                .map(own -> BranchEndpoint.PATH + own.endpointSuffix())
+                .collect(Collectors.toSet());
+        return request -> paths.contains(request.getServletPath()) && request.getPathInfo() == null;
+    }
+
+    /** Keeps protocol messages out of the application's HTTP metrics and traces. Its filters still receive them. */
+    @Bean
+    static ObservationPredicate assentEndpointObservationPredicate(ConfigurableListableBeanFactory beans) {
+        Predicate<HttpServletRequest> toEndpoint = endpointMatcher(beans);
+        return (name, context) -> !(context instanceof ServerRequestObservationContext exchange
+                && exchange.getCarrier() != null
+                && toEndpoint.test(exchange.getCarrier()));
+    }
+
     /** Renders rejected calls as problem details if Spring MVC is present. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(DispatcherServlet.class)
@@ -119,11 +139,9 @@ public final class ParticipantWebAutoConfiguration {
         @Bean
         @Order(Ordered.HIGHEST_PRECEDENCE)
         SecurityFilterChain assentEndpointSecurity(ConfigurableListableBeanFactory beans) {
-            Set<String> paths = ParticipantBeans.all(beans).stream()
-                    .map(own -> BranchEndpoint.PATH + own.endpointSuffix())
-                    .collect(Collectors.toSet());
-            return new DefaultSecurityFilterChain(request -> SagaEndpoint.PATH.equals(request.getServletPath())
-                    || (paths.contains(request.getServletPath()) && request.getPathInfo() == null));
+            Predicate<HttpServletRequest> toEndpoint = endpointMatcher(beans);
+            return new DefaultSecurityFilterChain(
+                    request -> SagaEndpoint.PATH.equals(request.getServletPath()) || toEndpoint.test(request));
         }
     }
 }
