@@ -46,12 +46,14 @@ final class IdLeases {
     private final Requests requests;
     private final LongSupplier clock;
     private final Map<BeginRequest, Kind> kinds = new ConcurrentHashMap<>();
+    private volatile long suspendedUntil;
     private volatile boolean closed;
 
     /** Creates an instance whose clock returns nanoseconds. */
     IdLeases(Requests requests, LongSupplier clock) {
         this.requests = requests;
         this.clock = clock;
+        this.suspendedUntil = clock.getAsLong();
     }
 
     /** Returns the ID of a transaction that has been begun with an equal request, if one is at hand. */
@@ -61,6 +63,9 @@ final class IdLeases {
             return Optional.empty();
         }
         long now = clock.getAsLong();
+        if (now - suspendedUntil < 0) {
+            return Optional.empty();
+        }
         Kind kind = kinds.get(request);
         if (kind == null) {
             kinds.values().removeIf(other -> other.pool.isIdle(now));
@@ -70,6 +75,14 @@ final class IdLeases {
             kind = kinds.computeIfAbsent(request, key -> new Kind(key, now));
         }
         return kind.take(now);
+    }
+
+    /**
+     * Provides no IDs until those requested so far have expired, because their leader may have crashed. A transaction
+     * with such an ID would abort, whereas a begin request waits for the next leader.
+     */
+    void suspend() {
+        suspendedUntil = clock.getAsLong() + LeaseRequest.DURATION.toNanos();
     }
 
     /** Stops leasing, and waits a limited time until the unused IDs have been released. */
@@ -120,7 +133,7 @@ final class IdLeases {
         }
 
         private int shortfall(long now) {
-            return closed || now - pausedUntil < 0 ? 0 : pool.shortfall();
+            return closed || now - pausedUntil < 0 ? 0 : pool.shortfall(now);
         }
 
         private void maintain() {
@@ -129,7 +142,10 @@ final class IdLeases {
                     refill();
                     pool.removeExpired(clock.getAsLong() + (closed ? LeaseRequest.DURATION.toNanos() : 0))
                             .forEach(this::release);
-                    LockSupport.parkNanos(EXPIRY_CHECK_INTERVAL.toNanos());
+                    // A request may have consumed the permit with which a caller woke this thread.
+                    if (shortfall(clock.getAsLong()) == 0) {
+                        LockSupport.parkNanos(EXPIRY_CHECK_INTERVAL.toNanos());
+                    }
                 } while (!pool.isEmpty() || shortfall(clock.getAsLong()) > 0);
             } finally {
                 running.set(false);
@@ -146,7 +162,7 @@ final class IdLeases {
                 pool.add(
                         requests.lease(new LeaseRequest(request, count), Deadline.in(LeaseRequest.DURATION)),
                         requestedAt);
-                if (clock.getAsLong() - requestedAt > LeaseRequest.DURATION.toNanos() / 2) {
+                if (clock.getAsLong() - requestedAt > LeaseRequest.DURATION.toNanos() - LeasePool.RESERVE_NANOS) {
                     pause(PAUSE_AFTER_FAILURE); // Most IDs would expire unused, which adds to the coordinator's load.
                 }
             } catch (RuntimeException e) {

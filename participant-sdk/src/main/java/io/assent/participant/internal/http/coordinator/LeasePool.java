@@ -16,19 +16,25 @@ import java.util.concurrent.TimeUnit;
 final class LeasePool {
 
     /** Below this number of begins per second, leases would save few requests and often expire unused. */
-    static final int MIN_RATE = 40;
+    static final int MIN_RATE = 15;
 
-    /** A pool holds the IDs for an eighth of a second, which also limits how many transactions a lost leader aborts. */
-    private static final int REFILLS_PER_SECOND = 8;
+    /** The next lease is requested this long before the IDs run out or expire, which covers the request and a burst. */
+    static final long RESERVE_NANOS = TimeUnit.MILLISECONDS.toNanos(150);
 
-    private static final int MAX_TARGET = 1_024;
+    /**
+     * A lease has the IDs for this long. They are used after the reserve, so the sum of both times must stay below
+     * {@link LeaseRequest#DURATION}.
+     */
+    private static final long SUPPLY_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
+
+    private static final int MAX_RESERVE = 512;
     private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
 
     private record Lease(Deque<TransactionId> ids, long expiresAt) {}
 
     private final Deque<Lease> leases = new ArrayDeque<>();
     private final List<List<TransactionId>> expired = new ArrayList<>();
-    private int target;
+    private long rate;
     private int begins;
     private long countingSince;
     private boolean demanded;
@@ -41,8 +47,7 @@ final class LeasePool {
     synchronized Optional<TransactionId> take(long now) {
         begins++;
         if (now - countingSince >= SECOND) {
-            long rate = begins * SECOND / (now - countingSince);
-            target = rate < MIN_RATE ? 0 : (int) Math.min(MAX_TARGET, rate / REFILLS_PER_SECOND);
+            rate = begins * SECOND / (now - countingSince);
             begins = 0;
             countingSince = now;
         }
@@ -65,12 +70,21 @@ final class LeasePool {
     }
 
     /** Returns how many IDs to lease now. That is none unless a transaction has begun since the last lease. */
-    synchronized int shortfall() {
-        return demanded && size() <= target / 2 ? Math.min(target, LeaseRequest.MAX_COUNT) : 0;
+    synchronized int shortfall(long now) {
+        if (!demanded || rate < MIN_RATE) {
+            return 0;
+        }
+        int lasting = leases.stream()
+                .filter(lease -> lease.expiresAt() - now > RESERVE_NANOS)
+                .mapToInt(lease -> lease.ids().size())
+                .sum();
+        return lasting > expectedBegins(RESERVE_NANOS, MAX_RESERVE)
+                ? 0
+                : expectedBegins(SUPPLY_NANOS, LeaseRequest.MAX_COUNT);
     }
 
-    private int size() {
-        return leases.stream().mapToInt(lease -> lease.ids().size()).sum();
+    private int expectedBegins(long nanos, int limit) {
+        return (int) Math.min(limit, rate * nanos / SECOND);
     }
 
     /** Adds the IDs of a lease, which may be none, that was requested at the given time. */

@@ -437,9 +437,16 @@ public final class RestCoordinatorClient implements CoordinatorClient {
 
     private <T> T callWithRetry(int group, Limits limits, Function<URI, Response<T>> request) {
         return CoordinatorRetry.call(coordinators, group, limits, node -> {
-            Response<T> response = request.apply(node);
-            response.leader().ifPresent(leader -> recordLeader(group, node, leader));
-            return response.body();
+            try {
+                Response<T> response = request.apply(node);
+                response.leader().ifPresent(leader -> recordLeader(group, node, leader));
+                return response.body();
+            } catch (NoResponseException e) {
+                if (e.isUnreachable()) {
+                    leases.suspend();
+                }
+                throw e;
+            }
         });
     }
 

@@ -8,6 +8,7 @@ import static io.assent.participant.internal.http.StubCoordinator.problem;
 import static io.assent.participant.internal.http.StubCoordinator.view;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import com.github.tomakehurst.wiremock.stubbing.Scenario;
 import io.assent.participant.CoordinatorRefusedException;
@@ -15,12 +16,17 @@ import io.assent.participant.CoordinatorUnavailableException;
 import io.assent.participant.Deadline;
 import io.assent.participant.internal.http.ClientSecurity;
 import io.assent.participant.internal.http.StubCoordinator;
+import io.assent.protocol.IncarnationKey;
+import io.assent.protocol.Protocol;
 import io.assent.protocol.SystemTest;
+import io.assent.protocol.TransactionId;
+import io.assent.protocol.api.LeasedIds;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.api.TransactionView;
 import java.net.ConnectException;
 import java.net.URI;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -51,6 +57,32 @@ class BeginRetryTest extends TwoCoordinatorsFixture {
         assertThat(both.begin(BEGIN, longDeadline())).isEqualTo(TRANSACTION);
 
         assertThat(second.requests()).containsExactly("begin", "begin");
+    }
+
+    @Test
+    void usesNoLeasedIdAfterItsCoordinatorHasRefusedAConnection() {
+        TransactionId leased = TransactionId.issue(
+                new TransactionId.Birth(0, 77, 3, 1),
+                Protocol.TWO_PHASE,
+                5,
+                new IncarnationKey(new byte[IncarnationKey.LENGTH]));
+        coordinator
+                .server()
+                .stubFor(post("/v1/leases")
+                        .willReturn(json(201, new LeasedIds(Collections.nCopies(256, leased.toString())))));
+        await().pollInterval(Duration.ofMillis(1))
+                .atMost(Duration.ofMinutes(1))
+                .until(() -> client.begin(BEGIN, longDeadline()), leased::equals);
+        coordinator.close();
+        Deadline oneAttempt = Deadline.in(Duration.ZERO);
+
+        // An attempt on a pooled connection fails in another way.
+        await().pollInterval(Duration.ofMillis(1))
+                .atMost(Duration.ofMinutes(1))
+                .untilAsserted(() -> assertThatThrownBy(() -> client.get(leased, oneAttempt))
+                        .hasMessageContaining("ConnectException"));
+
+        assertThatThrownBy(() -> client.begin(BEGIN, oneAttempt)).isInstanceOf(CoordinatorUnavailableException.class);
     }
 
     @Test

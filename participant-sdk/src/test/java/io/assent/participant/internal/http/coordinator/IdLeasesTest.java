@@ -11,6 +11,7 @@ import io.assent.protocol.api.BeginRequest;
 import io.assent.protocol.api.LeaseRequest;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -21,6 +22,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests how a busy initiator leases transaction IDs in advance, so that it can begin a transaction without a request to
@@ -122,6 +125,55 @@ class IdLeasesTest implements IdLeases.Requests {
         }
 
         assertThat(leaseRequests).hasValue(0);
+    }
+
+    @Test
+    void idsLeasedBeforeASuspensionAreReleasedAndLaterOnesAreUsed() {
+        beginForASecond(ORDER, 200);
+        eventually().until(() -> leases.take(ORDER), Optional::isPresent);
+        List<TransactionId> unused = issued.stream().skip(1).toList();
+
+        leases.suspend();
+
+        nanos.addAndGet(LeaseRequest.DURATION.toNanos() - 1);
+        assertThat(leases.take(ORDER)).isEmpty();
+        nanos.incrementAndGet();
+        assertThat(eventually().until(() -> leases.take(ORDER), Optional::isPresent))
+                .get()
+                .isNotIn(unused);
+        eventually().untilAsserted(() -> assertThat(released).isEqualTo(unused));
+        leases.close();
+    }
+
+    /** Simulates two seconds of warm-up and ten of measurement, in which a lease takes 60 ms to arrive. */
+    @ParameterizedTest
+    @CsvSource({"1, 50", "1, 14", "8, 70", "16, 100", "64, 80"})
+    void aSteadyLoadAlwaysFindsAnIdWithAtMostFiveRequestsPerSecond(int callers, int intervalMillis) {
+        LeasePool pool = new LeasePool(0);
+        int requested = 0;
+        long requestedAt = 0;
+        int requests = 0;
+        for (int millis = 0; millis < 12_000; millis++) {
+            long now = TimeUnit.MILLISECONDS.toNanos(millis);
+            boolean warmingUp = millis < 2_000;
+            if (requested > 0 && now - requestedAt >= TimeUnit.MILLISECONDS.toNanos(60)) {
+                pool.add(Collections.nCopies(requested, id(1)), requestedAt);
+                requested = 0;
+                requests++;
+            }
+            for (int i = 0; i < callers && millis % intervalMillis == 0; i++) {
+                assertThat(pool.take(now).isPresent() || warmingUp)
+                        .as("an ID at %d ms", millis)
+                        .isTrue();
+            }
+            if (requested == 0) {
+                requested = pool.shortfall(now);
+                requestedAt = now;
+            }
+            int releases = pool.removeExpired(now).size();
+            requests = warmingUp ? 0 : requests + releases;
+        }
+        assertThat(requests).isLessThanOrEqualTo(50);
     }
 
     @Test
