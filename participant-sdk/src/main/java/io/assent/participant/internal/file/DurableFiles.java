@@ -50,10 +50,15 @@ final class DurableFiles {
     /** Creates a directory and its missing parents, and syncs each new name into its parent. */
     static void createDirectories(Path directory) throws IOException {
         Path parent = directory.toAbsolutePath().getParent();
-        if (parent != null && !Files.isDirectory(directory)) {
+        if (parent == null) {
+            return;
+        }
+        if (!Files.isDirectory(directory)) {
             createDirectories(parent);
             Files.createDirectories(directory);
             sync(parent);
+        } else if (Files.isReadable(parent) && Files.isWritable(parent)) {
+            sync(parent); // A process may have created it, and crashed before the sync.
         }
     }
 

@@ -9,12 +9,14 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import jdk.jfr.Recording;
+import jdk.jfr.consumer.RecordingFile;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests the checks that need another file system or another user than the test has. */
+/** Tests the creation of the root, and the checks that need another file system or user than the test has. */
 class FileRootTest {
 
     @ParameterizedTest
@@ -26,6 +28,23 @@ class FileRootTest {
                 "server:/b /my\\040data/safe nfs4 rw,lookupcache=none 0 0");
 
         assertThat(FileRoot.cachesLookups(root, mounts)).isEqualTo(caches);
+    }
+
+    @Test
+    @SystemTest
+    void syncsTheNameOfARootThatAKilledProcessHasLeft(@TempDir Path directory) throws IOException {
+        Path root = Files.createDirectory(directory.resolve("files"));
+        Path events = directory.resolve("syncs.jfr");
+        try (Recording recording = new Recording()) {
+            recording.enable("jdk.FileForce").withoutThreshold();
+            recording.start();
+            assertThat(new FileRoot(root).staging()).isDirectory();
+            recording.dump(events);
+        }
+
+        assertThat(RecordingFile.readAllEvents(events))
+                .extracting(event -> event.getString("path"))
+                .contains(directory.toString(), root.toString());
     }
 
     @Test
