@@ -1,13 +1,13 @@
 -- The outcome of each branch. A row with fact 'C' is inserted inside the branch, so it is visible if and only if the
 -- branch has committed. A row with fact 'A' is a tombstone. It is inserted by a separate transaction and prevents the
 -- branch from ever committing.
--- The collation is explicit, because IDs must be compared byte by byte.
+-- The collation is explicit, because IDs must be compared byte by byte. There is no check constraint, because
+-- PostgreSQL would plan its expression for every insert.
 CREATE TABLE IF NOT EXISTS assent_branch (
     transaction_id VARCHAR(40) COLLATE "C" NOT NULL,
     participant VARCHAR(64) COLLATE "C" NOT NULL,
     fact VARCHAR(1) NOT NULL,
-    CONSTRAINT assent_branch_pk PRIMARY KEY (transaction_id, participant),
-    CONSTRAINT assent_branch_fact CHECK (fact IN ('C', 'A'))
+    CONSTRAINT assent_branch_pk PRIMARY KEY (transaction_id, participant)
 );
 
 -- Pre-committed branches of three-phase commit, with the members of their transaction.

@@ -49,6 +49,16 @@ public abstract class DatabaseServer {
         return new PostgresServer("--max_prepared_transactions=0");
     }
 
+    /** Starts another PostgreSQL server, whose database {@code postgres} has the view {@code pg_stat_statements}. */
+    public static DatabaseServer postgresWithStatementStatistics() {
+        DatabaseServer server = new PostgresServer(
+                "--shared_preload_libraries=pg_stat_statements",
+                "--pg_stat_statements.track_planning=on",
+                "--pg_stat_statements.track_utility=off");
+        server.administer("CREATE EXTENSION pg_stat_statements");
+        return server;
+    }
+
     /** Starts a MariaDB Galera Cluster of one node. */
     public static DatabaseServer galera() {
         Path provider = Path.of("/usr/lib/galera/libgalera_smm.so");

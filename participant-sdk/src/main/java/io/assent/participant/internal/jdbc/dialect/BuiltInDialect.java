@@ -10,6 +10,9 @@ import org.springframework.transaction.annotation.Isolation;
 /** The engine-specific behavior of the SDK's own dialects that is not part of the public {@link Dialect}. */
 public interface BuiltInDialect {
 
+    /** The reason that is reported for a branch that fails its integrity check. */
+    String DAMAGED = "an error or a statement has rolled back or ended the branch's database transaction";
+
     /** Returns the behavior of the dialect. A third-party dialect gets the defaults. */
     static BuiltInDialect of(Dialect dialect) {
         return dialect instanceof BuiltInDialect own ? own : new BuiltInDialect() {};
@@ -32,6 +35,11 @@ public interface BuiltInDialect {
 
     /** Returns whether the driver can reconnect by itself, after which it would commit each statement separately. */
     default boolean mayReconnect() {
+        return false;
+    }
+
+    /** Returns whether only a client's command ends a transaction, and the {@link #resource} rejects a failed one. */
+    default boolean endsTransactionsOnlyOnCommand() {
         return false;
     }
 

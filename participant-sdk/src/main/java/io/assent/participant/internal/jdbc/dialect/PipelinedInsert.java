@@ -16,6 +16,7 @@ public interface PipelinedInsert {
      * Executes an INSERT like {@link Dialect#insert}, and then a query. The query is a separate statement, so it sees
      * what it would see if it were sent after the INSERT had finished.
      *
+     * @param insert an {@code INSERT ... SELECT} of one row, to which clauses can be appended
      * @param rollBack whether to roll the transaction back afterwards, so that the next statement begins a new one
      * @return whether the query found a row
      */

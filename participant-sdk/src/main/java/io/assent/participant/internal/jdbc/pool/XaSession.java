@@ -36,6 +36,7 @@ public final class XaSession {
     private final Connection connection;
     private final ReentrantLock lock = new ReentrantLock();
     private final NetworkTimeout networkTimeout;
+    private final TransactionEndDetector endDetector = new TransactionEndDetector();
     private volatile boolean inBranch;
     private boolean autoCommitOff;
     private boolean holdsPreparedBranch;
@@ -105,6 +106,11 @@ public final class XaSession {
 
     /** Starts a branch. From now on, no call on the {@link #connection} ends it. */
     public void begin(Xid branch) throws XAException, SQLException {
+        if (inBranch) {
+            endDetector.suspect(); // A restart has rolled the row back, and may fail to insert it again.
+        } else {
+            endDetector.reset();
+        }
         if (!autoCommitOff && (dialect.needsAutoCommitOff() || engine.mayReconnect())) {
             handle.setAutoCommit(false);
             autoCommitOff = true;
@@ -115,9 +121,15 @@ public final class XaSession {
         deferredRow = null;
     }
 
-    /** Keeps the insert of the branch's row for {@link #insertDeferredRow}. */
+    /** Returns whether the branch may have lost work in a way that its prepare would not reveal (rule P10). */
+    public boolean needsIntegrityCheck() {
+        return !engine.endsTransactionsOnlyOnCommand() || endDetector.mayHaveEnded();
+    }
+
+    /** Keeps the insert of a new branch's row for {@link #insertDeferredRow}, once its trial has been rolled back. */
     public void deferRow(JdbcCall insert) {
         deferredRow = insert;
+        endDetector.reset();
     }
 
     public boolean hasDeferredRow() {
@@ -315,6 +327,7 @@ public final class XaSession {
     /** Rolls back to a savepoint. A full rollback is ignored, because only the decision may end the branch. */
     private @Nullable Object rollBackTo(Object @Nullable [] args) throws SQLException {
         if (args != null) {
+            endDetector.suspect(); // The savepoint may precede the branch's row.
             dialect.rollBackTo(handle, BranchSavepoint.of(args[0]).identifier());
         }
         return null;
@@ -335,6 +348,8 @@ public final class XaSession {
     }
 
     private @Nullable Object forward(Method method, Object @Nullable [] args) throws Throwable {
-        return JdbcProxies.forward(handle, method, args);
+        return inBranch && engine.endsTransactionsOnlyOnCommand()
+                ? endDetector.forward(handle, method, args)
+                : JdbcProxies.forward(handle, method, args);
     }
 }

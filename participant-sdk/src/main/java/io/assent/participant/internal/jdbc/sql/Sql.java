@@ -79,21 +79,21 @@ public final class Sql {
     /**
      * Executes several statements that are separated by semicolons.
      *
-     * @return the first column of the first row of the last query, or empty if there is no row
+     * @return for each result set, the first column of its first row, or empty if it has no row
      */
-    public static Optional<String> lastText(Connection connection, String statements, String... values)
+    public static List<Optional<String>> firstValues(Connection connection, String statements, String... values)
             throws SQLException {
         try (PreparedStatement statement = connection.prepareStatement(statements)) {
-            Optional<String> last = Optional.empty();
+            List<Optional<String>> found = new ArrayList<>();
             for (boolean isQuery = bind(statement, values).execute();
                     isQuery || statement.getUpdateCount() != -1;
                     isQuery = statement.getMoreResults()) {
                 if (isQuery) {
                     ResultSet rows = statement.getResultSet();
-                    last = rows.next() ? Optional.ofNullable(rows.getString(1)) : Optional.empty();
+                    found.add(rows.next() ? Optional.ofNullable(rows.getString(1)) : Optional.empty());
                 }
             }
-            return last;
+            return found;
         }
     }
 

@@ -6,7 +6,7 @@ import io.assent.participant.ResourceBranch;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.facts.Dialect.Prepared;
 import io.assent.participant.internal.jdbc.dialect.BranchXid;
-import io.assent.participant.internal.jdbc.dialect.PipelinedPrepare;
+import io.assent.participant.internal.jdbc.dialect.BuiltInDialect;
 import io.assent.participant.internal.jdbc.pool.BranchPermit;
 import io.assent.participant.internal.jdbc.pool.XaLease;
 import io.assent.participant.internal.jdbc.pool.XaSession;
@@ -207,9 +207,9 @@ final class XaBranch implements ResourceBranch {
         try {
             open.session().insertDeferredRow();
         } catch (SQLException e) {
-            return failPrepare(PipelinedPrepare.DAMAGED + ": " + e.getMessage());
+            return failPrepare(BuiltInDialect.DAMAGED + ": " + e.getMessage());
         }
-        if (!(open.session().resource() instanceof PipelinedPrepare) && !isIntact()) {
+        if ((ended || open.session().needsIntegrityCheck()) && !isIntact()) {
             return failPrepare(describeDamage());
         }
         try {
@@ -223,15 +223,12 @@ final class XaBranch implements ResourceBranch {
     }
 
     private String describeDamage() {
-        return PipelinedPrepare.DAMAGED + (failureReason == null ? "" : ": " + failureReason);
+        return BuiltInDialect.DAMAGED + (failureReason == null ? "" : ": " + failureReason);
     }
 
     private PrepareResult prepare(XaLease open) {
         try {
-            XAResource resource = open.session().resource();
-            int result = resource instanceof PipelinedPrepare pipelined
-                    ? pipelined.prepareIf(database.records().intactQuery(xid.transaction()), xid)
-                    : resource.prepare(xid);
+            int result = open.session().resource().prepare(xid);
             if (result != XAResource.XA_OK) {
                 failPrepare("XA prepare returned " + result);
                 return PrepareResult.UNKNOWN; // It has written its row, so it cannot be read-only.

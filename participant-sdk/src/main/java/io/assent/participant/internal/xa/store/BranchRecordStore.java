@@ -17,7 +17,6 @@ import java.sql.SQLException;
 import java.sql.SQLTransactionRollbackException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.stream.IntStream;
@@ -103,8 +102,9 @@ public final class BranchRecordStore {
             if (!(dialect instanceof PipelinedInsert pipeline) || seesLatest(connection)) {
                 return insertAndCheckHorizon(connection, transaction);
             }
+            boolean forgotten = insertPipelined(pipeline, connection, transaction, true);
             XaSession.of(connection).deferRow(deferredInsert(pipeline, connection, transaction));
-            return insertPipelined(pipeline, connection, transaction, true);
+            return forgotten;
         });
     }
 
@@ -167,7 +167,9 @@ public final class BranchRecordStore {
             PipelinedInsert pipeline, Connection branch, TransactionId transaction, boolean rollBack)
             throws SQLException {
         Sql.Bound horizon = DatabaseLedger.horizonQuery(traits, transaction);
-        return pipeline.insertAndFind(branch, LOCK_TIMEOUT, insertStatement(transaction, "C"), horizon, rollBack);
+        Sql.Bound insert =
+                new Sql.Bound(insertInto() + " SELECT ?, ?, 'C'", List.of(transaction.toString(), participant));
+        return pipeline.insertAndFind(branch, LOCK_TIMEOUT, insert, horizon, rollBack);
     }
 
     private boolean seesLatest(Connection branch) throws SQLException {
@@ -196,14 +198,8 @@ public final class BranchRecordStore {
             return dialect.hasUncommittedChanges(branch)
                     && row(branch, transaction).isPresent();
         }
-        return Sql.number(branch, intactQuery(transaction)) == 1;
-    }
-
-    /** Returns the query of {@link #isVisibleInBranch} without parameters. Neither ID can contain a quote. */
-    public String intactQuery(TransactionId transaction) {
-        return Objects.requireNonNull(traits.intactQuery())
-                .apply("SELECT 1 FROM " + branchTable + " WHERE transaction_id = '" + transaction
-                        + "' AND participant = '" + participant + "' AND fact = 'C'");
+        String query = traits.intactQuery().apply("SELECT 1 FROM " + branchTable + BY_KEY + " AND fact = 'C'");
+        return Sql.text(branch, query, transaction.toString(), participant).isPresent();
     }
 
     /**
@@ -411,16 +407,15 @@ public final class BranchRecordStore {
 
     private void insert(Connection connection, TransactionId transaction, String outcome, Duration lockTimeout)
             throws SQLException {
-        Sql.Bound insert = insertStatement(transaction, outcome);
-        dialect.insert(connection, lockTimeout, insert.text(), insert.valueArray());
-    }
-
-    private Sql.Bound insertStatement(TransactionId transaction, String outcome) {
-        return new Sql.Bound(insertSql(), List.of(transaction.toString(), participant, outcome));
+        dialect.insert(connection, lockTimeout, insertSql(), transaction.toString(), participant, outcome);
     }
 
     private String insertSql() {
-        return "INSERT INTO " + branchTable + " (transaction_id, participant, fact) VALUES (?, ?, ?)";
+        return insertInto() + " VALUES (?, ?, ?)";
+    }
+
+    private String insertInto() {
+        return "INSERT INTO " + branchTable + " (transaction_id, participant, fact)";
     }
 
     /** Returns the row of the branch as this connection sees it. */

@@ -14,18 +14,28 @@ import io.assent.protocol.TransactionId;
 import io.assent.protocol.participant.BranchEvent.Obstacle;
 import io.assent.protocol.participant.BranchEvent.PrepareResult;
 import io.assent.protocol.participant.Facts;
+import java.sql.Blob;
 import java.sql.Connection;
+import java.sql.DatabaseMetaData;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.Savepoint;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.postgresql.core.BaseConnection;
+import org.postgresql.core.BaseStatement;
+import org.postgresql.jdbc.PgResultSet;
 import org.springframework.transaction.annotation.Isolation;
+import org.springframework.util.function.ThrowingConsumer;
 
 /** Tests the {@link BranchContract} and engine-specific behavior on PostgreSQL. */
 @SystemTest
@@ -66,13 +76,14 @@ class PostgresBranchTest extends BranchContract {
         execute(branch.connection(), "CREATE TEMPORARY TABLE scratch (id INT)");
         assertThat(branch.prepare()).isNotEqualTo(PrepareResult.PREPARED);
         assertThat(branch.objection().orElse("")).contains("temporary");
+        assertThat(branch.prepare()).as("a second attempt").isEqualTo(PrepareResult.FAILED);
         assertThat(branch.readFacts().facts()).isEqualTo(Facts.NONE);
     }
 
     @Test
     void beginningPreparingAndCommittingABranchTakesThreeDatabaseRoundTrips() throws SQLException {
         assertThat(CountingSockets.roundTripsOfABranch(url(), null))
-                .as("begin with row and horizon, integrity check with prepare, commit")
+                .as("begin with row and horizon, prepare, commit")
                 .isEqualTo(3);
     }
 
@@ -109,7 +120,15 @@ class PostgresBranchTest extends BranchContract {
     }
 
     @ParameterizedTest
-    @CsvSource({"RESET ALL, PREPARED", "ROLLBACK, FAILED", "ROLLBACK AND CHAIN, FAILED"})
+    @CsvSource({
+        "RESET ALL, PREPARED",
+        "ROLLBACK, FAILED",
+        "ROLLBACK AND CHAIN, FAILED",
+        "' abort', FAILED",
+        "SELECT 1;rollback, FAILED",
+        "/* /* */ SELECT */ ROLLBACK, FAILED",
+        "RESET ALL; SELECT 'rollback', PREPARED"
+    })
     void prepareSucceedsAfterAStatementOnlyIfThatHasKeptTheBranch_P10(String statement, PrepareResult expected)
             throws SQLException {
         TransactionId transaction = transaction();
@@ -118,6 +137,120 @@ class PostgresBranchTest extends BranchContract {
         insert(branch, transaction);
         assertThat(branch.prepare()).isEqualTo(expected);
         branch.rollBack();
+    }
+
+    static Stream<Named<ThrowingConsumer<Connection>>> indirectRollbacks() {
+        return Stream.of(
+                Named.of(
+                        "connection of the metadata",
+                        connection -> connection
+                                .getMetaData()
+                                .getConnection()
+                                .createStatement()
+                                .execute("ROLLBACK")),
+                Named.of(
+                        "driver's metadata",
+                        connection -> connection
+                                .getMetaData()
+                                .unwrap(DatabaseMetaData.class)
+                                .getConnection()
+                                .rollback()),
+                Named.of(
+                        "result of the metadata",
+                        connection -> rollBackThrough(connection.getMetaData().getSchemas())),
+                Named.of(
+                        "driver's result",
+                        connection ->
+                                rollBackThrough(firstRow(connection, "SELECT 1").unwrap(PgResultSet.class))),
+                Named.of(
+                        "array",
+                        connection -> rollBackThrough(firstRow(connection, "SELECT ARRAY[1]")
+                                .getArray(1)
+                                .getResultSet())),
+                Named.of("cursor", connection -> {
+                    execute(connection, "DECLARE one CURSOR FOR SELECT 1");
+                    rollBackThrough((ResultSet)
+                            firstRow(connection, "SELECT 'one'::refcursor").getObject(1));
+                }),
+                Named.of(
+                        "prepared statement",
+                        connection -> connection.prepareStatement("ROLLBACK").execute()),
+                Named.of("batch", connection -> {
+                    Statement statement = connection.createStatement();
+                    statement.addBatch("ROLLBACK");
+                    statement.executeBatch();
+                }),
+                Named.of(
+                        "statement of a result",
+                        connection -> connection
+                                .createStatement()
+                                .executeQuery("SELECT 1")
+                                .getStatement()
+                                .execute("ROLLBACK")),
+                Named.of(
+                        "driver's connection",
+                        connection -> connection.unwrap(BaseConnection.class).rollback()),
+                Named.of(
+                        "driver's statement",
+                        connection -> connection
+                                .createStatement()
+                                .unwrap(BaseStatement.class)
+                                .execute("ROLLBACK")),
+                Named.of(
+                        "connection of a statement",
+                        connection -> connection
+                                .createStatement()
+                                .unwrap(Statement.class)
+                                .getConnection()
+                                .rollback()));
+    }
+
+    private static ResultSet firstRow(Connection connection, String query) throws SQLException {
+        ResultSet rows = connection.createStatement().executeQuery(query);
+        assertThat(rows.next()).isTrue();
+        return rows;
+    }
+
+    private static void rollBackThrough(ResultSet rows) throws SQLException {
+        rows.getStatement().getConnection().createStatement().execute("ROLLBACK");
+    }
+
+    /** Uses a new pool, because a connection that has once been unwrapped is always checked. */
+    @ParameterizedTest
+    @MethodSource("indirectRollbacks")
+    void prepareFailsAfterAnIndirectRollback_P10(ThrowingConsumer<Connection> rollback) throws SQLException {
+        try (Engine own = new Engine(url())) {
+            TransactionId transaction = transaction();
+            ResourceBranch branch = own.database().branch(transaction);
+            assertThat(branch.begin(writing())).isEmpty();
+            rollback.accept(branch.connection());
+            insert(branch, transaction);
+
+            assertThat(branch.prepare()).isEqualTo(PrepareResult.FAILED);
+            branch.rollBackLive();
+        }
+    }
+
+    @Test
+    void prepareFailsAfterAnErrorThatOnlyTheServerKnows_P10() throws SQLException {
+        ResourceBranch branch = begun(transaction());
+        Blob missing = firstRow(branch.connection(), "SELECT 1::oid").getBlob(1);
+        assertThatThrownBy(missing::length).hasMessageContaining("does not exist");
+
+        assertThat(branch.prepare()).isEqualTo(PrepareResult.FAILED);
+        branch.rollBackLive();
+    }
+
+    @Test
+    void prepareFailsAfterARollbackToASavepointThatPrecedesTheRow_P10() throws SQLException {
+        ResourceBranch branch = elsewhere(transaction());
+        assertThat(branch.begin(opening(true, false, Isolation.DEFAULT))).isEmpty();
+        Savepoint early = branch.connection().setSavepoint();
+        assertThat(branch.begin(opening(false, true, Isolation.DEFAULT))).isEmpty();
+        branch.connection().rollback(early);
+
+        assertThat(branch.prepare()).isEqualTo(PrepareResult.FAILED);
+        branch.rollBackLive();
     }
 
     @Test

@@ -13,9 +13,13 @@ import java.sql.Connection;
 import java.sql.DatabaseMetaData;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import javax.transaction.xa.XAResource;
+import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.annotation.Isolation;
 
 /** The dialect for PostgreSQL, where an error aborts a branch unless it is rolled back to a savepoint. */
@@ -24,8 +28,12 @@ final class PostgresDialect implements Dialect, BuiltInDialect, PipelinedInsert 
     private static final int MIN_VERSION = 13;
 
     private static final String DUPLICATE_KEY = "23505";
-    private static final String RESTORE_LOCK_TIMEOUT =
-            "set_config('lock_timeout', current_setting('assent.lock_timeout'), true)";
+
+    /** Holds the session's own lock timeout during an insert. */
+    private static final String SAVED_TIMEOUT = "'assent.lock_timeout'";
+
+    /** Does the same for the branch's row. It is rolled back together with that row, so it also proves the row. */
+    private static final String ROW_MARKER = "'assent.row'";
 
     /** The SQL states for a lock timeout, a deadlock, and the equivalent conflict at higher isolation levels. */
     private static final Set<String> LOCK_TIMEOUTS = Set.of("55P03", "40P01", "40001");
@@ -34,6 +42,9 @@ final class PostgresDialect implements Dialect, BuiltInDialect, PipelinedInsert 
      * Whether {@code synchronous_commit} is off, so that commits are by default acknowledged before they are durable.
      */
     private volatile boolean asynchronousCommit;
+
+    /** The role of the pool's connections, as an SQL literal. */
+    private volatile @Nullable String poolRole;
 
     @Override
     public String name() {
@@ -86,33 +97,49 @@ final class PostgresDialect implements Dialect, BuiltInDialect, PipelinedInsert 
      */
     @Override
     public void insert(Connection connection, Duration timeout, String insert, String... values) throws SQLException {
-        Sql.execute(connection, withLockTimeout(timeout, insert) + "; SELECT " + RESTORE_LOCK_TIMEOUT, values);
+        Sql.execute(
+                connection,
+                durably("SELECT " + limitLockWaits(timeout, SAVED_TIMEOUT) + "; " + insert + "; SELECT "
+                        + restoreLockTimeout(SAVED_TIMEOUT)),
+                values);
     }
 
-    /** The query cannot be part of the INSERT, whose snapshot is taken before it waits for the key. */
+    /**
+     * The INSERT sets and restores the lock timeout itself, which saves the server a statement. The query cannot be
+     * part of it, because the INSERT's snapshot is taken before it waits for the key.
+     */
     @Override
     public boolean insertAndFind(
             Connection connection, Duration timeout, Sql.Bound insert, Sql.Bound query, boolean rollBack)
             throws SQLException {
-        String statements = withLockTimeout(timeout, insert.text()) + "; SELECT EXISTS (" + query.text()
-                + ")::text || ' ' || pg_backend_pid(), set_config('assent.row', 'inserted', true), "
-                + (rollBack ? RESTORE_LOCK_TIMEOUT + "; ROLLBACK" : RESTORE_LOCK_TIMEOUT);
+        String statements = durably(insert.text() + " WHERE " + limitLockWaits(timeout, ROW_MARKER)
+                + " IS NOT NULL RETURNING pg_backend_pid(), " + restoreLockTimeout(ROW_MARKER) + "; " + query.text()
+                + (rollBack ? "; ROLLBACK" : ""));
         String[] values =
                 Stream.concat(insert.values().stream(), query.values().stream()).toArray(String[]::new);
-        String found = Sql.lastText(connection, statements, values)
-                .orElseThrow(() -> new SQLException("The driver returned no result for: " + statements));
+        List<Optional<String>> results = Sql.firstValues(connection, statements, values);
+        if (results.size() != 2 || results.getFirst().isEmpty()) {
+            throw new SQLException("The driver returned an incomplete result for: " + statements);
+        }
         if (connection.isWrapperFor(XaSession.class)) {
             // Behind a pooler, each transaction can have another server process.
-            XaSession.of(connection).permit().setSession(found.substring(found.indexOf(' ') + 1), !rollBack);
+            XaSession.of(connection).permit().setSession(results.getFirst().orElseThrow(), !rollBack);
         }
-        return found.startsWith("true");
+        return results.getLast().isPresent();
     }
 
-    private String withLockTimeout(Duration timeout, String insert) {
-        return (asynchronousCommit ? "SET LOCAL synchronous_commit TO on; " : "")
-                + "SELECT set_config('assent.lock_timeout', current_setting('lock_timeout'), true),"
-                + " set_config('lock_timeout', '" + timeout.toMillis() + "', true); "
-                + insert;
+    private String durably(String statements) {
+        return asynchronousCommit ? "SET LOCAL synchronous_commit TO on; " + statements : statements;
+    }
+
+    /** The calls are nested so that the timeout is saved before it is changed. Both settings are local. */
+    private static String limitLockWaits(Duration timeout, String savedIn) {
+        return "set_config('lock_timeout', '" + timeout.toMillis() + "', set_config(" + savedIn
+                + ", current_setting('lock_timeout'), true) IS NOT NULL)";
+    }
+
+    private static String restoreLockTimeout(String savedIn) {
+        return "set_config('lock_timeout', current_setting(" + savedIn + "), true)";
     }
 
     @Override
@@ -134,26 +161,27 @@ final class PostgresDialect implements Dialect, BuiltInDialect, PipelinedInsert 
     /** A locking read also counts as a change, because the server assigns a transaction id for both. */
     @Override
     public boolean hasUncommittedChanges(Connection connection) throws SQLException {
-        return Sql.number(connection, "SELECT (pg_current_xact_id_if_assigned() IS NOT NULL)::int") != 0;
+        return Sql.text(connection, "SELECT 1 WHERE pg_current_xact_id_if_assigned() IS NOT NULL")
+                .isPresent();
     }
 
     /**
      * The integrity check relies on a local parameter that is rolled back together with the branch's row. It reads the
      * row only if that parameter has been reset, because at SERIALIZABLE the read would conflict with other branches.
      *
-     * <p>The role that prepares a transaction owns it, and no other role can finish it. The check therefore also
-     * restores the role, in case a function has changed it unnoticed.
+     * <p>Like a prepare, the check restores the role, so that a one-phase commit leaves none behind.
      */
     @Override
     public DatabaseTraits inspect(Connection connection) throws SQLException {
 
         String role = Sql.text(connection, "SELECT quote_literal(current_setting('role'))")
                 .orElseThrow();
+        poolRole = role;
         String condition = "pg_current_xact_id_if_assigned() IS NOT NULL AND (current_setting('role') = " + role
                 + " OR set_config('role', " + role + ", false) IS NOT NULL)";
         return new DatabaseTraits(
                 "",
-                row -> "SELECT 1 WHERE (current_setting('assent.row', true) = 'inserted' OR EXISTS (" + row + ")) AND "
+                row -> "SELECT 1 WHERE (current_setting(" + ROW_MARKER + ", true) <> '' OR EXISTS (" + row + ")) AND "
                         + condition,
                 PostgresSessionSettings::new,
                 statement -> false);
@@ -168,6 +196,11 @@ final class PostgresDialect implements Dialect, BuiltInDialect, PipelinedInsert 
     public boolean lacksTable(Connection connection, String table) throws SQLException {
         return Sql.text(connection, "SELECT 1 WHERE to_regclass(?) IS NULL", table)
                 .isPresent();
+    }
+
+    @Override
+    public boolean endsTransactionsOnlyOnCommand() {
+        return true;
     }
 
     /** A prepare is listed at once. A commit becomes visible if its session is terminated or the server restarts. */
@@ -193,6 +226,6 @@ final class PostgresDialect implements Dialect, BuiltInDialect, PipelinedInsert 
 
     @Override
     public XAResource resource(XAResource driver, Connection connection) {
-        return new PostgresXaResource(driver, connection);
+        return new PostgresXaResource(driver, connection, () -> Objects.requireNonNull(poolRole));
     }
 }

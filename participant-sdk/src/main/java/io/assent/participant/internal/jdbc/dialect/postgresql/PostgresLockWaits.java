@@ -5,6 +5,7 @@ import io.assent.participant.internal.jdbc.dialect.BlockedSession;
 import io.assent.participant.internal.jdbc.dialect.DatabaseTraits;
 import io.assent.participant.internal.jdbc.dialect.LockWaits;
 import io.assent.participant.internal.jdbc.sql.Sql;
+import io.assent.protocol.TransactionId;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -36,7 +37,10 @@ final class PostgresLockWaits implements LockWaits {
         List<BlockedSession> pairs = new ArrayList<>(LockWaits.query(connection, SESSIONS));
         if (pairs.removeIf(pair -> pair.blocker().equals("0"))) {
             for (BlockedSession pair : LockWaits.query(connection, PREPARED)) {
-                pairs.add(new BlockedSession(pair.waiter(), "0", PostgresXaResource.transactionOf(pair.blocker())));
+                TransactionId prepared = PostgresXid.parse(pair.blocker())
+                        .map(xid -> TransactionId.ofBytes(xid.getGlobalTransactionId()))
+                        .orElse(null);
+                pairs.add(new BlockedSession(pair.waiter(), "0", prepared));
             }
         }
         return pairs;

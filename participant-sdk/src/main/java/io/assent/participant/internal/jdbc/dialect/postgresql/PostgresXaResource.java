@@ -1,41 +1,39 @@
 package io.assent.participant.internal.jdbc.dialect.postgresql;
 
-import io.assent.participant.internal.jdbc.dialect.BranchXid;
-import io.assent.participant.internal.jdbc.dialect.PipelinedPrepare;
+import io.assent.participant.internal.jdbc.dialect.BuiltInDialect;
 import io.assent.participant.internal.jdbc.sql.Sql;
-import io.assent.protocol.TransactionId;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.Base64;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import java.util.function.Supplier;
 import javax.transaction.xa.XAException;
 import javax.transaction.xa.XAResource;
 import javax.transaction.xa.Xid;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Runs a branch as an ordinary PostgreSQL transaction until it is prepared. The driver's XA interface takes a round
- * trip to begin, and cannot send the integrity check together with the prepare. Prepared transactions have the driver's
- * names, and the driver completes them. The connection must not be in auto-commit mode.
+ * trip to begin, reports success when the server rolls a failed transaction back instead of preparing it, and has its
+ * listing planned every time. Prepared transactions have the driver's names, and the driver completes them. The
+ * connection must be in auto-commit mode only while it has no branch.
  */
-final class PostgresXaResource implements XAResource, PipelinedPrepare {
+final class PostgresXaResource implements XAResource {
 
-    private static final Pattern BRANCH_NAME = Pattern.compile(BranchXid.FORMAT_ID + "_([A-Za-z0-9+/]{34}==)_.*");
+    private static final String LIST_PREPARED = "SELECT gid FROM pg_prepared_xacts"
+            + " WHERE database = current_database() AND pg_has_role(current_user, owner, 'member')";
 
     private final XAResource driver;
     private final Connection connection;
+    private final Supplier<String> role;
     private boolean live;
 
-    PostgresXaResource(XAResource driver, Connection connection) {
+    /**
+     * Creates the resource of one connection.
+     *
+     * @param role provides the role of the pool's connections as an SQL literal
+     */
+    PostgresXaResource(XAResource driver, Connection connection, Supplier<String> role) {
         this.driver = driver;
         this.connection = connection;
-    }
-
-    /** Returns the transaction in the name of a prepared transaction, or null if that is not a branch. */
-    static @Nullable TransactionId transactionOf(String name) {
-        Matcher branch = BRANCH_NAME.matcher(name);
-        return branch.matches() ? TransactionId.ofBytes(Base64.getDecoder().decode(branch.group(1))) : null;
+        this.role = role;
     }
 
     @Override
@@ -46,27 +44,20 @@ final class PostgresXaResource implements XAResource, PipelinedPrepare {
     @Override
     public void end(Xid xid, int flags) {}
 
-    @Override
-    public int prepare(Xid xid) throws XAException {
-        return prepareIf("SELECT 1", xid);
-    }
-
     /**
-     * Prepares the branch if the query returns a row. Otherwise a division by zero keeps the server from continuing.
+     * The role that prepares a transaction owns it, and no other role can finish it. The role is therefore restored
+     * first, in case a function has changed it unnoticed. A failed transaction rejects that statement (rule P10).
      */
     @Override
-    public int prepareIf(String query, Xid xid) throws XAException {
-        Base64.Encoder base64 = Base64.getEncoder();
-        String name = xid.getFormatId() + "_" + base64.encodeToString(xid.getGlobalTransactionId()) + "_"
-                + base64.encodeToString(xid.getBranchQualifier());
+    public int prepare(Xid xid) throws XAException {
         try {
             Sql.execute(
-                    connection,
-                    "SELECT 1 / COUNT(*) FROM (" + query + ") AS intact; PREPARE TRANSACTION '" + name + "'");
+                    connection, "SET ROLE " + role.get() + "; PREPARE TRANSACTION '" + PostgresXid.nameOf(xid) + "'");
         } catch (SQLException e) {
-            boolean damaged = "22012".equals(e.getSQLState()) || "25P02".equals(e.getSQLState());
-            throw damaged
-                    ? failure(XAException.XA_RBROLLBACK, new SQLException(DAMAGED + ": " + e.getMessage(), e))
+            throw "25P02".equals(e.getSQLState())
+                    ? failure(
+                            XAException.XA_RBROLLBACK,
+                            new SQLException(BuiltInDialect.DAMAGED + ": " + e.getMessage(), e))
                     : failure(e);
         }
         live = false;
@@ -114,7 +105,16 @@ final class PostgresXaResource implements XAResource, PipelinedPrepare {
 
     @Override
     public Xid[] recover(int flags) throws XAException {
-        return driver.recover(flags);
+        if ((flags & TMSTARTRSCAN) == 0) {
+            return new Xid[0];
+        }
+        try {
+            return Sql.column(connection, 0, LIST_PREPARED).stream()
+                    .flatMap(name -> PostgresXid.parse(name).stream())
+                    .toArray(Xid[]::new);
+        } catch (SQLException e) {
+            throw failure(XAException.XAER_RMERR, e);
+        }
     }
 
     @Override
