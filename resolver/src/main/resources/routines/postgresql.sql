@@ -1,4 +1,6 @@
 -- The routines of the client protocol. Run this script in one transaction, after the participant's tables exist.
+--
+-- Where every branch runs it, an assignment stands in for PERFORM or a query, because it needs no executor.
 
 -- Instances may start together. The key is the format ID of Assent's XIDs.
 SELECT pg_advisory_xact_lock(1095979860);
@@ -17,9 +19,11 @@ END $$;
 CREATE OR REPLACE FUNCTION assent_begin(id text, participant_id text) RETURNS text
 LANGUAGE plpgsql SET search_path FROM CURRENT SET enable_seqscan = off AS $$
 DECLARE
-    bound text := (SELECT meta_value FROM assent_meta WHERE meta_key = 'participant');
+    bound text;
+    unused text;
 BEGIN
-    IF id IS NULL OR id COLLATE "C" !~ '^[0-9a-v]{40}$' THEN
+    SELECT meta_value INTO bound FROM assent_meta WHERE meta_key = 'participant';
+    IF id IS NULL OR octet_length(id) <> 40 OR ltrim(id, '0123456789abcdefghijklmnopqrstuv') <> '' THEN
         PERFORM assent_fail('malformed-id', 'A transaction ID has 40 characters from 0-9 and a-v.');
     END IF;
     IF participant_id IS DISTINCT FROM bound THEN
@@ -35,8 +39,9 @@ BEGIN
     IF EXISTS (SELECT FROM assent_branch WHERE transaction_id = id AND participant = participant_id) THEN
         PERFORM assent_fail('transaction-over', 'The branch has already ended. Begin a new transaction.');
     END IF;
-    SET default_transaction_read_only = on;
-    PERFORM set_config('assent.begun', id || participant_id, false), set_config('assent.branch', 'unchained', true);
+    unused := set_config('default_transaction_read_only', 'on', false)
+        || set_config('assent.begun', id || participant_id, false)
+        || set_config('assent.branch', 'unchained', true);
     RETURN quote_ident(current_schema());
 END $$;
 
@@ -45,6 +50,7 @@ CREATE OR REPLACE FUNCTION assent_enter(id text, participant_id text, millis dou
 LANGUAGE plpgsql SET search_path FROM CURRENT SET lock_timeout = '1s' AS $$
 DECLARE
     own_timeout double precision := extract(epoch FROM current_setting('statement_timeout')::interval) * 1000;
+    unused text;
 BEGIN
     IF (current_setting('assent.begun', true) = id || participant_id
             AND current_setting('assent.branch', true) = ''
@@ -69,10 +75,10 @@ BEGIN
     IF current_setting('synchronous_commit') = 'off' THEN
         SET LOCAL synchronous_commit = on;
     END IF;
-    PERFORM set_config('assent.branch', id || participant_id, true),
-        set_config('application_name', 'assent:' || id, true),
-        set_config('statement_timeout', ceil(least(millis, nullif(own_timeout, 0)))::bigint::text, true),
-        set_config('idle_in_transaction_session_timeout', (millis + 5000)::bigint::text, true);
+    unused := set_config('assent.branch', id || participant_id, true)
+        || set_config('application_name', 'assent:' || id, true)
+        || set_config('statement_timeout', ceil(least(millis, nullif(own_timeout, 0)))::bigint::text, true)
+        || set_config('idle_in_transaction_session_timeout', (millis + 5000)::bigint::text, true);
     -- COMMIT evaluates a held cursor, and so fails. Unlike a deferred trigger, the cursor ignores SET CONSTRAINTS.
     EXECUTE $guard$DECLARE assent_guard NO SCROLL CURSOR WITH HOLD FOR SELECT assent_fail('commit-forbidden',
         'A branch commits with its distributed transaction. Remove the commit from the application code.')$guard$;
@@ -84,7 +90,8 @@ CREATE OR REPLACE FUNCTION assent_leave(id text, participant_id text) RETURNS te
 LANGUAGE plpgsql SET search_path FROM CURRENT AS $$
 DECLARE
     resolver_role text;
-    bits text;
+    guard refcursor := 'assent_guard';
+    bits varbit := '';
 BEGIN
     IF (current_setting('assent.branch', true) = id || participant_id) IS NOT TRUE
             OR NOT EXISTS (SELECT FROM pg_cursors WHERE name = 'assent_guard') THEN
@@ -92,16 +99,19 @@ BEGIN
             'The application ended the database transaction of the branch. Remove its commit or rollback.');
     END IF;
     SELECT meta_value INTO resolver_role FROM assent_meta WHERE meta_key = 'resolver-role';
-    IF NOT EXISTS (SELECT FROM pg_roles WHERE rolname = resolver_role::name AND (rolsuper OR rolname = current_user)) THEN
-        PERFORM assent_fail('wrong-role', format(
-            'The resolver has the role %L and cannot complete a branch of %L. Use the same role for both.',
-            resolver_role, current_user));
+    IF resolver_role::name IS DISTINCT FROM current_user THEN
+        IF NOT EXISTS (SELECT FROM pg_roles WHERE rolname = resolver_role::name AND rolsuper) THEN
+            PERFORM assent_fail('wrong-role', format(
+                'The resolver has the role %L and cannot complete a branch of %L. Use the same role for both.',
+                resolver_role, current_user));
+        END IF;
     END IF;
-    EXECUTE 'CLOSE assent_guard';
+    CLOSE guard;
     RESET default_transaction_read_only;
-    SELECT string_agg((strpos('0123456789abcdefghijklmnopqrstuv', substr(id, n, 1)) - 1)::bit(5)::text, '' ORDER BY n)
-    INTO bits FROM generate_series(1, 40) n;
-    RETURN '1095979860_' || encode(substr(varbit_send(bits::varbit), 5), 'base64') || '_'
+    FOR n IN 1..40 LOOP
+        bits := bits || (strpos('0123456789abcdefghijklmnopqrstuv', substr(id, n, 1)) - 1)::bit(5);
+    END LOOP;
+    RETURN '1095979860_' || encode(substr(varbit_send(bits), 5), 'base64') || '_'
         || replace(encode(convert_to(participant_id, 'UTF8'), 'base64'), chr(10), '');
 END $$;
 
