@@ -1,18 +1,26 @@
 package io.assent.system.compatibility;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.fail;
 
+import com.sun.net.httpserver.HttpServer;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Server;
 import io.assent.participant.Deadline;
+import io.assent.participant.internal.http.coordinator.LocalParticipants;
 import io.assent.participant.internal.http.coordinator.RestCoordinatorClient;
 import io.assent.protocol.FullTierTest;
+import io.assent.protocol.Member;
 import io.assent.protocol.TransactionId;
+import io.assent.protocol.Vote;
 import io.assent.protocol.api.BeginRequest;
 import io.assent.system.PlainHttp;
 import io.assent.system.ServerGroup;
 import io.assent.system.Timeouts;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -54,6 +62,40 @@ class ReleasedCoordinatorIT {
             assertThat(PlainHttp.post(coordinator.url() + "/v1/leases", "{\"count\":2}")
                             .statusCode())
                     .isEqualTo(release.isEarly() ? 404 : 201);
+            assertLocalBranchReceivesARequest(client);
+        }
+    }
+
+    /** No release delivers COMMIT in the response, so the client must fall back to an ordinary request. */
+    private static void assertLocalBranchReceivesARequest(RestCoordinatorClient client) throws IOException {
+        Deadline until = Deadline.in(TIMEOUT);
+        TransactionId id = client.begin(new BeginRequest(null, TIMEOUT.toString(), "local", null, null), until);
+        HttpServer endpoint = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        endpoint.createContext("/", exchange -> {
+            try (exchange) {
+                exchange.getResponseHeaders().set("Content-Type", "application/json");
+                exchange.sendResponseHeaders(200, 0);
+                exchange.getResponseBody()
+                        .write(("{\"replies\":[{\"transaction\":\"" + id + "\",\"branch\":\"own\",\"type\":\"ACK\"}]}")
+                                .getBytes(UTF_8));
+            }
+        });
+        endpoint.start();
+        try {
+            String url = "http://127.0.0.1:" + endpoint.getAddress().getPort() + "/";
+            LocalParticipants local = new LocalParticipants();
+            local.add("own", url::equals, batch -> fail("The response has delivered " + batch));
+            client.setLocalParticipants(local);
+
+            assertThat(client.commit(id, List.of(Member.of("own", url).withVote(Vote.YES)), until)
+                            .outcome())
+                    .isEqualTo("COMMITTED");
+            Polling.until(
+                    "the endpoint has acknowledged",
+                    Timeouts.CONDITION,
+                    () -> client.get(id, Deadline.in(TIMEOUT)).state().equals("COMMITTED"));
+        } finally {
+            endpoint.stop(0);
         }
     }
 
