@@ -10,7 +10,6 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Set;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -79,11 +78,20 @@ final class TransactionEndDetector {
                 method.getReturnType(), result, (self, called, values) -> forward(result, called, values));
     }
 
-    /** Searches comments and literals too, unless the command is plainly the first word, so no quoting can hide it. */
+    /**
+     * Takes every semicolon for the end of a statement, so that no quoting can hide a command. Unless each statement
+     * plainly starts with a word, the whole text is searched, including its comments and literals.
+     */
     private static boolean mayEndTransaction(String sql) {
-        String text = sql.stripLeading();
-        Matcher command = COMMAND.matcher(text);
-        boolean plain = !text.isEmpty() && Character.isLetter(text.charAt(0)) && text.indexOf(';') < 0;
-        return plain ? command.lookingAt() : command.find();
+        for (String part : sql.split(";", -1)) {
+            String statement = part.stripLeading();
+            if (!statement.isEmpty() && !Character.isLetter(statement.charAt(0))) {
+                return COMMAND.matcher(sql).find();
+            }
+            if (COMMAND.matcher(statement).lookingAt()) {
+                return true;
+            }
+        }
+        return false;
     }
 }

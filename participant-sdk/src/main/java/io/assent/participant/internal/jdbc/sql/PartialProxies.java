@@ -13,10 +13,14 @@ import org.springframework.cglib.proxy.MethodInterceptor;
 import org.springframework.cglib.proxy.NoOp;
 
 /**
- * Creates proxies of JDBC objects that intercept a few methods, and call the target directly for all others. Requests
- * outside a transaction use them, because the reflection of {@link JdbcProxies} costs a few percent of their CPU time.
+ * Creates proxies of JDBC objects that intercept a few methods, and call the target directly for all others. That is
+ * cheaper than the reflection of {@link JdbcProxies}.
  */
 public final class PartialProxies {
+
+    /** Intercepts the methods of a statement that submit SQL or return its connection. */
+    public static final PartialProxies STATEMENTS =
+            new PartialProxies(method -> method.getName().matches("execute.*|addBatch|getConnection"));
 
     // The positions in the array of callbacks.
     private static final int FORWARD = 0;

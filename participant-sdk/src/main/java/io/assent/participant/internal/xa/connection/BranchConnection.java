@@ -2,6 +2,7 @@ package io.assent.participant.internal.xa.connection;
 
 import io.assent.participant.WorkOutsideBranchException;
 import io.assent.participant.internal.jdbc.sql.JdbcProxies;
+import io.assent.participant.internal.jdbc.sql.PartialProxies;
 import io.assent.participant.internal.jdbc.sql.SqlEffect;
 import io.assent.participant.internal.jdbc.sql.SqlText;
 import io.assent.participant.internal.xa.spring.InterceptedDataSource;
@@ -134,7 +135,7 @@ final class BranchConnection {
             return result;
         }
         SqlText prepared = SqlText.of(args != null && args[0] instanceof String sql ? sql : "");
-        return JdbcProxies.of(
+        return PartialProxies.STATEMENTS.of(
                 method.getReturnType().asSubclass(Statement.class),
                 statement,
                 (self, called, arguments) -> onStatement(statement, prepared, called, arguments));
@@ -142,11 +143,10 @@ final class BranchConnection {
 
     private @Nullable Object onStatement(Statement statement, SqlText prepared, Method method, Object @Nullable [] args)
             throws Throwable {
-        String name = method.getName();
-        boolean executes = name.startsWith("execute");
-        if (!executes && !"addBatch".equals(name)) {
-            return "getConnection".equals(name) ? proxy : JdbcProxies.forward(statement, method, args);
+        if (method.getName().equals("getConnection")) {
+            return proxy;
         }
+        boolean executes = method.getName().startsWith("execute");
         SqlText sql = args != null && args[0] instanceof String given ? SqlText.of(given) : prepared;
         session.check(statement, sql);
         Object result =

@@ -31,8 +31,6 @@ final class OutsideConnection {
 
     private static final PartialProxies CONNECTIONS = new PartialProxies(
             method -> WATCHED.contains(method.getName()) || Statement.class.isAssignableFrom(method.getReturnType()));
-    private static final PartialProxies STATEMENTS =
-            new PartialProxies(method -> method.getName().matches("execute.*|addBatch|getConnection"));
 
     private final Connection target;
     private final ReadOnlySession session;
@@ -83,7 +81,7 @@ final class OutsideConnection {
             return result;
         }
         String prepared = args != null && args[0] instanceof String sql ? sql : "";
-        return STATEMENTS.of(
+        return PartialProxies.STATEMENTS.of(
                 method.getReturnType().asSubclass(Statement.class),
                 statement,
                 (self, called, arguments) -> "getConnection".equals(called.getName())

@@ -17,7 +17,7 @@ public record OwnParticipants(List<BranchWork> all) {
 
     /** Returns the participant that {@code assent.participant.id} names. */
     Optional<BranchWork> main() {
-        return all.stream().findFirst();
+        return all.isEmpty() ? Optional.empty() : Optional.of(all.getFirst());
     }
 
     /** Returns the participant for which the manager is configured, or else the main one. */

@@ -1,5 +1,6 @@
 package io.assent.participant.internal.xa.spring;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -13,9 +14,16 @@ final class Synchronizations {
     /** Removes and returns the matching synchronizations. Synchronization must be active, and stays so. */
     static List<TransactionSynchronization> remove(Predicate<TransactionSynchronization> matching) {
         List<TransactionSynchronization> all = TransactionSynchronizationManager.getSynchronizations();
-        TransactionSynchronizationManager.clearSynchronization();
-        TransactionSynchronizationManager.initSynchronization();
-        all.stream().filter(matching.negate()).forEach(TransactionSynchronizationManager::registerSynchronization);
-        return all.stream().filter(matching).toList();
+        List<TransactionSynchronization> kept = new ArrayList<>();
+        List<TransactionSynchronization> removed = new ArrayList<>();
+        for (TransactionSynchronization each : all) {
+            (matching.test(each) ? removed : kept).add(each);
+        }
+        if (!removed.isEmpty()) {
+            TransactionSynchronizationManager.clearSynchronization();
+            TransactionSynchronizationManager.initSynchronization();
+            kept.forEach(TransactionSynchronizationManager::registerSynchronization);
+        }
+        return removed;
     }
 }

@@ -126,6 +126,9 @@ class PostgresBranchTest extends BranchContract {
         "ROLLBACK AND CHAIN, FAILED",
         "' abort', FAILED",
         "SELECT 1;rollback, FAILED",
+        "SELECT 1;; ROLLBACK;, FAILED",
+        "SELECT ';a'; /* ;b */ ROLLBACK, FAILED",
+        "SELECT $$;a$$;ROLLBACK/**/, FAILED",
         "/* /* */ SELECT */ ROLLBACK, FAILED",
         "RESET ALL; SELECT 'rollback', PREPARED"
     })

@@ -82,8 +82,9 @@ final class PostgresSessionSettings implements SessionSettings {
 
     @Override
     public boolean selectsData() {
-        return saved.keySet().stream()
-                .anyMatch(name -> name.contains(".") || name.equals(ROLE) || name.equals(SEARCH_PATH));
+        return !saved.isEmpty()
+                && saved.keySet().stream()
+                        .anyMatch(name -> name.contains(".") || name.equals(ROLE) || name.equals(SEARCH_PATH));
     }
 
     /** Deferred triggers would otherwise run at prepare, after the settings have been restored. */
