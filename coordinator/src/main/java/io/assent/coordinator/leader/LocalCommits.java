@@ -1,6 +1,7 @@
 package io.assent.coordinator.leader;
 
 import io.assent.protocol.TransactionId;
+import io.assent.protocol.api.BatchRequest;
 import io.assent.protocol.coordinator.CoordinatorRole;
 import io.assent.protocol.coordinator.Phase;
 import io.assent.protocol.message.Message;
@@ -26,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 final class LocalCommits {
 
     /** An initiator delays an acknowledgement for up to 100 ms. If the response is lost, its locks last this much longer. */
-    static final long TIMEOUT_MILLIS = 500;
+    static final long TIMEOUT_MILLIS = BatchRequest.ACKNOWLEDGEMENT_TIMEOUT.toMillis();
 
     private final Outbox outbox;
     private final Map<TransactionId, Offer> offers = new HashMap<>();

@@ -36,8 +36,6 @@ import org.springframework.web.bind.annotation.RestController;
 @RestController
 final class BatchController {
 
-    static final int MAX_REQUESTS = 256;
-
     private static final PathContainer BEGIN = PathContainer.parsePath("/v1/transactions");
     private static final PathContainer COMMIT = PathContainer.parsePath("/v1/transactions/id/commit");
     private static final PathContainer ABORT = PathContainer.parsePath("/v1/transactions/id/abort");
@@ -101,10 +99,10 @@ final class BatchController {
     private record Checked(List<BatchRequest.Item> items, List<LocalBranchRequests.Acknowledged> acknowledged) {}
 
     private static <T> List<@Nullable T> limited(@Nullable List<@Nullable T> list, String name) {
-        if (list != null && list.size() > MAX_REQUESTS) {
+        if (list != null && list.size() > BatchRequest.MAX_SIZE) {
             throw RejectedRequestException.of(
                     ProblemType.TOO_LARGE,
-                    "The batch has " + list.size() + " " + name + ", but the maximum is " + MAX_REQUESTS
+                    "The batch has " + list.size() + " " + name + ", but the maximum is " + BatchRequest.MAX_SIZE
                             + ". Split it into several batches.");
         }
         return list == null ? List.of() : list;

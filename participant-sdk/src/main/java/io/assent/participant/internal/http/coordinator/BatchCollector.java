@@ -26,9 +26,6 @@ final class BatchCollector {
     /** Up to this many concurrent requests are sent individually. */
     private static final int BATCHING_THRESHOLD = 4;
 
-    /** The maximum batch size that a coordinator accepts. */
-    private static final int MAX_BATCH_SIZE = 256;
-
     private static final long MAX_LINGER_NANOS = Duration.ofMillis(10).toNanos();
 
     private final AtomicInteger callers = new AtomicInteger();
@@ -104,7 +101,7 @@ final class BatchCollector {
         try {
             linger();
             List<PendingRequest> batch = new ArrayList<>();
-            while (batch.size() < MAX_BATCH_SIZE && size() > 0) {
+            while (batch.size() < BatchRequest.MAX_SIZE && size() > 0) {
                 batch.add(completions.isEmpty() ? begins.remove() : completions.remove());
             }
             sending = !batch.isEmpty();
@@ -134,7 +131,7 @@ final class BatchCollector {
     }
 
     private boolean isFilled() {
-        return size() >= Math.min(MAX_BATCH_SIZE, peak.get() / 2);
+        return size() >= Math.min(BatchRequest.MAX_SIZE, peak.get() / 2);
     }
 
     private int size() {

@@ -1,5 +1,6 @@
 package io.assent.participant.internal.http.coordinator;
 
+import io.assent.protocol.api.BatchRequest;
 import io.assent.protocol.api.BatchRequest.Acknowledgement;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -20,9 +21,6 @@ final class PendingAcknowledgements {
 
     /** The number of recent commits from which the rate is estimated. */
     private static final int SAMPLE_SIZE = 10;
-
-    /** The maximum that a coordinator accepts in one batch. */
-    private static final int MAX_PER_BATCH = 256;
 
     private static final int CAPACITY = 4_096;
 
@@ -65,7 +63,7 @@ final class PendingAcknowledgements {
     /** Removes and returns the acknowledgements for one batch. */
     synchronized List<@Nullable Acknowledgement> take() {
         List<@Nullable Acknowledgement> taken = new ArrayList<>();
-        while (!waiting.isEmpty() && taken.size() < MAX_PER_BATCH) {
+        while (!waiting.isEmpty() && taken.size() < BatchRequest.MAX_SIZE) {
             taken.add(waiting.remove());
         }
         return taken;
