@@ -8,6 +8,7 @@ import io.assent.protocol.api.BatchRequest;
 import io.assent.protocol.api.BatchRequest.Acknowledgement;
 import java.net.URI;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -15,6 +16,8 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.http.HttpStatus;
 
 /**
@@ -31,8 +34,9 @@ final class BatchChannel {
     /** How long a feature is suspended if an older coordinator, or a gateway in front of it, does not support it. */
     private static final Duration UNSUPPORTED_RETRY_DELAY = Duration.ofMinutes(1);
 
-    /** How long a leader waits for an acknowledgement before it sends COMMIT. */
-    private static final Duration LEADER_TIMEOUT = Duration.ofMillis(500);
+    private static final Duration MAX_BUFFERING_RETRY_DELAY = Duration.ofDays(1);
+
+    private static final Logger LOG = LoggerFactory.getLogger(BatchChannel.class);
 
     private final CoordinatorHttp http;
     private final URI url;
@@ -52,13 +56,16 @@ final class BatchChannel {
                     .inheritInheritableThreadLocals(false)
                     .factory());
 
-    private volatile Deadline noBatchesUntil = Deadline.in(Duration.ZERO);
-    private volatile Deadline noLocalCommitsUntil = Deadline.in(Duration.ZERO);
+    private volatile long noBatchesUntil;
+    private volatile long noLocalCommitsUntil;
+    private volatile Duration bufferingRetryDelay = UNSUPPORTED_RETRY_DELAY;
 
     BatchChannel(CoordinatorHttp http, URI coordinator, LongSupplier nanos) {
         this.http = http;
         this.url = URI.create(coordinator + "/v1/batch");
         this.nanos = nanos;
+        this.noBatchesUntil = after(Duration.ZERO);
+        this.noLocalCommitsUntil = after(Duration.ZERO);
         this.acknowledgements = new PendingAcknowledgements(nanos);
         threads.setKeepAliveTime(IDLE_SECONDS, TimeUnit.SECONDS);
         threads.allowCoreThreadTimeOut(true);
@@ -76,8 +83,8 @@ final class BatchChannel {
      */
     Optional<BatchAnswer> send(
             BatchRequest.Item item, LocalParticipants.@Nullable LocalCommit branch, boolean concurrent) {
-        LocalParticipants.LocalCommit local = noLocalCommitsUntil.isOver() ? branch : null;
-        if (!noBatchesUntil.isOver() || (local == null && !concurrent)) {
+        LocalParticipants.LocalCommit local = hasPassed(noLocalCommitsUntil) ? branch : null;
+        if (!hasPassed(noBatchesUntil) || (local == null && !concurrent)) {
             return Optional.empty();
         }
         boolean later = local != null && acknowledgements.countCommit();
@@ -125,7 +132,7 @@ final class BatchChannel {
 
     /** Commits the local branch and acknowledges that. Returns false if the branch has not confirmed its commit. */
     private boolean commit(LocalParticipants.LocalCommit local, PendingRequest pending, boolean later, long sentAt) {
-        boolean late = nanos.getAsLong() - sentAt >= LEADER_TIMEOUT.toNanos();
+        boolean late = nanos.getAsLong() - sentAt >= BatchRequest.ACKNOWLEDGEMENT_TIMEOUT.toNanos();
         if (!local.commit(pending.interim().join().horizon())) {
             return false;
         }
@@ -135,12 +142,39 @@ final class BatchChannel {
                 scheduleAcknowledgements(PendingAcknowledgements.MAX_DELAY);
             }
         } else if (late && pending.response().isDone()) {
-            // The leader had given up before the line arrived, as it does behind a gateway that buffers responses.
-            noLocalCommitsUntil = Deadline.in(UNSUPPORTED_RETRY_DELAY);
+            suspendBecauseOfBuffering();
         } else {
+            if (!late) {
+                bufferingRetryDelay = UNSUPPORTED_RETRY_DELAY;
+            }
             post(List.of(), List.of(acknowledgement));
         }
         return true;
+    }
+
+    /**
+     * Handles an interim line that has arrived after the leader gave up. Behind a gateway that buffers responses, every
+     * further attempt would wait as long, so they quickly become rare. The cause may also be a pause of this process.
+     */
+    private synchronized void suspendBecauseOfBuffering() {
+        if (hasPassed(noLocalCommitsUntil)) {
+            Duration delay = bufferingRetryDelay;
+            noLocalCommitsUntil = after(delay);
+            bufferingRetryDelay = Collections.min(List.of(delay.multipliedBy(10), MAX_BUFFERING_RETRY_DELAY));
+            LOG.info(
+                    "A commit response arrived late, so the coordinator will send COMMIT in separate requests."
+                            + " If a gateway buffers the responses of this URL, turn that off: url={} duration={}",
+                    url,
+                    delay);
+        }
+    }
+
+    private long after(Duration delay) {
+        return nanos.getAsLong() + delay.toNanos();
+    }
+
+    private boolean hasPassed(long time) {
+        return nanos.getAsLong() - time >= 0;
     }
 
     private void scheduleAcknowledgements(Duration delay) {
@@ -201,9 +235,9 @@ final class BatchChannel {
     /** A coordinator up to release 0.0.5 rejects the fields of a local commit as unknown. */
     private void suspendIfUnsupported(int status) {
         if (status == HttpStatus.NOT_FOUND.value()) {
-            noBatchesUntil = Deadline.in(UNSUPPORTED_RETRY_DELAY);
+            noBatchesUntil = after(UNSUPPORTED_RETRY_DELAY);
         } else if (status >= HttpStatus.BAD_REQUEST.value() && status < HttpStatus.TOO_MANY_REQUESTS.value()) {
-            noLocalCommitsUntil = Deadline.in(UNSUPPORTED_RETRY_DELAY);
+            noLocalCommitsUntil = after(UNSUPPORTED_RETRY_DELAY);
         }
     }
 }

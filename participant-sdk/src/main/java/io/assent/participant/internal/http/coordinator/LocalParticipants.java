@@ -33,10 +33,11 @@ public final class LocalParticipants {
     private record Participant(
             Predicate<String> hasEndpoint, Function<MessageBatch, ReplyBatch> handler, Map<Integer, String> horizons) {}
 
-    /** The COMMIT of one branch of this process. */
+    /** The COMMIT of one branch of this process. Confined to the thread that requests the commit. */
     static final class LocalCommit {
         private final Participant participant;
         private final Message.Commit message;
+        private boolean acknowledged;
 
         private LocalCommit(Participant participant, Message.Commit message) {
             this.participant = participant;
@@ -45,6 +46,10 @@ public final class LocalParticipants {
 
         String participant() {
             return message.branch();
+        }
+
+        boolean isAcknowledged() {
+            return acknowledged;
         }
 
         /** Processes COMMIT, and returns whether the participant has acknowledged it. */
@@ -59,8 +64,9 @@ public final class LocalParticipants {
                         .handler()
                         .apply(new MessageBatch(List.of(MessageForm.of(message, 0)), horizons))
                         .replies();
-                return replies != null
+                acknowledged = replies != null
                         && replies.contains(ReplyForm.of(new Reply.Acknowledged(transaction, participant())));
+                return acknowledged;
             } catch (RuntimeException e) {
                 LOG.warn(
                         "Failed to commit the service's own branch. The coordinator will send COMMIT: transaction={}",

@@ -207,12 +207,12 @@ public final class RestCoordinatorClient implements CoordinatorClient {
             }
         });
         if ("COMMITTING".equals(committed.state()) || "PRE_COMMITTING".equals(committed.state())) {
-            warnOfWaitingBranches(committed, local == null ? null : local.participant());
+            warnOfWaitingBranches(committed, local != null && local.isAcknowledged() ? local.participant() : null);
         }
         return committed;
     }
 
-    /** Leaves out the local branch, whose acknowledgement may only be delayed. */
+    /** Leaves out a branch that has committed locally, whose acknowledgement is only delayed. */
     private static void warnOfWaitingBranches(TransactionView committed, @Nullable String local) {
         for (BranchView branch : committed.branches()) {
             if (!"COMMITTED".equals(branch.state()) && !branch.participant().equals(local)) {

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import io.assent.participant.Deadline;
 import io.assent.participant.internal.http.ClientSecurity;
 import io.assent.participant.internal.http.WireJson;
 import io.assent.protocol.HeuristicKind;
@@ -36,6 +37,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 
 /** Tests that an initiator commits its own branch when the commit response says so, against a scripted coordinator. */
 @Tag("L11")
@@ -49,7 +55,8 @@ class LocalCommitTest {
             new IncarnationKey(new byte[IncarnationKey.LENGTH]));
     private static final List<Member> MEMBERS =
             List.of(Member.of("other", ENDPOINT), Member.of("own", ENDPOINT).withVote(Vote.YES));
-    private static final String VIEW = "{\"outcome\":\"COMMITTED\"}";
+    private static final String VIEW = """
+            {"id":"t","state":"COMMITTING","outcome":"COMMITTED","branches":[{"participant":"own","state":"PREPARED"}]}""";
     private static final String INTERIM = "{\"request\":0,\"status\":102,\"horizon\":\"h\"}\n";
     private static final String FINAL = "{\"request\":0,\"status\":200,\"transaction\":" + VIEW + "}\n";
 
@@ -131,11 +138,14 @@ class LocalCommitTest {
         exchange.getResponseBody().flush();
     }
 
+    private URI url() {
+        return URI.create("http://127.0.0.1:" + server.getAddress().getPort());
+    }
+
     private void commit() {
-        URI url = URI.create("http://127.0.0.1:" + server.getAddress().getPort());
         BatchRequest.Item item =
                 new BatchRequest.Item(ID.toString(), null, null, new CommitRequest(null, null, null), null);
-        assertThat(sender.send(url, item, participants.find(ID, MEMBERS).orElseThrow())
+        assertThat(sender.send(url(), item, participants.find(ID, MEMBERS).orElseThrow())
                         .body()
                         .outcome())
                 .isEqualTo("COMMITTED");
@@ -187,6 +197,26 @@ class LocalCommitTest {
         assertThat(events).containsExactly("commit", "local", "plain", "commit", "local", "plain");
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    @ExtendWith(OutputCaptureExtension.class)
+    void warnsOfTheLocalBranchOnlyIfItHasNotCommitted(boolean fails, CapturedOutput output) {
+        if (fails) {
+            reply = () -> {
+                throw new IllegalStateException("closed");
+            };
+        }
+        Duration timeout = Duration.ofMinutes(1);
+        RestCoordinatorClient client = new RestCoordinatorClient(List.of(url()), null, timeout, timeout);
+        client.setLocalParticipants(participants);
+
+        client.commit(ID, MEMBERS, Deadline.in(timeout));
+
+        assertThat(events).contains("local");
+        assertThat(output.getAll().contains("may appear later: transaction=t participant=own"))
+                .isEqualTo(fails);
+    }
+
     @Test
     void olderCoordinatorReceivesOrdinaryRequestsAfterOneRejection() {
         coordinator = Coordinator.OLD;
@@ -213,14 +243,39 @@ class LocalCommitTest {
     }
 
     @Test
-    void gatewayThatBuffersResponsesLeadsToOrdinaryRequests() {
-        coordinator = Coordinator.BEHIND_A_BUFFER;
+    void gatewayThatBuffersResponsesLeadsToOrdinaryRequestsForGrowingPeriods() {
+        for (int minutes : new int[] {1, 10, 100, 1_000, 1_440, 1_440}) {
+            assertThatBufferingSuspendsLocalCommitsFor(Duration.ofMinutes(minutes));
+        }
+    }
 
+    @Test
+    void timelyInterimLineEndsTheGrowthOfThosePeriods() {
+        assertThatBufferingSuspendsLocalCommitsFor(Duration.ofMinutes(1));
+        coordinator = Coordinator.CURRENT;
+        commit();
+
+        assertThatBufferingSuspendsLocalCommitsFor(Duration.ofMinutes(1));
+        events.clear();
+        commit();
+        assertThat(events).startsWith("commit", "local");
+    }
+
+    private void assertThatBufferingSuspendsLocalCommitsFor(Duration period) {
+        coordinator = Coordinator.BEHIND_A_BUFFER;
+        events.clear();
         // The buffering is noticed only if the final line has been read when the local commit ends.
-        await().atMost(Duration.ofMinutes(1)).untilAsserted(() -> {
+        await().pollInterval(Duration.ofMillis(1)).atMost(Duration.ofMinutes(1)).untilAsserted(() -> {
             commit();
             assertThat(events).endsWith("plain");
         });
+        assertThat(events).startsWith("commit", "local");
+
+        nanos.addAndGet(period.toNanos() - 1);
+        events.clear();
+        commit();
+        assertThat(events).containsExactly("plain");
+        nanos.incrementAndGet();
     }
 
     @Test
