@@ -248,9 +248,7 @@ final class Leader {
             case Notification.Replied replied -> {
                 TransactionTable.Entry entry = table.get(replied.message().transaction());
                 if (entry != null) {
-                    entry.recordAttempt(replied.message().branch(), null);
-                    CoordinatorEvent event = new CoordinatorEvent.Replied(replied.message(), replied.reply());
-                    driver.advance(entry, entry.role().on(event, context.now()));
+                    driver.onReply(entry, replied.message(), replied.reply());
                     if (replied.reply() instanceof Reply.Expired) {
                         handleExpiredReply(entry, replied.message());
                     }

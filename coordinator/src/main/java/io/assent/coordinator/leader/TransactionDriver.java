@@ -122,11 +122,15 @@ final class TransactionDriver {
         for (Message message : entry.role().pendingMessages()) {
             if (message instanceof Message.Commit && message.branch().equals(participant)) {
                 outbox.withdraw(entry.role(), participant::equals);
-                entry.recordAttempt(participant, null);
-                CoordinatorEvent event = new CoordinatorEvent.Replied(message, new Reply.Acknowledged(id, participant));
-                advance(entry, entry.role().on(event, context.now()));
+                onReply(entry, message, new Reply.Acknowledged(id, participant));
             }
         }
+    }
+
+    /** Applies a branch's reply to a message. */
+    void onReply(TransactionTable.Entry entry, Message message, Reply reply) {
+        entry.recordAttempt(message.branch(), null);
+        advance(entry, entry.role().on(new CoordinatorEvent.Replied(message, reply), context.now()));
     }
 
     /** Adopts a transaction that an earlier leader left open in the log. */
