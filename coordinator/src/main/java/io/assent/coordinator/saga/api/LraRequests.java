@@ -113,10 +113,11 @@ final class LraRequests implements HandlerInterceptor, WebMvcConfigurer {
         if (strict && (header == null || header.isBlank())) {
             throw RejectedRequestException.ofField(LraHeaders.RECEIPTS, "is required for a strict close");
         }
-        EventFactory checked = header == null
+        KnownReceipts known = header == null ? null : KnownReceipts.parse(header);
+        EventFactory checked = known == null
                 ? event
-                : (saga, scope, now) -> new SagaEvent.WithReceipts(
-                        scope, KnownReceipts.parse(header), strict, event.create(saga, scope, now));
+                : (saga, scope, now) ->
+                        new SagaEvent.WithReceipts(scope, known, strict, event.create(saga, scope, now));
         return execute(
                 named,
                 request,
