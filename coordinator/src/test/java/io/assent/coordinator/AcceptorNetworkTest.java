@@ -268,7 +268,7 @@ class AcceptorNetworkTest {
                         new LogRecord.Acceptors(
                                 new AcceptorList(List.of(new AcceptorList.Entry(lost, "http://127.0.0.1:1")))),
                         FakeGroup.TERM);
-        group(2).startReplay();
+        group(2).log().startReplay();
 
         assertThatThrownBy(() -> openAcceptorOn(2))
                 .isInstanceOfSatisfying(

@@ -127,17 +127,17 @@ class ClusterVersionTest {
     @Test
     void admitsOnlyAReplicaThatHasPersistedTheVersion() {
         String join = "{'group':0,'node':'n1','replica':'n1~0123456789'}";
-        group.setMembers(null, "n1");
+        group.log().setMembers(null, "n1");
         stored.reset(1);
 
         Api.Reply earlierRelease = api.post("/v1/cluster/members", join).expect(200);
 
         assertThat(earlierRelease.text("/obstacle")).contains("the cluster has version 1");
         assertThat(earlierRelease.text("/version")).isEqualTo("1");
-        assertThat(group.membershipRequests()).isEmpty();
+        assertThat(group.log().membershipRequests()).isEmpty();
 
         api.post("/v1/cluster/members?version=1", join).expect(200);
 
-        assertThat(group.membershipRequests()).containsExactly("n1 n1~0123456789");
+        assertThat(group.log().membershipRequests()).containsExactly("n1 n1~0123456789");
     }
 }

@@ -1,4 +1,3 @@
-// Justification for FileLength: it implements every method of both Group and Log for the API tests.
 package io.assent.coordinator;
 
 import io.assent.coordinator.leader.Group;
@@ -8,7 +7,6 @@ import io.assent.coordinator.leader.Log;
 import io.assent.coordinator.leader.Situation;
 import io.assent.coordinator.leader.Timeline;
 import io.assent.coordinator.leader.Transaction;
-import io.assent.coordinator.security.Role;
 import io.assent.protocol.AbortReason;
 import io.assent.protocol.CommitMember;
 import io.assent.protocol.IncarnationKey;
@@ -22,9 +20,7 @@ import io.assent.protocol.state.OutcomeReader;
 import io.assent.protocol.state.SlotRange;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
@@ -32,7 +28,6 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.jspecify.annotations.Nullable;
 
 /** A group that records requests and returns stubbed responses. Its {@link GroupState} is real. */
@@ -61,13 +56,11 @@ final class FakeGroup implements Group {
     private volatile GroupState state = founded();
     private volatile Supplier<CompletableFuture<LeaderResponse>> responses = CompletableFuture::new;
     private volatile Supplier<CompletableFuture<LeaderResponse>> barrier = CompletableFuture::new;
-    private final List<String> membershipRequests = new CopyOnWriteArrayList<>();
+    private final FakeGroupLog log;
     private final List<String> transferTargets = new CopyOnWriteArrayList<>();
-    private volatile Log.Members members = new Log.Members(new TreeSet<>(), null);
     private volatile Log.Leadership leadership = new Log.Leadership(TERM, "n1", true);
     private volatile long appliedIndex = INDEX;
     private volatile long staleMillis;
-    private volatile boolean caughtUp = true;
     private volatile boolean settles;
     private volatile BooleanSupplier winsElection = () -> false;
     private volatile Runnable beforeScan = () -> {};
@@ -76,6 +69,7 @@ final class FakeGroup implements Group {
     FakeGroup(String self, List<String> nodes) {
         this.self = self;
         this.nodes = nodes;
+        this.log = new FakeGroupLog(this, self, nodes);
     }
 
     /** Clears all stubs and recorded requests, and makes n1 the leader. */
@@ -89,12 +83,10 @@ final class FakeGroup implements Group {
         responses = CompletableFuture::new;
         barrier = () -> CompletableFuture.completedFuture(new LeaderResponse.Barrier(INDEX, TERM));
         leadership = new Log.Leadership(TERM, "n1", true);
-        membershipRequests.clear();
+        log.reset();
         transferTargets.clear();
-        setMembers(null, "n1");
         appliedIndex = INDEX;
         staleMillis = 0;
-        caughtUp = true;
         settles = false;
         winsElection = () -> false;
         beforeScan = () -> {};
@@ -218,10 +210,6 @@ final class FakeGroup implements Group {
 
     void setStaleMillis(long millis) {
         staleMillis = millis;
-    }
-
-    void startReplay() {
-        caughtUp = false;
     }
 
     synchronized void apply(LogRecord record, long term) {
@@ -426,16 +414,6 @@ final class FakeGroup implements Group {
         return transactions.size();
     }
 
-    /** Sets the log's response to membership requests. */
-    void setMembers(@Nullable String obstacle, String... replicas) {
-        members = new Log.Members(new TreeSet<>(List.of(replicas)), obstacle);
-    }
-
-    /** Returns the recorded membership requests, each as a node and its replica. */
-    List<String> membershipRequests() {
-        return membershipRequests;
-    }
-
     /** Returns the target nodes of the requested leadership transfers. */
     List<String> transferTargets() {
         return transferTargets;
@@ -452,67 +430,7 @@ final class FakeGroup implements Group {
     }
 
     /** Returns the group's fake log. */
-    Log log() {
-        return new FakeLog();
-    }
-
-    private final class FakeLog implements Log {
-        @Override
-        public void append(BatchId id, long term, List<LogRecord> batch) {
-            if (!batch.stream().allMatch(LogRecord.OfCluster.class::isInstance)) {
-                throw new UnsupportedOperationException("Only changes of the cluster are written in these tests");
-            }
-            batch.forEach(record -> apply(record, term));
-        }
-
-        @Override
-        public void listen(Listener listener) {}
-
-        @Override
-        public GroupState state() {
-            return state;
-        }
-
-        @Override
-        public long appliedIndex() {
-            return appliedIndex;
-        }
-
-        @Override
-        public long staleMillis() {
-            return staleMillis;
-        }
-
-        @Override
-        public Leadership leadership() {
-            return leadership;
-        }
-
-        @Override
-        public Status status() {
-            Role role = leadership.ready() ? Role.LEADER : Role.FOLLOWER;
-            List<Replica> replicas = nodes.stream()
-                    .map(node -> node.equals(self)
-                            ? new Replica(node, node, role, appliedIndex, 0L)
-                            : new Replica(node, node, Role.UNKNOWN, null, null))
-                    .toList();
-            return new Status(leadership, caughtUp, true, replicas);
-        }
-
-        @Override
-        public String replica() {
-            return self;
-        }
-
-        @Override
-        public CompletionStage<?> handOver(Predicate<String> to) {
-            throw new UnsupportedOperationException("A transfer must drain the group first");
-        }
-
-        @Override
-        public CompletionStage<Members> settle(String node, @Nullable String replica) {
-            membershipRequests.add(node + " " + replica);
-            return CompletableFuture.completedFuture(members);
-        }
+    FakeGroupLog log() {
+        return log;
     }
 }

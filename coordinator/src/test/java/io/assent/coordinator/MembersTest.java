@@ -21,18 +21,18 @@ class MembersTest {
 
     @Test
     void returnsTheGroupsMembersAfterRemovingOrAddingAReplica() {
-        group.setMembers(null, "n1", "n2");
+        group.log().setMembers(null, "n1", "n2");
 
         Api.Reply left = api.post(PATH, "{'group':0,'node':'n1'}").expect(200);
         api.post(PATH, "{'group':0,'node':'n1','replica':'n1~0123456789'}").expect(200);
 
         assertThat(left.response().body()).isEqualTo("{\"group\":0,\"members\":[\"n1\",\"n2\"],\"obstacle\":null}");
-        assertThat(group.membershipRequests()).containsExactly("n1 null", "n1 n1~0123456789");
+        assertThat(group.log().membershipRequests()).containsExactly("n1 null", "n1 n1~0123456789");
     }
 
     @Test
     void returnsTheReasonWhenAMembershipChangeIsBlocked() {
-        group.setMembers("n2 has been heard of", "n1", "n2");
+        group.log().setMembers("n2 has been heard of", "n1", "n2");
 
         Api.Reply reply = api.post(PATH, "{'group':0,'node':'n1'}").expect(200);
 
@@ -56,7 +56,7 @@ class MembersTest {
                 .containsExactly("node");
         api.post(PATH, "").expect(ProblemType.INVALID_REQUEST);
 
-        assertThat(group.membershipRequests()).isEmpty();
+        assertThat(group.log().membershipRequests()).isEmpty();
     }
 
     @Test
@@ -65,6 +65,6 @@ class MembersTest {
 
         api.post(PATH, "{'group':0,'node':'n1'}").expect(ProblemType.NO_QUORUM);
 
-        assertThat(group.membershipRequests()).isEmpty();
+        assertThat(group.log().membershipRequests()).isEmpty();
     }
 }

@@ -35,7 +35,7 @@ class OperationsTest {
 
     @Test
     void readinessRequiresACaughtUpLogButNoLeader() {
-        group.startReplay();
+        group.log().startReplay();
         api.get("/actuator/health/readiness").expect(503);
         api.get("/actuator/health/liveness").expect(200);
 
