@@ -53,6 +53,7 @@ public abstract class DatabaseServer {
     public static DatabaseServer postgresWithStatementStatistics() {
         DatabaseServer server = new PostgresServer(
                 "--shared_preload_libraries=pg_stat_statements",
+                "--pg_stat_statements.track=all",
                 "--pg_stat_statements.track_planning=on",
                 "--pg_stat_statements.track_utility=off");
         server.administer("CREATE EXTENSION pg_stat_statements");
