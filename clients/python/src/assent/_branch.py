@@ -7,7 +7,7 @@ from collections.abc import Awaitable, Callable
 from contextlib import AsyncExitStack
 from dataclasses import dataclass
 
-from ._database import Database, LocalTransaction, sqlstate
+from ._database import Database, LocalTransaction, literal, sqlstate
 from ._errors import RejectedError, UsageError
 from ._headers import Branch
 from ._scope import Context, Scope, context, using
@@ -18,7 +18,6 @@ _UNDEFINED_FUNCTION = "42883"
 _INSUFFICIENT_PRIVILEGE = "42501"
 # A deferred constraint, a serialization failure, a deadlock, or the exception of a trigger.
 _ROLLED_BACK = ("23", "40001", "40P01", "P0")
-_ROLE = "pg_catalog.quote_ident(pg_catalog.current_setting('role'))"
 _ROUTINE_ERROR = re.compile(r"assent:([a-z-]+): (.*)")
 
 log = logging.getLogger("assent")
@@ -78,7 +77,7 @@ class LocalBranch[D]:
             await self._local.query("COMMIT AND CHAIN")
             millis = math.ceil(self._scope.remaining * 1000)
             enter = f"{self._schema}.assent_enter({self._arguments}, {millis})"
-            self._role = await self._local.query(f"SELECT {_ROLE} FROM {enter}")
+            self._role = await self._local.query(f"SELECT pg_catalog.current_setting('role') FROM {enter}")
         except Exception as error:
             if sqlstate(error) == _UNDEFINED_FUNCTION:
                 detail = (
@@ -158,10 +157,10 @@ class LocalBranch[D]:
 
     async def _restore_role(self) -> None:
         """Returns to the pool's role, because the resolver can complete only a branch of that role."""
-        if await self._local.query(f"SELECT {_ROLE}") != self._role:
+        if await self._local.query("SHOW role") != self._role:
             # Deferred triggers must still run in the application's role.
             await self._local.query("SET CONSTRAINTS ALL IMMEDIATE")
-            await self._local.query(f"SET ROLE {self._role}")
+            await self._local.query(f"SELECT pg_catalog.set_config('role', {literal(self._role)}, false)")
 
 
 class CommittingBranch[D](LocalBranch[D]):
@@ -172,7 +171,7 @@ class CommittingBranch[D](LocalBranch[D]):
 
     async def _enter(self) -> None:
         await self._local.restart()
-        self._role = await self._local.query(f"SELECT {_ROLE}")
+        self._role = await self._local.query("SHOW role")
         await self._local.query("SAVEPOINT assent_local")
 
     async def _leave(self) -> None:
