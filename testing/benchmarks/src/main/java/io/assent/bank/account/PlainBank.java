@@ -1,6 +1,8 @@
 package io.assent.bank.account;
 
 import jakarta.validation.Valid;
+import jakarta.validation.constraints.Pattern;
+import org.jspecify.annotations.Nullable;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingClass;
@@ -10,6 +12,7 @@ import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.PutMapping;
 import org.springframework.web.bind.annotation.RequestBody;
+import org.springframework.web.bind.annotation.RequestHeader;
 import org.springframework.web.bind.annotation.RestController;
 
 /**
@@ -21,6 +24,8 @@ import org.springframework.web.bind.annotation.RestController;
 @Import({PlainAccounts.class, MeasuredTransfers.class})
 @RestController
 public class PlainBank {
+
+    private static final String ID_PATTERN = "[A-Za-z0-9._-]{1,64}";
 
     private final AccountRepository repository;
     private final PlainAccounts accounts;
@@ -49,8 +54,13 @@ public class PlainBank {
         return repository.findById(id).map(AccountView::of).orElseThrow(() -> AccountException.notFound(id));
     }
 
+    /** Binds and validates the same parameters as {@link AccountController}, so that both banks do the same work. */
     @PostMapping("/accounts/{id}/credit")
-    AccountView credit(@PathVariable String id, @Valid @RequestBody AccountController.Movement movement) {
+    AccountView credit(
+            @PathVariable @Pattern(regexp = ID_PATTERN) String id,
+            @RequestHeader(name = AccountController.CALL_ID, required = false) @Pattern(regexp = ID_PATTERN) @Nullable
+                    String call,
+            @Valid @RequestBody AccountController.Movement movement) {
         return accounts.move(id, movement.amount());
     }
 }
