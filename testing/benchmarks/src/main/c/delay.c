@@ -31,7 +31,7 @@ static struct packet {
 static int64_t now(void) {
     struct timespec time;
     clock_gettime(CLOCK_MONOTONIC, &time);
-    return (int64_t) time.tv_sec * NANOS_PER_SECOND + time.tv_nsec;
+    return (int64_t)time.tv_sec * NANOS_PER_SECOND + time.tv_nsec;
 }
 
 static int create_device(const char *name) {
@@ -73,7 +73,7 @@ int main(int count, char **arguments) {
     if (count != 3) {
         errx(2, "Usage: delay <device> <microseconds>");
     }
-    if (sched_setscheduler(0, SCHED_FIFO, &(struct sched_param) {.sched_priority = 1}) < 0) {
+    if (sched_setscheduler(0, SCHED_FIFO, &(struct sched_param){.sched_priority = 1}) < 0) {
         warn("Without real-time priority, the delay will grow with the load");
     }
     int device = create_device(arguments[1]);
