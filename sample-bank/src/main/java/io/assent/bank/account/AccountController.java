@@ -29,8 +29,8 @@ class AccountController {
     /** Optional header that identifies a debit or credit request. Its value is stored in the ledger entry. */
     static final String CALL_ID = "Call-Id";
 
-    private static final String ACCOUNT_ID_PATTERN = "[A-Za-z0-9._-]{1,64}";
-    private static final String CALL_ID_PATTERN = "[A-Za-z0-9._-]{1,64}";
+    static final String ACCOUNT_ID_PATTERN = "[A-Za-z0-9._-]{1,64}";
+    static final String CALL_ID_PATTERN = "[A-Za-z0-9._-]{1,64}";
 
     private final Accounts accounts;
 

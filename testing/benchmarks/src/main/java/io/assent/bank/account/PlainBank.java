@@ -25,8 +25,6 @@ import org.springframework.web.bind.annotation.RestController;
 @RestController
 public class PlainBank {
 
-    private static final String ID_PATTERN = "[A-Za-z0-9._-]{1,64}";
-
     private final AccountRepository repository;
     private final PlainAccounts accounts;
 
@@ -57,8 +55,10 @@ public class PlainBank {
     /** Binds and validates the same parameters as {@link AccountController}, so that both banks do the same work. */
     @PostMapping("/accounts/{id}/credit")
     AccountView credit(
-            @PathVariable @Pattern(regexp = ID_PATTERN) String id,
-            @RequestHeader(name = AccountController.CALL_ID, required = false) @Pattern(regexp = ID_PATTERN) @Nullable
+            @PathVariable @Pattern(regexp = AccountController.ACCOUNT_ID_PATTERN) String id,
+            @RequestHeader(name = AccountController.CALL_ID, required = false)
+                    @Pattern(regexp = AccountController.CALL_ID_PATTERN)
+                    @Nullable
                     String call,
             @Valid @RequestBody AccountController.Movement movement) {
         return accounts.move(id, movement.amount());
