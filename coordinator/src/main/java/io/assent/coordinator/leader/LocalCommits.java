@@ -1,7 +1,6 @@
 package io.assent.coordinator.leader;
 
 import io.assent.protocol.TransactionId;
-import io.assent.protocol.api.BatchRequest;
 import io.assent.protocol.coordinator.CoordinatorRole;
 import io.assent.protocol.coordinator.Phase;
 import io.assent.protocol.message.Message;
@@ -27,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 final class LocalCommits {
 
     /** An initiator delays an acknowledgement for up to 100 ms. If the response is lost, its locks last this much longer. */
-    static final long TIMEOUT_MILLIS = BatchRequest.ACKNOWLEDGEMENT_TIMEOUT.toMillis();
+    static final long TIMEOUT_MILLIS = Message.Commit.LOCAL_TIMEOUT.toMillis();
 
     private final Outbox outbox;
     private final Map<TransactionId, Offer> offers = new HashMap<>();

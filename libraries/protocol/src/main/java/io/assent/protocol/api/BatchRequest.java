@@ -1,6 +1,5 @@
 package io.assent.protocol.api;
 
-import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -16,9 +15,6 @@ public record BatchRequest(
 
     /** The maximum number of requests in a batch, and also that of its acknowledgements. */
     public static final int MAX_SIZE = 256;
-
-    /** How long a leader waits for the acknowledgement of a local branch before it sends COMMIT (rule L11). */
-    public static final Duration ACKNOWLEDGEMENT_TIMEOUT = Duration.ofMillis(500);
 
     /** Creates a batch without acknowledgements. */
     public BatchRequest(@Nullable List<@Nullable Item> requests) {

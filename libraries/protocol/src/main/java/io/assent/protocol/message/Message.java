@@ -4,6 +4,7 @@ import io.assent.protocol.AcceptorList;
 import io.assent.protocol.Member;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.TransactionId;
+import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -89,6 +90,10 @@ public sealed interface Message {
 
     /** Announces that the transaction committed with the given members. A branch that is not one of them rolls back. */
     record Commit(TransactionId transaction, String branch, long term, List<Member> members) implements Message {
+
+        /** How long a leader withholds this message from a local branch that has not acknowledged (rule L11). */
+        public static final Duration LOCAL_TIMEOUT = Duration.ofMillis(500);
+
         @Override
         public boolean acceptsReply(Reply reply) {
             return reply instanceof Reply.Acknowledged || reply instanceof Reply.Heuristic;

@@ -6,6 +6,7 @@ import io.assent.participant.internal.http.coordinator.BatchCollector.PendingReq
 import io.assent.protocol.api.BatchAnswer;
 import io.assent.protocol.api.BatchRequest;
 import io.assent.protocol.api.BatchRequest.Acknowledgement;
+import io.assent.protocol.message.Message;
 import java.net.URI;
 import java.time.Duration;
 import java.util.Collections;
@@ -132,7 +133,7 @@ final class BatchChannel {
 
     /** Commits the local branch and acknowledges that. Returns false if the branch has not confirmed its commit. */
     private boolean commit(LocalParticipants.LocalCommit local, PendingRequest pending, boolean later, long sentAt) {
-        boolean late = nanos.getAsLong() - sentAt >= BatchRequest.ACKNOWLEDGEMENT_TIMEOUT.toNanos();
+        boolean late = nanos.getAsLong() - sentAt >= Message.Commit.LOCAL_TIMEOUT.toNanos();
         if (!local.commit(pending.interim().join().horizon())) {
             return false;
         }
