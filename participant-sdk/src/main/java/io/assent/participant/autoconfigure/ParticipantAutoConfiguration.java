@@ -14,7 +14,6 @@ import io.assent.participant.internal.xa.spring.BranchWork;
 import io.assent.participant.internal.xa.spring.OwnBranches;
 import io.assent.participant.internal.xa.spring.OwnParticipants;
 import io.assent.participant.internal.xa.spring.UnitOfWorkTracker;
-import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ObjectProvider;
@@ -32,7 +31,6 @@ import org.springframework.context.annotation.Import;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.util.ClassUtils;
-import org.springframework.util.function.SingletonSupplier;
 
 /** Configures the service as a participant, whose databases take part in distributed transactions through XA. */
 @AutoConfiguration(after = {InitiatorAutoConfiguration.class, UnitAutoConfiguration.class})
@@ -124,7 +122,7 @@ public final class ParticipantAutoConfiguration {
                 "org.springframework.boot.tomcat.TomcatWebServer", getClass().getClassLoader());
         return new OwnBranches(
                 units,
-                SingletonSupplier.of(() -> Optional.ofNullable(manager.getIfUnique()))::obtain,
+                manager,
                 orm.getIfAvailable(() -> OrmSupport.NONE),
                 tomcat ? TomcatThreads.admissionFor(application) : LocalBranches.NONE::admitInitiator);
     }
