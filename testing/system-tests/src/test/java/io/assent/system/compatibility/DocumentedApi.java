@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
+import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -19,7 +20,8 @@ import org.springframework.util.StringUtils;
 
 /**
  * Derives the public Java API of a release: every public type in the packages for applications. For an
- * {@linkplain Release#isEarly early} release, only the types that its documentation names count.
+ * {@linkplain Release#isEarly early} release, only the types that its documentation names count. Types and members that
+ * are {@linkplain InternalApi marked as internal} count only if an earlier release has recorded them.
  */
 final class DocumentedApi {
 
@@ -64,7 +66,22 @@ final class DocumentedApi {
                     .<Class<?>>map(name -> ClassUtils.resolveClassName(name, loader))
                     .filter(type -> Modifier.isPublic(type.getNestHost().getModifiers()))
                     .toList();
-            return List.copyOf(Signatures.of(Signatures.closure(roots)));
+            SortedSet<String> signatures = Signatures.of(Signatures.closure(roots, InternalApi.NONE));
+            if (!release.recordsInternalApi()) {
+                InternalApi internal = InternalApi.in(sources(release));
+                Set<String> promised = Signatures.of(Signatures.closure(roots, internal), internal);
+                for (Release earlier : release.predecessors()) {
+                    promised.addAll(Files.readAllLines(earlier.signaturesFile()));
+                }
+                signatures.retainAll(promised);
+            }
+            return List.copyOf(signatures);
+        }
+    }
+
+    private static List<Path> sources(Release release) throws IOException {
+        try (Stream<Path> files = Files.walk(release.checkout())) {
+            return files.filter(file -> file.toString().endsWith(".java")).toList();
         }
     }
 

@@ -58,6 +58,16 @@ public record Release(String commit) {
         return List.of("92eda31", "79a2395").contains(commit);
     }
 
+    /** Returns whether the record of this release has even the types and members that are marked as internal. */
+    boolean recordsInternalApi() {
+        return isEarly() || List.of("a4a63a82", "06db6ed1", "6bdd67f4").contains(commit);
+    }
+
+    /** Returns the releases before this one. */
+    List<Release> predecessors() {
+        return all().stream().takeWhile(release -> !release.equals(this)).toList();
+    }
+
     /** Returns whether a coordinator of this release fails to start if a snapshot arrives while it opens a group. */
     boolean failsOnSnapshotDuringStart() {
         return isEarly() || commit.equals("a4a63a82");

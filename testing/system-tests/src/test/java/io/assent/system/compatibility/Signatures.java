@@ -30,29 +30,29 @@ final class Signatures {
 
     private Signatures() {}
 
-    /** Returns the roots and all project types that are reachable through their signatures. */
-    static Set<Class<?>> closure(Collection<Class<?>> roots) {
+    /** Returns the roots and all project types that are reachable through their signatures, except internal ones. */
+    static Set<Class<?>> closure(Collection<Class<?>> roots, InternalApi internal) {
         Set<Class<?>> found = new HashSet<>();
         Set<Type> visited = new HashSet<>();
         Deque<Type> pending = new ArrayDeque<>(roots);
         while (!pending.isEmpty()) {
             Type next = pending.pop();
-            if (visited.add(next)) {
+            if (visited.add(next) && !(next instanceof Class<?> reached && internal.contains(reached))) {
                 if (next instanceof Class<?> type && isProjectType(type) && isVisible(type.getModifiers())) {
                     found.add(type);
                 }
-                referencedBy(next).forEach(pending::add);
+                referencedBy(next, internal).forEach(pending::add);
             }
         }
         return found;
     }
 
-    private static Stream<? extends Type> referencedBy(Type type) {
+    private static Stream<? extends Type> referencedBy(Type type, InternalApi internal) {
         return switch (type) {
             case Class<?> array when array.isArray() -> Stream.of(array.componentType());
             case Class<?> own
             when isProjectType(own) && isVisible(own.getModifiers()) ->
-                Stream.<Type>concat(supertypes(own), members(own).flatMap(Signatures::typesOf));
+                Stream.<Type>concat(supertypes(own), members(own, internal).flatMap(Signatures::typesOf));
             case ParameterizedType generic ->
                 Stream.concat(Stream.of(generic.getRawType()), Stream.of(generic.getActualTypeArguments()));
             case WildcardType wildcard ->
@@ -76,6 +76,11 @@ final class Signatures {
 
     /** Returns the facts about the types that compiled programs rely on. */
     static SortedSet<String> of(Collection<Class<?>> types) {
+        return of(types, InternalApi.NONE);
+    }
+
+    /** Returns the facts about the types, without those about internal members. */
+    static SortedSet<String> of(Collection<Class<?>> types, InternalApi internal) {
         SortedSet<String> lines = new TreeSet<>();
         for (Class<?> type : types) {
             String name = type.getName();
@@ -89,7 +94,7 @@ final class Signatures {
             supertypes(type)
                     .filter(parent -> isVisible(parent.getModifiers()) && isRelevant(parent))
                     .forEach(parent -> lines.add(name + " extends " + parent.getName()));
-            members(type).forEach(member -> {
+            members(type, internal).forEach(member -> {
                 lines.add(name + " has " + describe(member));
                 if (extensible && member instanceof Method method && mustBeImplemented(method)) {
                     lines.add(name + OBLIGATION + describe(method));
@@ -131,13 +136,14 @@ final class Signatures {
     }
 
     /** Includes inherited members, so that a member may move to a supertype. */
-    private static Stream<Member> members(Class<?> type) {
+    private static Stream<Member> members(Class<?> type, InternalApi internal) {
         Stream<Member> methodsAndFields = Stream.concat(Stream.of(type), supertypes(type))
                 .filter(Signatures::isProjectType)
                 .flatMap(owner ->
                         Stream.concat(Stream.of(owner.getDeclaredMethods()), Stream.of(owner.getDeclaredFields())));
         return Stream.concat(Stream.of(type.getDeclaredConstructors()), methodsAndFields)
-                .filter(member -> isVisible(member.getModifiers()) && !member.isSynthetic());
+                .filter(member ->
+                        isVisible(member.getModifiers()) && !member.isSynthetic() && !internal.contains(member));
     }
 
     private static String describe(Member member) {
