@@ -337,7 +337,7 @@ def test_service_with_a_secret_and_no_resolver_accepts_only_authenticated_callba
 
 
 @ONE
-def test_row_of_release_0_1_0_is_compensated_once(service: Service, booking: Booking, started: httpx.Client) -> None:
+def test_row_of_release_0_0_6_is_compensated_once(service: Service, booking: Booking, started: httpx.Client) -> None:
     refunds: list[object] = []
 
     def charge(db: Any, payment: Payment, note: Any) -> Decimal:

@@ -105,7 +105,7 @@ def test_instance_that_cannot_be_restored_is_rejected_with_the_remedy() -> None:
             checkout.open(order)
 
 
-def test_tags_and_instance_of_release_0_1_0_are_read() -> None:
+def test_tags_and_instance_of_release_0_0_6_are_read() -> None:
     # Never change this value. Add a test for a new format.
     stored = r"""{"values": {"order": {
         "lines": [{"total": {"$decimal": "0.10"}}],

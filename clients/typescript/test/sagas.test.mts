@@ -225,7 +225,7 @@ for (const { site, assent, url, callbacks, step, audit } of [hotel, airline]) {
             ]);
         });
 
-        it("compensates a row that release 0.1.0 has stored", async () => {
+        it("compensates a row that release 0.0.6 has stored", async () => {
             const undone: unknown[] = [];
             const stored = assent.step("stored", {
                 run: (argument: unknown) => argument,
