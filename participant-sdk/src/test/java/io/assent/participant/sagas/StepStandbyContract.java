@@ -27,7 +27,7 @@ abstract class StepStandbyContract extends HotelFixture {
 
     private static final String TRANSACTION = "0008lg7hf3cnib4n000000800001mfl3467k0kgn";
 
-    private final Replication replication;
+    final Replication replication;
 
     @Component("deposit")
     static class Deposit implements ActionHandler<String, String> {
@@ -79,7 +79,7 @@ abstract class StepStandbyContract extends HotelFixture {
     }
 
     /** Starts the work, and asserts that it waits for the standby. */
-    private Future<?> blocked(Script work) throws SQLException {
+    Future<?> blocked(Script work) throws SQLException {
         long before = replication.waiting();
         FutureTask<Boolean> result = new FutureTask<>(() -> {
             work.run();

@@ -81,8 +81,17 @@ public interface Replication extends AutoCloseable {
 
         @Override
         public void revealCommits() {
+            signalWaits("pg_terminate_backend");
+        }
+
+        /** Cancels the sessions' current waits, whose commands then succeed with a warning, and awaits their end. */
+        public void cancelWaits() {
+            signalWaits("pg_cancel_backend");
+        }
+
+        private void signalWaits(String function) {
             String waiting = "pg_stat_activity WHERE wait_event = 'SyncRep' AND query_start < '" + Instant.now() + "'";
-            primary.administer("SELECT pg_terminate_backend(pid) FROM " + waiting);
+            primary.administer("SELECT " + function + "(pid) FROM " + waiting);
             await().atMost(Duration.ofMinutes(1)).until(() -> count(primary, waiting) == 0);
         }
 

@@ -1,6 +1,7 @@
 package io.assent.participant.internal.jdbc;
 
 import io.assent.participant.facts.Dialect;
+import io.assent.participant.internal.jdbc.dialect.BuiltInDialect;
 import java.sql.Connection;
 import java.sql.SQLException;
 import javax.sql.DataSource;
@@ -72,12 +73,14 @@ public final class LocalTransactions {
         return defaultIsolation == Connection.TRANSACTION_READ_UNCOMMITTED;
     }
 
-    private static <T extends @Nullable Object> T run(Connection connection, Work<T> work) throws SQLException {
+    private <T extends @Nullable Object> T run(Connection connection, Work<T> work) throws SQLException {
         boolean autoCommit = connection.getAutoCommit();
         connection.setAutoCommit(false);
         try {
             T result = work.on(connection);
+            connection.clearWarnings();
             connection.commit();
+            BuiltInDialect.of(dialect).requireConfirmedCommit(connection);
             return result;
         } catch (SQLException | RuntimeException e) {
             rollBack(connection, e);

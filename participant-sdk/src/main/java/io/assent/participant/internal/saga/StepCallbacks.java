@@ -1,6 +1,5 @@
 package io.assent.participant.internal.saga;
 
-import io.assent.participant.TransactionContext;
 import io.assent.participant.action.PermanentActionException;
 import io.assent.participant.internal.advice.SpringTransactions;
 import io.assent.participant.internal.jdbc.WriteConfinement;
@@ -19,8 +18,6 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.core.NestedExceptionUtils;
-import org.springframework.transaction.support.TransactionSynchronization;
-import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ReflectionUtils;
 
 /**
@@ -47,25 +44,10 @@ public final class StepCallbacks {
      * A compensation in progress.
      *
      * @param otherWrite a data source to which the method has written outside its transaction
-     * @param confirmed whether the database has acknowledged this call's own deletion of the record
+     * @param confirmed whether the database has confirmed this call's own deletion of the record
      */
     private record Pending(
-            StepTable table, StepRecord step, AtomicReference<@Nullable String> otherWrite, AtomicBoolean confirmed)
-            implements TransactionSynchronization {
-
-        void confirmOnCommit() {
-            if (TransactionContext.current() != null) {
-                confirmed.set(true); // The branch applies rule P14 before it reports its commit.
-            } else if (TransactionSynchronizationManager.isSynchronizationActive()) {
-                TransactionSynchronizationManager.registerSynchronization(this);
-            }
-        }
-
-        @Override
-        public void afterCommit() {
-            confirmed.set(true);
-        }
-    }
+            StepTable table, StepRecord step, AtomicReference<@Nullable String> otherWrite, AtomicBoolean confirmed) {}
 
     /** The step that a callback names. */
     public record Target(StepTable table, SagaContext saga, String id) {}
@@ -126,7 +108,7 @@ public final class StepCallbacks {
                     + " committing. Remove any fallback or other advice that hides its failure or skips it.");
         }
         if (!pending.confirmed().get()) {
-            target.table().awaitReplication(); // Another instance was faster, or advice has hidden a failed commit.
+            target.table().awaitReplication(); // For example, another instance was faster.
         }
         observer.afterCompensation(step.step());
     }
@@ -187,7 +169,8 @@ public final class StepCallbacks {
                 try (confinement) {
                     if (pending.table().claim(pending.step().id())) {
                         proceedInSchema(invocation, pending.table(), pending.step());
-                        pending.confirmOnCommit();
+                        pending.table()
+                                .onConfirmedCommit(() -> pending.confirmed().set(true));
                     }
                 }
                 return null;

@@ -69,6 +69,9 @@ public final class StepRunner {
         /** The table of the step, once only its commit remains. */
         private @Nullable StepTable committingIn;
 
+        /** Whether the database has confirmed that commit (rule P14). */
+        private boolean confirmed;
+
         Call(SagaContext saga, Step step, String key, String arguments) {
             this.saga = saga;
             this.step = step;
@@ -187,6 +190,10 @@ public final class StepRunner {
             observer.afterStep(name);
             StepTable table = call.committingIn;
             if (table != null) {
+                if (!call.confirmed) {
+                    sessions.releaseConnections(); // The confirming write takes another connection.
+                    table.awaitReplication();
+                }
                 call.receipt = StepReceipts.ofSuccess(table, call.row);
             }
         } catch (Repeated repeated) {
@@ -282,6 +289,8 @@ public final class StepRunner {
                             + " Let the exception propagate.");
                 }
                 call.committingIn = table;
+                call.confirmed = false;
+                table.onConfirmedCommit(() -> call.confirmed = true);
                 return result;
             }
         });

@@ -1,5 +1,6 @@
 package io.assent.participant.internal.saga;
 
+import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.jdbc.Schema;
 import io.assent.participant.internal.jdbc.SqlAccess;
 import io.assent.participant.internal.jdbc.dialect.BuiltInDialect;
@@ -13,12 +14,16 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.dao.CannotAcquireLockException;
 import org.springframework.dao.DataAccessException;
 import org.springframework.dao.DuplicateKeyException;
 import org.springframework.jdbc.UncategorizedSQLException;
 import org.springframework.jdbc.support.SQLExceptionSubclassTranslator;
 import org.springframework.transaction.IllegalTransactionStateException;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
  * The table {@code assent_saga_step} in one participant's database.
@@ -37,6 +42,8 @@ public final class StepTable {
 
     /** PostgreSQL's SQL state for a statement that follows a failed one in its transaction. */
     private static final String IN_FAILED_TRANSACTION = "25P02";
+
+    private static final Logger LOG = LoggerFactory.getLogger(StepTable.class);
 
     private final String participant;
     private final Supplier<String> endpoint;
@@ -211,6 +218,30 @@ public final class StepTable {
             }
         } catch (SQLException e) {
             throw translate(e);
+        }
+    }
+
+    /**
+     * Runs the action if the database confirms the commit of the thread's transaction. A caller whose action has not
+     * run must call {@link #awaitReplication} before it reports that commit.
+     */
+    void onConfirmedCommit(Runnable action) {
+        if (TransactionContext.current() != null) {
+            action.run(); // The branch applies rule P14 before it reports its commit.
+        } else if (TransactionSynchronizationManager.isSynchronizationActive()) {
+            Connection connection = connection();
+            TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+                @Override
+                public void afterCommit() {
+                    try {
+                        BuiltInDialect.of(database.dialect()).requireConfirmedCommit(connection);
+                        action.run();
+                    } catch (SQLException e) {
+                        // Also if Hibernate has already released the connection with its warnings.
+                        LOG.debug("The database has not confirmed a commit: participant={}", participant, e);
+                    }
+                }
+            });
         }
     }
 

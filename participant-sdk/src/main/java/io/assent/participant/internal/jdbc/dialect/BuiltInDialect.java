@@ -48,6 +48,13 @@ public interface BuiltInDialect {
         return false;
     }
 
+    /**
+     * Checks that the database has confirmed the connection's commits since its warnings were last cleared (rule P14).
+     *
+     * @throws SQLException if a synchronous standby may lack one of them
+     */
+    default void requireConfirmedCommit(Connection connection) throws SQLException {}
+
     /** Returns the weakest level at which a transaction cannot overwrite a change that it has not read. */
     default Isolation isolationAgainstLostUpdates() {
         return Isolation.SERIALIZABLE;

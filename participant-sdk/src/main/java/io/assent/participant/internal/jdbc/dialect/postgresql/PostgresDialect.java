@@ -20,12 +20,20 @@ import java.util.Set;
 import java.util.stream.Stream;
 import javax.transaction.xa.XAResource;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.transaction.annotation.Isolation;
 
 /** The dialect for PostgreSQL, where an error aborts a branch unless it is rolled back to a savepoint. */
 final class PostgresDialect implements Dialect, BuiltInDialect, PipelinedInsert {
 
+    private static final Logger LOG = LoggerFactory.getLogger(PostgresDialect.class);
+
     private static final int MIN_VERSION = 13;
+
+    private static final String HIDES_STANDBY_WARNING =
+            "SELECT 1 WHERE current_setting('client_min_messages') = 'error'"
+                    + " AND current_setting('synchronous_standby_names') <> ''";
 
     private static final String DUPLICATE_KEY = "23505";
 
@@ -84,6 +92,10 @@ final class PostgresDialect implements Dialect, BuiltInDialect, PipelinedInsert 
         }
         asynchronousCommit =
                 "off".equals(Sql.text(connection, "SHOW synchronous_commit").orElse(""));
+        if (Sql.text(connection, HIDES_STANDBY_WARNING).isPresent()) {
+            LOG.warn("With client_min_messages=error, PostgreSQL does not report a commit that has stopped waiting for"
+                    + " its synchronous standby, so a failover can lose it. Set client_min_messages to warning");
+        }
     }
 
     @Override
@@ -203,10 +215,15 @@ final class PostgresDialect implements Dialect, BuiltInDialect, PipelinedInsert 
         return true;
     }
 
-    /** A prepare is listed at once. A commit becomes visible if its session is terminated or the server restarts. */
+    /** A prepare is listed at once. A commit becomes visible if its wait is cancelled or the server restarts. */
     @Override
     public boolean showsUnreplicatedWrites() {
         return true;
+    }
+
+    @Override
+    public void requireConfirmedCommit(Connection connection) throws SQLException {
+        StandbyWait.requireCompleted(connection.getWarnings());
     }
 
     @Override

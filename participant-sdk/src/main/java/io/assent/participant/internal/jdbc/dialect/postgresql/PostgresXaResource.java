@@ -11,14 +11,16 @@ import javax.transaction.xa.Xid;
 
 /**
  * Runs a branch as an ordinary PostgreSQL transaction until it is prepared. The driver's XA interface takes a round
- * trip to begin, reports success when the server rolls a failed transaction back instead of preparing it, and has its
- * listing planned every time. Prepared transactions have the driver's names, and the driver completes them. The
- * connection must be in auto-commit mode only while it has no branch.
+ * trip to begin, reports success when the server rolls a failed transaction back instead of preparing it, ignores the
+ * warning of a {@link StandbyWait}, and has its listing planned every time. Prepared transactions have the driver's
+ * names. The connection must be in auto-commit mode exactly while it has no branch.
  */
 final class PostgresXaResource implements XAResource {
 
     private static final String LIST_PREPARED = "SELECT gid FROM pg_prepared_xacts"
             + " WHERE database = current_database() AND pg_has_role(current_user, owner, 'member')";
+
+    private static final String NO_SUCH_TRANSACTION = "42704";
 
     private final XAResource driver;
     private final Connection connection;
@@ -51,7 +53,7 @@ final class PostgresXaResource implements XAResource {
     @Override
     public int prepare(Xid xid) throws XAException {
         try {
-            Sql.execute(
+            StandbyWait.execute(
                     connection, "SET ROLE " + role.get() + "; PREPARE TRANSACTION '" + PostgresXid.nameOf(xid) + "'");
         } catch (SQLException e) {
             throw "25P02".equals(e.getSQLState())
@@ -67,17 +69,27 @@ final class PostgresXaResource implements XAResource {
     @Override
     public void commit(Xid xid, boolean onePhase) throws XAException {
         if (!onePhase) {
-            driver.commit(xid, false);
+            commitPrepared(xid);
             return;
         }
         try {
             connection.commit();
+            StandbyWait.requireCompleted(connection.getWarnings());
             live = false;
         } catch (SQLException e) {
             throw failure(e);
         }
     }
 
+    private void commitPrepared(Xid xid) throws XAException {
+        try {
+            StandbyWait.execute(connection, "COMMIT PREPARED '" + PostgresXid.nameOf(xid) + "'");
+        } catch (SQLException e) {
+            throw NO_SUCH_TRANSACTION.equals(e.getSQLState()) ? failure(XAException.XAER_NOTA, e) : failure(e);
+        }
+    }
+
+    /** The rollback needs no confirmation, because the commit of the branch's tombstone follows it. */
     @Override
     public void rollback(Xid xid) throws XAException {
         if (!live) {
