@@ -1,5 +1,6 @@
 package io.assent.participant;
 
+import static com.tngtech.archunit.base.DescribedPredicate.describe;
 import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.equivalentTo;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
@@ -7,13 +8,19 @@ import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyP
 import static com.tngtech.archunit.lang.conditions.ArchPredicates.are;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
+import com.tngtech.archunit.core.domain.JavaAccess;
+import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.junit.ArchTests;
 import com.tngtech.archunit.lang.ArchRule;
+import com.zaxxer.hikari.HikariConfig;
+import io.assent.participant.internal.concurrent.BackgroundThreads;
 import io.assent.protocol.HouseRules;
 import java.sql.Connection;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
 
 /** Tests that the SDK's packages depend on each other only in the permitted directions. */
 @AnalyzeClasses(packages = "io.assent.participant")
@@ -37,6 +44,7 @@ class ArchitectureTest {
     private static final String XA = "io.assent.participant.internal.xa..";
     private static final String VALUE = "io.assent.participant.internal.value";
     private static final String PROPAGATION = "io.assent.participant.internal.propagation..";
+    private static final String THREADS = "io.assent.participant.internal.concurrent";
     private static final String HTTP = "io.assent.participant.internal.http";
 
     @ArchTest
@@ -56,6 +64,7 @@ class ArchitectureTest {
             "a resource kind is added without changing the branch life cycle",
             ROOT,
             ADVICE,
+            THREADS,
             IDS,
             MESSAGE,
             API,
@@ -96,6 +105,7 @@ class ArchitectureTest {
             "units of work reach their resource only through BranchAccess",
             ROOT,
             ADVICE,
+            THREADS,
             BRANCH,
             ROOT + ".internal.jdbc",
             IDS,
@@ -119,6 +129,7 @@ class ArchitectureTest {
             ACTION_API,
             JOURNAL,
             VALUE,
+            THREADS,
             BRANCH,
             SPRING,
             IDS,
@@ -131,6 +142,7 @@ class ArchitectureTest {
             "files need no access to a branch",
             ROOT,
             ROOT + ".file",
+            THREADS,
             API,
             ACTION_API,
             ACTION,
@@ -155,6 +167,30 @@ class ArchitectureTest {
             .should()
             .dependOnClassesThat(resideInAnyPackage(XA, ACTION, JOURNAL))
             .because("a step commits in a local transaction, and needs only the shared packages");
+
+    /** The two exceptions continue the work of one caller, and so keep that caller's values. */
+    @ArchTest
+    static final ArchRule THREADS_INHERIT_NOTHING_FROM_A_REQUEST = noClasses()
+            .that(are(HouseRules.MAIN_CODE))
+            .and(not(resideInAPackage(THREADS)))
+            .and()
+            .haveNameNotMatching(".*\\.(InitiatorCallbacks|FutureCall)")
+            .should()
+            .accessTargetWhere(describe("it creates threads that inherit", ArchitectureTest::createsInheritingThreads))
+            .because("any request can cause the creation of a thread, so use BackgroundThreads");
+
+    private static boolean createsInheritingThreads(JavaAccess<?> access) {
+        JavaClass owner = access.getTargetOwner();
+        if (owner.isEquivalentTo(Thread.class)) {
+            return access.getName().matches("<init>|ofVirtual|ofPlatform|startVirtualThread");
+        }
+        boolean createsExecutor = owner.isEquivalentTo(Executors.class)
+                || (access.getName().equals("<init>")
+                        && (owner.isAssignableTo(Executor.class) || owner.isEquivalentTo(HikariConfig.class)));
+        return createsExecutor
+                && access.getOriginOwner().getDirectDependenciesFromSelf().stream()
+                        .noneMatch(used -> used.getTargetClass().isEquivalentTo(BackgroundThreads.class));
+    }
 
     @ArchTest
     static final ArchRule ONLY_AUTOCONFIGURE_SEES_AUTOCONFIGURATION = noClasses()

@@ -1,6 +1,7 @@
 package io.assent.participant.autoconfigure;
 
 import io.assent.participant.Deadline;
+import io.assent.participant.internal.concurrent.BackgroundThreads;
 import io.assent.participant.internal.http.coordinator.ContactStatus;
 import io.assent.participant.internal.http.coordinator.RestCoordinatorClient;
 import java.time.Duration;
@@ -79,7 +80,7 @@ final class AssentHealth implements HealthIndicator {
 
     private void refreshInBackground() {
         if (checkInProgress.compareAndSet(false, true)) {
-            Thread.ofVirtual().name("assent-health").start(() -> {
+            BackgroundThreads.start("assent-health", () -> {
                 try {
                     coordinators.requireLeaders(Deadline.in(CHECK_TIMEOUT));
                 } catch (RuntimeException e) {

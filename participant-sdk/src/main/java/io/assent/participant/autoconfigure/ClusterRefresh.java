@@ -2,6 +2,7 @@ package io.assent.participant.autoconfigure;
 
 import io.assent.participant.CoordinatorClient;
 import io.assent.participant.Deadline;
+import io.assent.participant.internal.concurrent.BackgroundThreads;
 import io.assent.participant.internal.http.coordinator.RestCoordinatorClient;
 import java.time.Duration;
 import org.slf4j.Logger;
@@ -22,7 +23,7 @@ final class ClusterRefresh implements ApplicationListener<ApplicationReadyEvent>
     private final CoordinatorClient coordinators;
     private final Duration timeout;
     private final Duration interval;
-    private final Thread thread = Thread.ofVirtual().name("assent-cluster").unstarted(this::run);
+    private final Thread thread = BackgroundThreads.virtual("assent-cluster").newThread(this::run);
 
     ClusterRefresh(CoordinatorClient coordinators, Duration timeout, Duration interval) {
         this.coordinators = coordinators;

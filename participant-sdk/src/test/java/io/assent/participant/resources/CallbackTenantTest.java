@@ -44,6 +44,28 @@ class CallbackTenantTest {
         }
     }
 
+    /** The callback would otherwise lose its tenant only when a coordinator's message or a recovery commits. */
+    @Test
+    void undeclaredInheritableTenantDoesNotReachTheCallbacks() throws InterruptedException {
+        ThreadLocal<String> tenant = new InheritableThreadLocal<>();
+        try (RunningService service = new RunningService(List.of())) {
+            tenant.set("acme");
+            service.commit(() -> service.work().shop(() -> {
+                service.shop().update("INSERT INTO item VALUES ('tea')");
+                TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+                    @Override
+                    public void afterCommit() {
+                        seen.add(String.valueOf(tenant.get()));
+                    }
+                });
+            }));
+
+            assertThat(seen.poll(1, TimeUnit.MINUTES)).isEqualTo("null");
+        } finally {
+            tenant.remove();
+        }
+    }
+
     @Test
     void initiatorThatSelectsASchemaRunsTheCallbacksItself() throws InterruptedException {
         try (RunningService service = new RunningService(List.of())) {

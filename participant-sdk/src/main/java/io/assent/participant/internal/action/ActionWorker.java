@@ -3,6 +3,7 @@ package io.assent.participant.internal.action;
 import io.assent.participant.internal.action.journal.ActionJournal;
 import io.assent.participant.internal.action.journal.ActionJournal.Backlog;
 import io.assent.participant.internal.action.journal.PendingAction;
+import io.assent.participant.internal.concurrent.BackgroundThreads;
 import io.assent.participant.internal.xa.branch.BranchDrain;
 import io.assent.participant.internal.xa.branch.BranchRegistry;
 import io.assent.protocol.TransactionId;
@@ -61,10 +62,9 @@ public final class ActionWorker implements SmartLifecycle {
         this.branches = branches;
         this.settings = settings;
         this.completion = new ActionCompletion(journal, settings);
-        scheduler.setDaemon(true);
         scheduler.setWaitForTasksToCompleteOnShutdown(true); // Never interrupted, for the sake of H2.
         scheduler.setAwaitTerminationMillis(SHUTDOWN_TIMEOUT.toMillis());
-        scheduler.setThreadNamePrefix("assent-action-scan-");
+        scheduler.setThreadFactory(BackgroundThreads.platform("assent-action-scan-"));
         scheduler.setErrorHandler(failure -> LOG.warn("A scan of the action journal failed", failure));
     }
 

@@ -1,5 +1,6 @@
 package io.assent.participant.internal.action;
 
+import io.assent.participant.internal.concurrent.BackgroundThreads;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
@@ -24,10 +25,7 @@ final class KeyedTasks<K> {
 
     private static final Logger LOG = LoggerFactory.getLogger(KeyedTasks.class);
 
-    private final ThreadFactory threads = Thread.ofVirtual()
-            .name("assent-action-", 0)
-            .inheritInheritableThreadLocals(false)
-            .factory();
+    private final ThreadFactory threads = BackgroundThreads.virtual("assent-action-");
     private final Map<K, CompletableFuture<Void>> tasks = new HashMap<>();
     private final Semaphore permits;
 

@@ -1,5 +1,6 @@
 package io.assent.participant.internal.event;
 
+import io.assent.participant.internal.concurrent.BackgroundThreads;
 import io.assent.participant.internal.xa.spring.BranchAccess;
 import io.assent.participant.internal.xa.spring.UnitOfWorkTracker;
 import java.lang.reflect.Method;
@@ -68,7 +69,7 @@ public final class EventTableCheck extends StaticMethodMatcherPointcut implement
         if (own.equals(NO_TABLE) || own.equals(shared)) {
             return;
         }
-        shared = CompletableFuture.supplyAsync(table, Thread.ofVirtual().inheritInheritableThreadLocals(false)::start)
+        shared = CompletableFuture.supplyAsync(table, task -> BackgroundThreads.start("assent-events", task))
                 .join();
         if (!own.equals(shared)) {
             String problem = "an event was stored in the table event_publication of a tenant's schema, from which it"

@@ -2,6 +2,7 @@ package io.assent.participant.internal.file;
 
 import io.assent.participant.StartupRefusedException;
 import io.assent.participant.internal.action.journal.ActionJournal;
+import io.assent.participant.internal.concurrent.BackgroundThreads;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -150,8 +151,7 @@ public final class StagingArea implements SmartLifecycle {
         if (actions == null || cleaner != null) {
             return;
         }
-        cleaner = Executors.newSingleThreadScheduledExecutor(
-                Thread.ofVirtual().name("assent-files").factory());
+        cleaner = Executors.newSingleThreadScheduledExecutor(BackgroundThreads.virtual("assent-files"));
         ScheduledFuture<?> unused = cleaner.scheduleWithFixedDelay(
                 () -> cleanUp(actions), 0, CLEANUP_INTERVAL.toSeconds(), TimeUnit.SECONDS);
     }

@@ -1,6 +1,7 @@
 package io.assent.participant.internal.value;
 
 import io.assent.participant.action.ActionContext;
+import io.assent.participant.internal.concurrent.BackgroundThreads;
 import java.util.Iterator;
 import java.util.Map;
 import java.util.Optional;
@@ -126,8 +127,7 @@ public record CallerContext(ListableBeanFactory beans) {
     }
 
     private void runOnOtherThread(String stored, Runnable call) {
-        CompletableFuture.runAsync(
-                        () -> runWith(stored, call), Thread.ofVirtual().inheritInheritableThreadLocals(false)::start)
+        CompletableFuture.runAsync(() -> runWith(stored, call), task -> BackgroundThreads.start("assent-context", task))
                 .join();
     }
 }

@@ -1,6 +1,7 @@
 package io.assent.participant.internal.http.coordinator;
 
 import io.assent.participant.Deadline;
+import io.assent.participant.internal.concurrent.BackgroundThreads;
 import io.assent.participant.internal.http.WireJson;
 import io.assent.participant.internal.http.coordinator.BatchCollector.PendingRequest;
 import io.assent.protocol.api.BatchAnswer;
@@ -49,13 +50,8 @@ final class BatchChannel {
      * Runs at most one sender and one timer. Uses platform threads, because callers that pin their carriers could
      * starve a virtual one.
      */
-    private final ScheduledThreadPoolExecutor threads = new ScheduledThreadPoolExecutor(
-            2,
-            Thread.ofPlatform()
-                    .name("assent-batches")
-                    .daemon()
-                    .inheritInheritableThreadLocals(false)
-                    .factory());
+    private final ScheduledThreadPoolExecutor threads =
+            new ScheduledThreadPoolExecutor(2, BackgroundThreads.platform("assent-batches"));
 
     private volatile long noBatchesUntil;
     private volatile long noLocalCommitsUntil;

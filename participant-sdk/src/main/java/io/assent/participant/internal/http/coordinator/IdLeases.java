@@ -2,6 +2,7 @@ package io.assent.participant.internal.http.coordinator;
 
 import io.assent.participant.CoordinatorRefusedException;
 import io.assent.participant.Deadline;
+import io.assent.participant.internal.concurrent.BackgroundThreads;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.BeginRequest;
@@ -121,10 +122,7 @@ final class IdLeases {
             Optional<TransactionId> id = pool.take(now);
             if (shortfall(now) > 0) {
                 if (running.compareAndSet(false, true)) {
-                    thread = Thread.ofVirtual()
-                            .name("assent-leases")
-                            .inheritInheritableThreadLocals(false)
-                            .start(this::maintain);
+                    thread = BackgroundThreads.start("assent-leases", this::maintain);
                 } else {
                     LockSupport.unpark(thread);
                 }

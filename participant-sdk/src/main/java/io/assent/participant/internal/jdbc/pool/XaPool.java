@@ -3,6 +3,7 @@ package io.assent.participant.internal.jdbc.pool;
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
 import io.assent.participant.facts.Dialect;
+import io.assent.participant.internal.concurrent.BackgroundThreads;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -56,6 +57,7 @@ public final class XaPool implements AutoCloseable {
         HikariConfig config = new HikariConfig();
         config.setDataSource(new XaSessionSource(xaDataSource, dialect, settings.initSql(), timeout));
         config.setPoolName(name);
+        config.setThreadFactory(BackgroundThreads.platform(name + "-"));
         config.setMaximumPoolSize(branches + SPARES);
         config.setMinimumIdle(1);
         config.setConnectionTimeout(connectionTimeout.toMillis());

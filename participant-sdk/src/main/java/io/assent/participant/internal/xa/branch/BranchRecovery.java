@@ -4,6 +4,7 @@ import io.assent.participant.CoordinatorClient;
 import io.assent.participant.CoordinatorRefusedException;
 import io.assent.participant.CoordinatorUnavailableException;
 import io.assent.participant.Deadline;
+import io.assent.participant.internal.concurrent.BackgroundThreads;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.LookupAnswer;
 import io.assent.protocol.api.LookupRequest;
@@ -80,11 +81,10 @@ public final class BranchRecovery implements SmartLifecycle, DisposableBean {
         this.scanInterval = scanInterval;
         this.tasks = new RecoveryTasks(SHUTDOWN_TIMEOUT);
         scheduler.setPoolSize(5); // So that a slow database or coordinator cannot delay deadlines.
-        scheduler.setDaemon(true);
         // Never interrupted: H2 closes the database file when a thread that uses it is interrupted.
         scheduler.setWaitForTasksToCompleteOnShutdown(true);
         scheduler.setAwaitTerminationMillis(SHUTDOWN_TIMEOUT.toMillis());
-        scheduler.setThreadNamePrefix("assent-recovery-");
+        scheduler.setThreadFactory(BackgroundThreads.platform("assent-recovery-"));
         scheduler.setErrorHandler(failure -> LOG.warn("A recovery task failed and will be retried", failure));
     }
 

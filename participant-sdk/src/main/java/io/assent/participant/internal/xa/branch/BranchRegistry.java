@@ -4,6 +4,7 @@ import io.assent.participant.BranchRefusedException;
 import io.assent.participant.BranchResource;
 import io.assent.participant.Ledger;
 import io.assent.participant.ResourceBranch;
+import io.assent.participant.internal.concurrent.BackgroundThreads;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.message.Message;
 import io.assent.protocol.message.Reply;
@@ -54,8 +55,8 @@ public final class BranchRegistry implements AutoCloseable {
     /** The number of tasks on {@link #callbackThreads} for each transaction that has any. */
     private final Map<TransactionId, Integer> runningCallbacks = new ConcurrentHashMap<>();
 
-    private final ExecutorService callbackThreads = Executors.newThreadPerTaskExecutor(
-            Thread.ofVirtual().name("assent-callbacks-", 0).factory());
+    private final ExecutorService callbackThreads =
+            Executors.newThreadPerTaskExecutor(BackgroundThreads.virtual("assent-callbacks-"));
 
     /**
      * Creates an empty registry.

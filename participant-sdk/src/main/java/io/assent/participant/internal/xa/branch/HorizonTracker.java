@@ -4,6 +4,7 @@ import io.assent.participant.BranchResource;
 import io.assent.participant.CoordinatorClient;
 import io.assent.participant.Deadline;
 import io.assent.participant.Ledger;
+import io.assent.participant.internal.concurrent.BackgroundThreads;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.LookupRequest;
 import java.time.Duration;
@@ -45,8 +46,8 @@ public final class HorizonTracker implements AutoCloseable {
     private final AtomicReference<List<String>> announced = new AtomicReference<>(List.of());
 
     private volatile Deadline nextWarning = Deadline.in(Duration.ZERO);
-    private final ExecutorService threads = Executors.newSingleThreadExecutor(
-            Thread.ofVirtual().name("assent-horizons").factory());
+    private final ExecutorService threads =
+            Executors.newSingleThreadExecutor(BackgroundThreads.virtual("assent-horizons"));
 
     public HorizonTracker(
             BranchRegistry branches, BranchResource resource, Ledger ledger, CoordinatorClient coordinators) {

@@ -1,5 +1,6 @@
 package io.assent.participant.internal.xa.branch;
 
+import io.assent.participant.internal.concurrent.BackgroundThreads;
 import io.assent.protocol.Vote;
 import io.assent.protocol.message.Message;
 import io.assent.protocol.message.MessageBatch;
@@ -46,8 +47,8 @@ public final class MessageHandler implements ParticipantMessages, AutoCloseable 
     private final CommitGate commitGate;
     private final Semaphore permits;
     private final Map<Key, CompletableFuture<Optional<Reply>>> inProgress = new ConcurrentHashMap<>();
-    private final ExecutorService threads = Executors.newThreadPerTaskExecutor(
-            Thread.ofVirtual().name("assent-message-", 0).factory());
+    private final ExecutorService threads =
+            Executors.newThreadPerTaskExecutor(BackgroundThreads.virtual("assent-message-"));
 
     /**
      * Creates a handler for the branches of one participant.

@@ -1,5 +1,6 @@
 package io.assent.participant.internal.xa.branch;
 
+import io.assent.participant.internal.concurrent.BackgroundThreads;
 import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
@@ -20,7 +21,7 @@ public abstract class PeriodicReporter implements SmartLifecycle {
 
     @Override
     public void start() {
-        Thread started = Thread.ofPlatform().daemon().name(threadName).unstarted(() -> {
+        Thread started = BackgroundThreads.platform(threadName).newThread(() -> {
             while (thread == Thread.currentThread()) {
                 LockSupport.parkNanos(report().toNanos());
             }

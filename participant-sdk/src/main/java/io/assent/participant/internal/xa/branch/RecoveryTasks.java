@@ -1,5 +1,6 @@
 package io.assent.participant.internal.xa.branch;
 
+import io.assent.participant.internal.concurrent.BackgroundThreads;
 import java.time.Duration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,11 +28,10 @@ final class RecoveryTasks {
     RecoveryTasks(Duration shutdownWait) {
         threads.setCorePoolSize(THREADS);
         threads.setAllowCoreThreadTimeOut(true);
-        threads.setDaemon(true);
         // Never interrupted: H2 closes the database file when a thread that uses it is interrupted.
         threads.setWaitForTasksToCompleteOnShutdown(true);
         threads.setAwaitTerminationMillis(shutdownWait.toMillis());
-        threads.setThreadNamePrefix("assent-recovery-branch-");
+        threads.setThreadFactory(BackgroundThreads.platform("assent-recovery-branch-"));
     }
 
     void start() {

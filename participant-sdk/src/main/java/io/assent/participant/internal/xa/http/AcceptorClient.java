@@ -1,6 +1,7 @@
 package io.assent.participant.internal.xa.http;
 
 import io.assent.participant.Deadline;
+import io.assent.participant.internal.concurrent.BackgroundThreads;
 import io.assent.participant.internal.http.ClientSecurity;
 import io.assent.participant.internal.xa.branch.DirectVotes;
 import io.assent.protocol.AcceptorList;
@@ -57,8 +58,8 @@ public final class AcceptorClient implements DirectVotes, AutoCloseable {
     private final AcceptorAccess access;
     private final ClientSecurity security;
     private final JsonPoster post;
-    private final ExecutorService threads = Executors.newThreadPerTaskExecutor(
-            Thread.ofVirtual().name("assent-vote-", 0).factory());
+    private final ExecutorService threads =
+            Executors.newThreadPerTaskExecutor(BackgroundThreads.virtual("assent-vote-"));
 
     private volatile Deadline nextLog = Deadline.in(Duration.ZERO);
 

@@ -1,5 +1,6 @@
 package io.assent.participant.internal.xa.http;
 
+import io.assent.participant.internal.concurrent.BackgroundThreads;
 import io.assent.participant.internal.http.WireJson;
 import io.assent.transport.Tls;
 import java.io.IOException;
@@ -40,7 +41,7 @@ final class JsonPoster implements AutoCloseable {
                 .version(HttpClient.Version.HTTP_1_1)
                 .connectTimeout(connectTimeout)
                 .build();
-        requests = new JdkClientHttpRequestFactory(http, Thread::startVirtualThread);
+        requests = new JdkClientHttpRequestFactory(http, task -> BackgroundThreads.start("assent-body", task));
         requests.enableCompression(false);
         requests.setReadTimeout(readTimeout); // Unlike the client's own timeout, this also covers the body.
     }

@@ -1,5 +1,6 @@
 package io.assent.participant.internal.xa.http;
 
+import io.assent.participant.internal.concurrent.BackgroundThreads;
 import io.assent.participant.internal.http.endpoint.PeerSecret;
 import io.assent.participant.internal.xa.branch.PeerInquirer;
 import io.assent.protocol.Member;
@@ -36,8 +37,8 @@ public final class PeerClient implements PeerInquirer, AutoCloseable {
     private final @Nullable PeerSecret secret;
     private final JsonPoster post;
     private final Semaphore permits = new Semaphore(MAX_CONCURRENT_INQUIRIES);
-    private final ExecutorService threads = Executors.newThreadPerTaskExecutor(
-            Thread.ofVirtual().name("assent-peer-", 0).factory());
+    private final ExecutorService threads =
+            Executors.newThreadPerTaskExecutor(BackgroundThreads.virtual("assent-peer-"));
 
     /**
      * Creates a client with its own connections.

@@ -2,6 +2,7 @@ package io.assent.participant.internal.xa.spring;
 
 import io.assent.participant.ContextState;
 import io.assent.participant.TransactionContext;
+import io.assent.participant.internal.concurrent.BackgroundThreads;
 import java.lang.reflect.Method;
 import java.util.Collection;
 import java.util.function.Supplier;
@@ -29,7 +30,8 @@ public final class AbortedPublications extends StaticMethodMatcherPointcut imple
 
     private static final Logger LOG = LoggerFactory.getLogger(AbortedPublications.class);
 
-    private final SimpleAsyncTaskExecutor threads = new SimpleAsyncTaskExecutor("assent-publications-");
+    private final SimpleAsyncTaskExecutor threads =
+            new SimpleAsyncTaskExecutor(BackgroundThreads.virtual("assent-publications-"));
     private final Supplier<EventPublicationRegistry> registry;
     private final UnitOfWorkTracker units;
 
@@ -37,7 +39,6 @@ public final class AbortedPublications extends StaticMethodMatcherPointcut imple
     public AbortedPublications(Supplier<EventPublicationRegistry> registry, UnitOfWorkTracker units) {
         this.units = units;
         this.registry = registry;
-        threads.setVirtualThreads(true);
         threads.setConcurrencyLimit(MAX_CONCURRENT_RELEASES);
         setClassFilter(EventPublicationRegistry.class::isAssignableFrom);
     }

@@ -1,0 +1,48 @@
+package io.assent.participant.internal.concurrent;
+
+import java.util.concurrent.ThreadFactory;
+
+/**
+ * Creates daemon threads that inherit no {@link InheritableThreadLocal}.
+ *
+ * <p>Any request can cause the SDK to create a thread. With that request's tenant or user, a pooled thread would serve
+ * other requests, and a callback would work only until a coordinator's message or a recovery triggers it instead.
+ *
+ * <p>The JDK gives such a thread the system class loader, which cannot see the classes in an executable jar. These
+ * threads therefore receive the context class loader of the thread that has called this class.
+ *
+ * <p>A name that ends with a hyphen is followed by a number.
+ */
+public final class BackgroundThreads {
+
+    private BackgroundThreads() {}
+
+    /** Returns a factory of virtual threads. */
+    public static ThreadFactory virtual(String name) {
+        return factory(Thread.ofVirtual(), name);
+    }
+
+    /** Returns a factory of platform threads. */
+    public static ThreadFactory platform(String name) {
+        return factory(Thread.ofPlatform().daemon(), name);
+    }
+
+    /** Runs the task on a new virtual thread, and returns that thread. */
+    public static Thread start(String name, Runnable task) {
+        Thread thread = virtual(name).newThread(task);
+        thread.start();
+        return thread;
+    }
+
+    private static ThreadFactory factory(Thread.Builder builder, String name) {
+        ClassLoader loader = Thread.currentThread().getContextClassLoader();
+        ThreadFactory threads = (name.endsWith("-") ? builder.name(name, 0) : builder.name(name))
+                .inheritInheritableThreadLocals(false)
+                .factory();
+        return task -> {
+            Thread thread = threads.newThread(task);
+            thread.setContextClassLoader(loader);
+            return thread;
+        };
+    }
+}
