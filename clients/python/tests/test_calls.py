@@ -2,7 +2,7 @@
 
 import socket
 from collections.abc import Callable, Iterator
-from contextlib import suppress
+from contextlib import nullcontext, suppress
 from typing import Any
 
 import flask
@@ -38,6 +38,10 @@ def gateway() -> Iterator[str]:
     app = flask.Flask("gateway")
     app.route("/", methods=["GET", "POST"])(lambda: (dict(flask.request.headers), dict(flask.request.args)))
 
+    @app.route("/<int:status>", methods=["GET", "POST"])
+    def with_status(status: int) -> Any:
+        return "", status, dict(flask.request.args)
+
     @app.post("/cut")
     def cut() -> str:
         connection = flask.request.environ["werkzeug.socket"]
@@ -68,6 +72,39 @@ def test_failed_call_is_not_retried_and_names_the_optional_call(service: Service
     with CALLER.transaction(), optional():
         assert service.call(client(), decline).status_code == 503
     assert len(calls) == 2
+
+
+def test_only_the_optional_block_asks_for_the_undo_of_a_failed_call(gateway: str, client: Http) -> None:
+    with CALLER.transaction():
+        with optional():
+            in_block = client().post(gateway).json()
+        with_extension = CALLER.http.post(gateway, extensions={"assent_optional": True}).json()
+    assert (in_block["Assent-Optional"], in_block["Assent-Undo"]) == ("?1", "?1")
+    assert (with_extension["Assent-Optional"], with_extension.get("Assent-Undo")) == ("?1", None)
+
+
+@ONE
+@pytest.mark.parametrize(
+    ("method", "status", "suffix", "problem"),
+    [
+        ("POST", 409, "", "has not undone its work"),
+        ("POST", 200, ", end;optional=undone", "replaced its error status"),
+        ("POST", 409, ", end;optional=undone", None),
+        ("POST", 409, ";optional=kept", None),
+        ("GET", 404, "", None),
+    ],
+)
+def test_optional_call_aborts_unless_its_status_agrees_with_the_report_on_its_work(
+    service: Service, counter: Counter, gateway: str, method: str, status: int, suffix: str, problem: str | None
+) -> None:
+    outcome = pytest.raises(TransactionAbortedError, match=problem) if problem else nullcontext()
+    with outcome, CALLER.transaction() as tx:
+        # The gateway reports this real branch as a Spring service would.
+        with httpx.Client(headers={"Assent-Transaction": tx.id}, timeout=60, trust_env=False) as direct:
+            branch = service.call(direct, lambda: service.execute(counter.add)).headers["Assent-Branch"]
+        with optional():
+            tx.http.request(method, f"{gateway}/{status}", params={"Assent-Branch": branch + suffix})
+    assert counter.values() == [0 if problem else 1, 0]
 
 
 @ONE

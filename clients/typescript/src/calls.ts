@@ -6,7 +6,10 @@ import { forApplication } from "./responses.js";
 import type { Call, Scope } from "./scope.js";
 
 export interface CallInit extends RequestInit {
-    /** Lets the transaction commit although the response has an error status or reports no branch. */
+    /**
+     * Lets the transaction commit although the response has an error status or reports no branch. Work that a Spring
+     * service has completed before an error response, such as a recorded decline, commits too.
+     */
     optional?: boolean;
 }
 

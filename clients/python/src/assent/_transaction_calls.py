@@ -16,7 +16,11 @@ _OPTIONAL_REMEDY = "If the transaction can commit without this call, make it in 
 
 
 def optional() -> AbstractContextManager[None]:
-    """Declares that the transaction can commit without the calls in this block. A failed one leaves nothing behind."""
+    """Declares that the transaction can commit without the calls in this block.
+
+    A call that fails leaves no work in the transaction, unless the called method declares that its work stays. If the
+    service cannot undo that work, the transaction aborts.
+    """
     return using(_optional, True)
 
 
@@ -55,6 +59,9 @@ def _call(scope: Scope, request: httpx.Request) -> Iterator[Recorder]:
         request.headers["Assent-Path"] = "unproven"
         if _is_optional(request):
             request.headers["Assent-Optional"] = "?1"
+        # With the extension alone, a program commits the work of a failed call, such as a recorded decline.
+        if _optional.get():
+            request.headers["Assent-Undo"] = "?1"
         scope.shared = True
         if scope.protocol:
             request.headers["Assent-Protocol"] = scope.protocol
@@ -86,10 +93,23 @@ def _record(scope: Scope, request: httpx.Request, joined: Callable[[], None], re
             joined()
             with scope.lock:
                 _merge(scope, branch, "" if _is_optional(request) or branch.deadlock else f" {_OPTIONAL_REMEDY}")
+        if branches and "Assent-Undo" in request.headers:
+            _require_undo(scope, request, response, members[-1][1].get("optional"))
     except ValueError as error:
         scope.abort(f"The Assent-Branch header of {describe_call(request)} is invalid: {error}.")
     if not _is_optional(request):
         _require_success(scope, request, response)
+
+
+def _require_undo(scope: Scope, request: httpx.Request, response: httpx.Response, result: str | None) -> None:
+    """Checks that the status agrees with the service's report on the work, which is `undone`, `kept` or missing."""
+    if response.is_error and result not in ("undone", "kept") and request.method not in SAFE_METHODS:
+        scope.abort(
+            f"{describe_call(request)} failed with status {response.status_code}, and the service has not undone its "
+            "work. Upgrade its SDK, and let gateways forward Assent-Optional and Assent-Undo."
+        )
+    elif not response.is_error and result == "undone":
+        scope.abort(f"{describe_call(request)} was undone, but a proxy or an error page has replaced its error status.")
 
 
 def _require_success(scope: Scope, request: httpx.Request, response: httpx.Response) -> None:
