@@ -48,7 +48,9 @@ export class Branches {
             ) {
                 throw new Error("Assent-Branch has an entry without a valid participant ID, endpoint or count");
             }
+            // These describe one response, so the caller of this service must not receive them.
             parameters.delete("transaction");
+            parameters.delete("optional");
             this.add(id, parameters.set("seen", seen));
         }
         return entries.length;

@@ -39,6 +39,27 @@ it("ignores a replayed response to a read, and aborts after one to a write", asy
     );
 });
 
+it("does not pass on the result of an optional call, which its own caller would apply to the whole request", async (t) => {
+    const declining = await serve(async (request, response) => {
+        const headers = { "assent-transaction": String(request.headers["assent-transaction"]) };
+        const branch = (await fetch(service.url, { headers })).headers.get("assent-branch");
+        response.writeHead(409, { "assent-branch": `${branch};optional=undone` }).end();
+    });
+    const relay = await serve(async (request, response) => {
+        await initiator.branch(request, response, (tx) => tx.fetch(declining.url, { ...POST, optional: true }));
+        response.end();
+    });
+    t.after(() => [declining.close(), relay.close()]);
+    let reported: string | null = null;
+    const inspecting = initiator.transaction(async ({ id }) => {
+        reported = (await fetch(relay.url, { headers: { "assent-transaction": id } })).headers.get("assent-branch");
+        throw new Error("Inspected");
+    });
+    await assert.rejects(inspecting, /Inspected/);
+    assert.match(String(reported), /^"beta";/);
+    assert.doesNotMatch(String(reported), /optional/);
+});
+
 it("aborts if the application fails to read the response to a write", async () => {
     let id = "";
     const committing = initiator.transaction(async (tx) => {
