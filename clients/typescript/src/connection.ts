@@ -84,6 +84,22 @@ export class Connection<Db> {
         return this.send(sql).finally(() => this.unanswered--);
     }
 
+    /**
+     * Runs a prepare or a commit, and throws if a synchronous standby may lack it (rule P14). After a cancel request,
+     * PostgreSQL reports success with a warning, which has a general SQLSTATE and a translated text.
+     */
+    async requireStandby(command: () => Promise<unknown>): Promise<void> {
+        const routines: unknown[] = [];
+        const onNotice = ({ routine }: { routine?: string }) => void routines.push(routine);
+        this.raw.on("notice", onNotice);
+        await command().finally(() => this.raw.off("notice", onNotice));
+        if (routines.includes("SyncRepWaitForLSN"))
+            throw new Error(
+                "PostgreSQL stopped waiting for its synchronous standby, which may lack this change. " +
+                    "Check the standby in pg_stat_replication.",
+            );
+    }
+
     private async send(sql: string): Promise<Rows> {
         if (this.driver === "pg") {
             const results = [await this.raw.query({ text: sql, rowMode: "array" })].flat() as { rows: Rows }[];

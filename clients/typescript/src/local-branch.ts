@@ -167,7 +167,7 @@ export class LocalBranch<Db> {
     async prepare(): Promise<void> {
         const { id } = this.participant;
         try {
-            await this.scope.inTime(this.dialect.prepare());
+            await this.scope.inTime(this.connection.requireStandby(() => this.dialect.prepare()));
         } catch (error) {
             await this.connection.release(true);
             if (error instanceof TransactionAbortedError) throw error;
@@ -186,11 +186,15 @@ export class LocalBranch<Db> {
         if (afterPrepare !== "keep") await this.connection.release(afterPrepare === "close");
     }
 
-    /** Commits a local transaction after `prepare`. If this fails, the transaction may have committed. */
-    async commit(): Promise<void> {
+    /**
+     * Commits a local transaction after `prepare`. If this fails, the transaction may have committed. With `replicated`,
+     * it also fails if a synchronous standby may lack the commit.
+     */
+    async commit({ replicated = false } = {}): Promise<void> {
         this.scope.check();
         const late = () => new Error("The database did not confirm the commit in time, and may still complete it.");
-        await new Deadline(COMMIT_TIMEOUT).race(this.dialect.commit?.(), late);
+        const commit = () => new Deadline(COMMIT_TIMEOUT).race(this.dialect.commit?.(), late);
+        await (replicated ? this.connection.requireStandby(commit) : commit());
         await this.connection.release(false);
     }
 

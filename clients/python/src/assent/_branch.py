@@ -11,6 +11,7 @@ from ._database import Database, LocalTransaction, literal, sqlstate
 from ._errors import RejectedError, UsageError
 from ._headers import Branch
 from ._scope import Context, Scope, context, using
+from ._standby import require_standby
 
 _FAILED_TRANSACTION = "25P02"
 _NOT_SUPPORTED = "0A000"
@@ -137,7 +138,8 @@ class LocalBranch[D]:
         await self._restore_role()
         self._name = await self._local.query(f"SELECT {self._schema}.assent_leave({self._arguments})")
         try:
-            await self._local.prepare(f"PREPARE TRANSACTION '{self._name}'")
+            with require_standby(self._local.driver_connection):
+                await self._local.prepare(f"PREPARE TRANSACTION '{self._name}'")
         except Exception as error:
             if sqlstate(error) != _NOT_SUPPORTED:
                 raise

@@ -14,6 +14,11 @@ class LocalTransaction[D](ABC):
 
     db: D
 
+    @property
+    @abstractmethod
+    def driver_connection(self) -> Any:
+        """The connection of psycopg, psycopg2 or asyncpg."""
+
     @abstractmethod
     async def query(self, sql: str) -> Any:
         """Runs one of the client's own statements, and returns the first value of the result."""

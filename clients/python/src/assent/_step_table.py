@@ -15,6 +15,7 @@ from ._branch import CommittingBranch, Participant
 from ._database import literal, sqlstate
 from ._errors import UsageError
 from ._scope import Scope
+from ._standby import require_standby
 
 _CREATE = """CREATE TABLE IF NOT EXISTS assent_saga_step (
     step_id VARCHAR(64) NOT NULL,
@@ -133,4 +134,5 @@ class StepBranch[D](CommittingBranch[D]):
             await self._local.query(f"DELETE FROM {self._table} WHERE {row}")
         elif not self.stored:
             await self._local.query(f"UPDATE {self._table} SET result_json = {literal(self.result)} WHERE {row}")
-        await super()._leave()
+        with require_standby(self._local.driver_connection):
+            await super()._leave()

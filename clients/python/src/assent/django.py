@@ -106,6 +106,10 @@ class _Transaction(LocalTransaction[BaseDatabaseWrapper]):
         if not self._prepared:
             await discard(self.query, self.db.connection.close)
 
+    @property
+    def driver_connection(self) -> Any:
+        return self.db.connection
+
     async def query(self, sql: str) -> Any:
         with self.db.wrap_database_errors:
             return first_value(self.db.connection, sql)

@@ -226,6 +226,10 @@ class _Transaction[C](LocalTransaction[C]):
         if self._block.force_rollback:
             await discard(self.query, self._connection.pgconn.finish)
 
+    @property
+    def driver_connection(self) -> Any:
+        return self._connection
+
     async def query(self, sql: str) -> Any:
         return await _query(self._connection, sql)
 

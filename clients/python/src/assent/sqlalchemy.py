@@ -254,6 +254,10 @@ class _Transaction[S](LocalTransaction[S]):
         with self._connection.engine.connect() as blocking:
             return raw_value(blocking, sql)
 
+    @property
+    def driver_connection(self) -> Any:
+        return self._connection.connection.driver_connection
+
     async def query(self, sql: str) -> Any:
         return await self._run(lambda _: raw_value(self._connection, sql))
 

@@ -117,7 +117,7 @@ export class Steps<Db> {
                 await table.setResult(local.query, row, store(result, `The result of the step "${row.name}"`));
             if (row.call !== undefined) work.unkeyedSteps.add(row.id);
             committing = true;
-            await local.commit();
+            await local.commit({ replicated: true });
             work.addReceipt(success);
             return result;
         } catch (error) {
@@ -146,7 +146,7 @@ export class Steps<Db> {
                 throw new UsageError("The record belongs to another saga or step than the callback names.");
             if (stored && compensate) await this.compensate(unit, step, stored);
             await table.delete(local.query, row);
-            await local.commit();
+            await local.commit({ replicated: true });
         };
         return detached(() => this.inTransaction(step, false, work));
     }

@@ -15,6 +15,9 @@ import java.util.stream.Stream;
  * <p>The participants {@code alpha} and {@code beta} use PostgreSQL, and {@code gamma} uses MariaDB. The command receives
  * the variable {@code ASSENT_TEST_COORDINATOR} and, for each participant, variables such as
  * {@code ASSENT_TEST_ALPHA_DATABASE} and {@code ASSENT_TEST_ALPHA_RESOLVER}. All values are URLs.
+ *
+ * <p>The database of {@code alpha} has a synchronous standby that never connects. Only a transaction that sets
+ * {@code synchronous_commit = on} waits for it.
  */
 public final class ClientTestServers {
 
@@ -58,7 +61,9 @@ public final class ClientTestServers {
 
     private void start() {
         coordinator.start("--assent.lra.url=" + coordinator.url() + "/lra-coordinator");
-        databaseServers().forEach(Server::start);
+        List<Server> databases = databaseServers();
+        databases.getFirst().start("--synchronous_standby_names=absent", "--synchronous_commit=local");
+        databases.stream().skip(1).forEach(Server::start);
         for (ResolvedDatabase participant : participants) {
             participant.database().awaitUp();
             participant.resolver().start();
