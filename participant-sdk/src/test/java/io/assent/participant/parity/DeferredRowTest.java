@@ -53,6 +53,44 @@ class DeferredRowTest {
     }
 
     @Test
+    void savepointTakesNoSnapshotAndItsRollbackKeepsTheRow() {
+        run(service -> {
+            List<String> seen = service.inBranch(() -> {
+                Savepoint first = setSavepoint(service);
+                service.jdbc().execute("LOCK TABLE item IN ROW SHARE MODE");
+                commitElsewhere("INSERT INTO item VALUES ('before')");
+                for (String undone : List.of("first attempt", "second attempt")) {
+                    service.insert(undone);
+                    rollBack(service, first);
+                    assertThatThrownBy(() -> commitElsewhere("SET lock_timeout = '1ms'; " + tombstone()))
+                            .hasMessageContaining("lock timeout");
+                }
+                service.insert("kept");
+                return service.items();
+            });
+
+            assertThat(seen).containsExactly("before", "kept");
+            assertThat(outcomes(service)).containsExactly("C");
+        });
+    }
+
+    @Test
+    void savepointUndoesAStatementThatFailedBeforeTheRow() {
+        run(service -> {
+            service.inBranch(() -> {
+                Savepoint first = setSavepoint(service);
+                assertThatThrownBy(() -> service.jdbc().execute("LOCK TABLE missing"))
+                        .hasStackTraceContaining("does not exist");
+                rollBack(service, first);
+                return service.insert("kept");
+            });
+
+            assertThat(service.items()).containsExactly("kept");
+            assertThat(outcomes(service)).containsExactly("C");
+        });
+    }
+
+    @Test
     void branchCommitsWithItsRowHoweverItBegins() {
         run(service -> {
             service.inBranch(() -> null);
@@ -79,7 +117,7 @@ class DeferredRowTest {
     void branchFailsIfATombstoneTakesItsKeyBeforeTheFirstQueryAndTheErrorIsCaught() {
         run(service -> {
             Callable<?> work = () -> {
-                commitElsewhere("INSERT INTO assent_branch VALUES ('%s', 'shop', 'A')".formatted(transaction()));
+                commitElsewhere(tombstone());
                 return assertThatThrownBy(() -> service.insert("late"))
                         .hasMessageContaining("ended or opened elsewhere");
             };
@@ -110,6 +148,21 @@ class DeferredRowTest {
         JdbcService.runner(url)
                 .withPropertyValues("spring.datasource.hikari.transaction-isolation=TRANSACTION_REPEATABLE_READ")
                 .run(application -> test.accept(JdbcService.of(application)));
+    }
+
+    private static Savepoint setSavepoint(JdbcService service) {
+        return service.jdbc().execute((ConnectionCallback<Savepoint>) Connection::setSavepoint);
+    }
+
+    private static void rollBack(JdbcService service, Savepoint savepoint) {
+        service.jdbc().execute((ConnectionCallback<Savepoint>) connection -> {
+            connection.rollback(savepoint);
+            return savepoint;
+        });
+    }
+
+    private static String tombstone() {
+        return "INSERT INTO assent_branch VALUES ('%s', 'shop', 'A')".formatted(transaction());
     }
 
     private static String transaction() {

@@ -47,6 +47,12 @@ public final class XaSession {
     private @Nullable BranchPermit permit;
     private @Nullable JdbcCall deferredRow;
 
+    /** Inserts a deferred row again, after a rollback to a savepoint has removed it. */
+    private @Nullable JdbcCall reinsertRow;
+
+    /** The number of the last savepoint that precedes the deferred row, or 0 until that has been inserted. */
+    private int savepointsBeforeRow;
+
     /** The number of the last savepoint. */
     private int savepoints;
 
@@ -119,6 +125,7 @@ public final class XaSession {
         inBranch = true;
         unusedSelection = false;
         deferredRow = null;
+        savepointsBeforeRow = 0;
     }
 
     /** Returns whether the branch may have lost work in a way that its prepare would not reveal (rule P10). */
@@ -126,9 +133,15 @@ public final class XaSession {
         return !engine.endsTransactionsOnlyOnCommand() || endDetector.mayHaveEnded();
     }
 
-    /** Keeps the insert of a new branch's row for {@link #insertDeferredRow}, once its trial has been rolled back. */
-    public void deferRow(JdbcCall insert) {
+    /**
+     * Keeps the insert of a new branch's row for {@link #insertDeferredRow}. The caller has tried that insert and rolled
+     * it back.
+     *
+     * @param reinsert inserts the row when the branch already has a snapshot
+     */
+    public void deferRow(JdbcCall insert, JdbcCall reinsert) {
         deferredRow = insert;
+        reinsertRow = reinsert;
         endDetector.reset();
     }
 
@@ -137,13 +150,14 @@ public final class XaSession {
     }
 
     /**
-     * Inserts the branch's row if that has been deferred. It must precede the first query, savepoint and action, and
-     * the prepare. After a failure, the next call tries again, so the branch cannot continue without its row.
+     * Inserts the branch's row if that has been deferred. It must precede the first query and action, and the
+     * prepare. After a failure, the next call tries again, so the branch cannot continue without its row.
      */
     public void insertDeferredRow() throws SQLException {
         if (deferredRow != null && inBranch) {
             deferredRow.run();
             deferredRow = null;
+            savepointsBeforeRow = savepoints;
         }
     }
 
@@ -316,7 +330,6 @@ public final class XaSession {
     }
 
     private Savepoint setSavepoint(Object @Nullable [] args) throws SQLException {
-        insertDeferredRow();
         savepoints++;
         BranchSavepoint savepoint = new BranchSavepoint(
                 savepoints, "assent_savepoint_" + savepoints, args == null ? null : (String) args[0]);
@@ -328,7 +341,12 @@ public final class XaSession {
     private @Nullable Object rollBackTo(Object @Nullable [] args) throws SQLException {
         if (args != null) {
             endDetector.suspect(); // The savepoint may precede the branch's row.
-            dialect.rollBackTo(handle, BranchSavepoint.of(args[0]).identifier());
+            BranchSavepoint savepoint = BranchSavepoint.of(args[0]);
+            dialect.rollBackTo(handle, savepoint.identifier());
+            if (savepoint.number() <= savepointsBeforeRow) {
+                deferredRow = reinsertRow;
+                insertDeferredRow();
+            }
         }
         return null;
     }

@@ -103,16 +103,21 @@ public final class BranchRecordStore {
                 return insertAndCheckHorizon(connection, transaction);
             }
             boolean forgotten = insertPipelined(pipeline, connection, transaction, true);
-            XaSession.of(connection).deferRow(deferredInsert(pipeline, connection, transaction));
+            // The first insert needs no other connection: its snapshot shows any horizon that had freed the key.
+            XaSession.of(connection)
+                    .deferRow(
+                            deferredInsert(connection, transaction, own -> insertPipelined(pipeline, own, transaction, false)),
+                            deferredInsert(connection, transaction, own -> insertAndCheckHorizon(own, transaction)));
             return forgotten;
         });
     }
 
-    /** Needs no other connection, because its snapshot shows any horizon that had freed the key for the trial. */
-    private XaSession.JdbcCall deferredInsert(PipelinedInsert pipeline, Connection branch, TransactionId transaction) {
+    /** Wraps an insert that returns whether the transaction is at or below the horizon, so that any obstacle fails it. */
+    private XaSession.JdbcCall deferredInsert(
+            Connection branch, TransactionId transaction, LocalTransactions.Work<Boolean> insert) {
         return () -> {
             try {
-                if (!insertPipelined(pipeline, branch, transaction, false)) {
+                if (!insert.on(branch)) {
                     return;
                 }
             } catch (SQLException e) {
