@@ -110,6 +110,22 @@
                     <artifactId>h2</artifactId>
                     <scope>test</scope>
                 </dependency>
+                <dependency>
+                    <groupId>org.postgresql</groupId>
+                    <artifactId>postgresql</artifactId>
+                    <scope>test</scope>
+                </dependency>
+                <dependency>
+                    <groupId>org.mariadb.jdbc</groupId>
+                    <artifactId>mariadb-java-client</artifactId>
+                    <scope>test</scope>
+                </dependency>
+                <dependency>
+                    <groupId>io.assent</groupId>
+                    <artifactId>assent-launcher</artifactId>
+                    <version>${project.version}</version>
+                    <scope>test</scope>
+                </dependency>
             </dependencies>
         </profile>
         <profile>
@@ -142,6 +158,7 @@
                         <configuration>
                             <includes>
                                 <include>FaultsIT</include>
+                                <include>MistakenDisconnectIT</include>
                                 <include>MistakesIT</include>
                             </includes>
                         </configuration>

@@ -2,6 +2,7 @@ package io.assent.participant.initiator;
 
 import io.assent.participant.CoordinatorClient;
 import io.assent.participant.LocalBranches;
+import io.assent.participant.MistakenDisconnects;
 import io.assent.participant.TransactionAlreadyCommittedException;
 import io.assent.participant.TransactionContext;
 import io.micrometer.observation.ObservationRegistry;
@@ -105,7 +106,12 @@ public final class DistributedTransactions {
                     "No existing distributed transaction found for " + settings.name()
                             + ", which has propagation MANDATORY. Call it from a @DistributedTransactional method.");
         }
-        return runner.run(settings, key, work);
+        try {
+            return runner.run(settings, key, work);
+        } catch (Throwable failure) {
+            MistakenDisconnects.record(failure);
+            throw failure;
+        }
     }
 
     /** Runs work that has no result, and returns normally if a transaction with the same key has committed. */

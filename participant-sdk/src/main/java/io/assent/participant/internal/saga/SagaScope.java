@@ -1,5 +1,6 @@
 package io.assent.participant.internal.saga;
 
+import io.assent.participant.MistakenDisconnects;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.saga.SagaContext;
 import io.assent.participant.saga.SagaException;
@@ -44,6 +45,7 @@ record SagaScope(String name, @Nullable String key, Duration timeout, SagaPropag
         try {
             return runAndEnd(sagas, saga, work, isError);
         } catch (Throwable failure) {
+            MistakenDisconnects.record(failure);
             if (Duration.ofNanos(System.nanoTime() - startedAt).compareTo(timeout) > 0) {
                 // A step that arrives too late responds with 409, which looks like a rejection by the application.
                 LOG.warn(

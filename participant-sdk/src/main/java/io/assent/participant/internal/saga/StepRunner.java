@@ -1,5 +1,6 @@
 package io.assent.participant.internal.saga;
 
+import io.assent.participant.MistakenDisconnects;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.advice.AnnotationPointcuts;
 import io.assent.participant.internal.advice.IdempotencyKeyExpression;
@@ -158,7 +159,10 @@ public final class StepRunner {
             if (failure instanceof Declined declined) {
                 return declined.response;
             }
-            throw failure instanceof RecordedTransaction.CheckedFailure checked ? checked.failure() : failure;
+            Throwable thrown =
+                    failure instanceof RecordedTransaction.CheckedFailure checked ? checked.failure() : failure;
+            MistakenDisconnects.record(thrown);
+            throw thrown;
         }
     }
 

@@ -3,6 +3,7 @@ package io.assent.participant.internal.xa.spring;
 import io.assent.participant.BranchOutside;
 import io.assent.participant.BranchRefusedException;
 import io.assent.participant.ContextState;
+import io.assent.participant.MistakenDisconnects;
 import io.assent.participant.OptionalWork;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.WorkOutsideBranchException;
@@ -49,7 +50,12 @@ public final class BranchInterceptor implements MethodInterceptor {
         TransactionContext context = TransactionContext.current();
         if (context == null) {
             requireLocal(method);
-            return method.invokeLocally(invocation);
+            try {
+                return method.invokeLocally(invocation);
+            } catch (Throwable failure) {
+                MistakenDisconnects.record(failure);
+                throw failure;
+            }
         }
         BranchWork branchWork = units.participants()
                 .of(method.manager())

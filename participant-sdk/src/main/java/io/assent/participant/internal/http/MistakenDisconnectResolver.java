@@ -1,0 +1,105 @@
+package io.assent.participant.internal.http;
+
+import io.assent.participant.MistakenDisconnects;
+import io.assent.protocol.api.Headers;
+import io.assent.protocol.api.LraHeaders;
+import jakarta.servlet.http.HttpServletRequest;
+import jakarta.servlet.http.HttpServletResponse;
+import java.lang.reflect.UndeclaredThrowableException;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.BeanFactoryUtils;
+import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.core.Ordered;
+import org.springframework.core.annotation.AnnotationAwareOrderComparator;
+import org.springframework.web.context.request.async.AsyncRequestNotUsableException;
+import org.springframework.web.servlet.HandlerExceptionResolver;
+import org.springframework.web.servlet.ModelAndView;
+import org.springframework.web.util.DisconnectedClientHelper;
+
+/**
+ * Keeps Spring MVC from discarding the failure of a transaction or saga.
+ *
+ * <p>Spring assumes that the client has disconnected if an exception has a cause such as {@code EOFException}, or a
+ * message such as "Broken pipe". It then logs nothing and leaves the response as it is, which means status 200. A broken
+ * connection to a coordinator, a database or another service produces the same exceptions.
+ *
+ * <p>This resolver offers such an exception to the resolvers after it, and so to the application's exception handlers.
+ * If none of them produces a response, it throws the exception, which the servlet container logs and reports like any
+ * other. Exceptions outside transactions and sagas are left to Spring.
+ */
+public final class MistakenDisconnectResolver implements HandlerExceptionResolver, Ordered {
+
+    private final ListableBeanFactory beans;
+
+    /** Creates a resolver that delegates to the other resolvers among these beans. */
+    public MistakenDisconnectResolver(ListableBeanFactory beans) {
+        this.beans = beans;
+    }
+
+    /** Follows the resolvers that only observe exceptions, such as that of Spring Boot's error page. */
+    @Override
+    public int getOrder() {
+        return HIGHEST_PRECEDENCE + 1;
+    }
+
+    @Override
+    public @Nullable ModelAndView resolveException(
+            HttpServletRequest request, HttpServletResponse response, @Nullable Object handler, Exception failure) {
+        if (!DisconnectedClientHelper.isClientDisconnectedException(failure)
+                || !(isInTransactionOrSaga(request) || MistakenDisconnects.includes(failure))
+                || hasFailedToWrite(response, failure)) {
+            return null;
+        }
+        // A response that has begun cannot report the failure. The container then closes the connection.
+        boolean begun = response.isCommitted();
+        ModelAndView view = delegate(request, response, handler, failure);
+        if (view != null && !begun) {
+            return view;
+        }
+        // An application's filter may catch the exception and pass it to Spring's resolver again.
+        response.setStatus(HttpServletResponse.SC_INTERNAL_SERVER_ERROR);
+        throw failure instanceof RuntimeException unchecked ? unchecked : new UndeclaredThrowableException(failure);
+    }
+
+    private static boolean isInTransactionOrSaga(HttpServletRequest request) {
+        return request.getHeader(Headers.TRANSACTION) != null || request.getHeader(LraHeaders.CONTEXT) != null;
+    }
+
+    /** If this response has not begun, the write was to another client, such as a subscriber of server-sent events. */
+    private static boolean hasFailedToWrite(HttpServletResponse response, Throwable failure) {
+        return response.isCommitted()
+                && Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
+                        .anyMatch(AsyncRequestNotUsableException.class::isInstance);
+    }
+
+    /** Returns the result of the first later resolver that produces a response, or null if none does. */
+    private @Nullable ModelAndView delegate(
+            HttpServletRequest request, HttpServletResponse response, @Nullable Object handler, Exception failure) {
+        int status = response.getStatus();
+        response.setContentType(null);
+        for (HandlerExceptionResolver resolver : laterResolvers()) {
+            ModelAndView view = resolver.resolveException(request, response, handler, failure);
+            if (view != null && (!view.isEmpty() || hasChanged(response, status))) {
+                return view;
+            }
+        }
+        return null;
+    }
+
+    private static boolean hasChanged(HttpServletResponse response, int status) {
+        return response.getStatus() != status || response.getContentType() != null || response.isCommitted();
+    }
+
+    /** Finds and sorts the resolvers as the {@code DispatcherServlet} does. */
+    private Iterable<HandlerExceptionResolver> laterResolvers() {
+        return BeanFactoryUtils.beansOfTypeIncludingAncestors(beans, HandlerExceptionResolver.class, true, false)
+                .values()
+                .stream()
+                .sorted(AnnotationAwareOrderComparator.INSTANCE)
+                .dropWhile(resolver -> !(resolver instanceof MistakenDisconnectResolver))
+                .filter(resolver -> !(resolver instanceof MistakenDisconnectResolver))
+                .toList();
+    }
+}
