@@ -14,7 +14,8 @@ import org.springframework.transaction.annotation.Isolation;
  * caller's distributed transaction.
  *
  * <p>All work done through the participant's {@code DataSource} commits or rolls back only with that transaction. JPA,
- * {@code JdbcTemplate} and {@code @Transactional} methods called from the method join the branch.
+ * {@code JdbcTemplate} and {@code @Transactional} methods called from the method join the branch. Those that it calls
+ * directly keep their timeout, and also their isolation level if the branch has run no statement yet.
  *
  * <p>If the method throws an exception that matches Spring's rollback rules, the whole branch is rolled back and the
  * transaction can only abort. After-commit callbacks run on another thread, once the outcome of the distributed
@@ -53,7 +54,7 @@ public @interface Branch {
     boolean readOnly() default false;
 
     /**
-     * The isolation level of the branch. The first method that runs in the branch determines it.
+     * The isolation level of the branch. It cannot change once the branch has run a statement.
      *
      * <p>The SDK raises the default for later branches if the method is first called under a Java lock, and reads a
      * value that it then overwrites. On MariaDB and MySQL, it uses {@code SERIALIZABLE}, so the lock's next holder

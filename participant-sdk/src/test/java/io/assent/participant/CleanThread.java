@@ -2,6 +2,7 @@ package io.assent.participant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.assent.participant.internal.jdbc.EnclosingTransaction;
 import io.assent.participant.internal.xa.jpa.HibernateSupport;
 import io.assent.participant.internal.xa.jpa.InheritedFilters;
 import io.assent.participant.internal.xa.spring.UnitOfWorkTracker;
@@ -31,7 +32,11 @@ public final class CleanThread implements AfterEachCallback {
             found.add("a Spring transaction");
         }
         for (Class<?> type : List.of(
-                TransactionContext.class, UnitOfWorkTracker.class, HibernateSupport.class, InheritedFilters.class)) {
+                TransactionContext.class,
+                EnclosingTransaction.class,
+                UnitOfWorkTracker.class,
+                HibernateSupport.class,
+                InheritedFilters.class)) {
             ReflectionUtils.doWithFields(
                     type,
                     field -> {

@@ -4,6 +4,7 @@ import io.assent.participant.initiator.DistributedTransactions;
 import io.assent.participant.internal.advice.AnnotationPointcuts;
 import io.assent.participant.internal.advice.SpringTransactions;
 import io.assent.participant.internal.advice.TransactionalPositionAdvisor;
+import io.assent.participant.internal.jdbc.OrmSupport;
 import io.assent.participant.internal.transaction.DisabledFilter;
 import io.assent.participant.internal.xa.spring.BranchInterceptor;
 import java.time.Duration;
@@ -47,7 +48,9 @@ public final class DisabledAutoConfiguration {
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
     static Advisor assentBranchAdvisor(ConfigurableBeanFactory beans, ApplicationContext context) {
         return new TransactionalPositionAdvisor(
-                AnnotationPointcuts.BRANCH, new BranchInterceptor(null, new SpringTransactions(context)), beans);
+                AnnotationPointcuts.BRANCH,
+                new BranchInterceptor(null, new SpringTransactions(context), () -> OrmSupport.NONE),
+                beans);
     }
 
     @Configuration(proxyBeanMethods = false)

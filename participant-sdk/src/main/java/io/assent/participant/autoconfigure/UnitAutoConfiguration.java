@@ -28,6 +28,7 @@ import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
+import org.springframework.beans.factory.config.EmbeddedValueResolver;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
@@ -87,7 +88,9 @@ public final class UnitAutoConfiguration {
     static Advisor assentBranchAdvisor(
             UnitOfWorkTracker units, ConfigurableBeanFactory beans, ApplicationContext context) {
         return new TransactionalPositionAdvisor(
-                AnnotationPointcuts.BRANCH, new BranchInterceptor(units, new SpringTransactions(context)), beans);
+                AnnotationPointcuts.BRANCH,
+                new BranchInterceptor(units, new SpringTransactions(context), orm(beans)),
+                beans);
     }
 
     @Bean
@@ -95,8 +98,10 @@ public final class UnitAutoConfiguration {
     static Advisor assentLocalTransactionAdvisor(
             UnitOfWorkTracker units,
             ObjectProvider<PlatformTransactionManager> manager,
-            ConfigurableBeanFactory beans) {
-        LocalTransactionInterceptor interceptor = new LocalTransactionInterceptor(units, manager, orm(beans));
+            ConfigurableBeanFactory beans,
+            ApplicationContext context) {
+        LocalTransactionInterceptor interceptor = new LocalTransactionInterceptor(
+                units, manager, orm(beans), new SpringTransactions(context), new EmbeddedValueResolver(beans));
         return new TransactionalPositionAdvisor(interceptor, interceptor, beans);
     }
 

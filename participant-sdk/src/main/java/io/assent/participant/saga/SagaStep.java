@@ -19,7 +19,8 @@ import java.lang.annotation.Target;
  *
  * <p>Add {@code @Transactional} to select a transaction manager, an isolation level or a timeout, or
  * {@code @DistributedTransactional} to make the step a distributed transaction. A step cannot join its caller's
- * transaction.
+ * transaction. A transactional method that the step calls directly keeps its timeout, and also its isolation level if
+ * the step has run no statement yet.
  *
  * <p>A step runs at most once for each saga and {@linkplain #key key}. A repeated call returns the stored result, or
  * throws {@link IllegalStateException} if an argument differs. A call after the saga has ended throws {@link

@@ -15,6 +15,7 @@ enum Difference {
     LATE_CONSTRAINT("A deferred constraint fails"),
     FAILURE_ABORTS("A transactional method fails, and its caller continues"),
     STRICTER_ISOLATION("A later call needs a stricter isolation level"),
+    JOINED_ATTRIBUTES("A method that is called directly declares an isolation level or a timeout"),
     INNER_ISOLATION("An inner transaction declares an isolation level"),
     TEMPLATE_INSIDE_SUPPORTS("A `TransactionTemplate` with `NOT_SUPPORTED` runs inside a `SUPPORTS` method"),
     NESTED_OR_NEVER("A method has propagation `NESTED` or `NEVER`"),

@@ -49,6 +49,9 @@ final class OptionalCallScenarios {
         Boundary joining = shop.bean(Boundary.Initiating.class);
         return Stream.of(
                 isUndone("a transactional service throws", this::failInBranch),
+                isUndone(
+                        "a service with an isolation level throws",
+                        () -> branch.run(() -> shop.serializable(() -> steps(() -> insert("x"), this::reject)))),
                 isUndone("a second method throws", () -> write("x"), this::failInBranch),
                 isUndone("the controller throws after two methods", () -> write("x"), () -> write("y"), this::reject),
                 isUndone(

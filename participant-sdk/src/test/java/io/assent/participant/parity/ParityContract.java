@@ -10,8 +10,10 @@ import io.assent.participant.TransactionContext;
 import io.assent.participant.initiator.DistributedTransactionTemplate;
 import io.assent.participant.parity.Scenario.Mode;
 import io.assent.participant.server.DatabaseServer;
+import java.sql.Connection;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -228,6 +230,23 @@ abstract class ParityContract {
                 Mode.INITIATOR,
                 false);
 
+        assertThat(state().getFirst()).isEqualTo("a=11");
+    }
+
+    @Test
+    void localBranchMethodKeepsTheLevelOfItsServiceAndRestoresThatOfTheRequestsConnection() {
+        Callable<Integer> level = () -> shop.jdbc().execute(Connection::getTransactionIsolation);
+        Scenario.Request request = (service, unused) -> List.of(
+                service.branchOrLocal(() ->
+                        service.serializable(() -> Scenario.steps(() -> service.itemA().quantity++, level))),
+                service.required(level));
+
+        Run run = run(List.of(request), Mode.LOCAL, false);
+
+        int byDefault = shop.jdbc().execute(Connection::getTransactionIsolation);
+        assertThat(run.outcomes())
+                .containsExactly(
+                        List.of(Connection.TRANSACTION_SERIALIZABLE, byDefault).toString());
         assertThat(state().getFirst()).isEqualTo("a=11");
     }
 

@@ -1,5 +1,7 @@
 package io.assent.participant.parity;
 
+import io.assent.participant.Branch;
+import io.assent.participant.BranchOutside;
 import io.assent.participant.parity.ShopApplication.Item;
 import jakarta.persistence.EntityManager;
 import java.util.List;
@@ -7,6 +9,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.springframework.context.ApplicationContext;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.transaction.annotation.Isolation;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.event.TransactionPhase;
@@ -131,6 +134,16 @@ class Shop {
 
     @Transactional(readOnly = true)
     public Object readOnly(Callable<?> work) throws Exception {
+        return work.call();
+    }
+
+    @Transactional(isolation = Isolation.SERIALIZABLE)
+    public Object serializable(Callable<?> work) throws Exception {
+        return work.call();
+    }
+
+    @Branch(outside = BranchOutside.LOCAL)
+    public Object branchOrLocal(Callable<?> work) throws Exception {
         return work.call();
     }
 

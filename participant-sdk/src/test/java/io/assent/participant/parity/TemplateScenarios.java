@@ -1,6 +1,7 @@
 package io.assent.participant.parity;
 
 import static io.assent.participant.parity.Scenario.Mode.INITIATOR;
+import static io.assent.participant.parity.Scenario.around;
 import static io.assent.participant.parity.Scenario.catching;
 import static io.assent.participant.parity.Scenario.fail;
 import static io.assent.participant.parity.Scenario.inside;
@@ -83,11 +84,15 @@ final class TemplateScenarios {
                                 () -> serializable(shop, PROPAGATION_REQUIRES_NEW)
                                         .execute(status -> isolationLevel(shop)))),
                 inside("the isolation level of the first TransactionTemplate", shop -> addSerializably(shop))
-                        .differs(
-                                INITIATOR,
-                                Difference.INNER_ISOLATION,
-                                "[" + Connection.TRANSACTION_SERIALIZABLE + "]",
-                                "a=11"),
+                        .differsEverywhere(
+                                Difference.JOINED_ATTRIBUTES, "[" + Connection.TRANSACTION_SERIALIZABLE + "]", "a=11"),
+                inside(
+                        "the timeout of a TransactionTemplate in a joined method",
+                        shop -> shop.required(() -> readTooLate(shop))),
+                around(
+                                "the timeout of a TransactionTemplate",
+                                (shop, tx) -> tx.run(() -> steps(() -> shop.add(1), () -> readTooLate(shop))))
+                        .differsEverywhere(Difference.JOINED_ATTRIBUTES, "time", "a=10"),
                 inside(
                                 "a stricter isolation level of a later TransactionTemplate",
                                 shop -> steps(() -> shop.add(1), () -> addSerializably(shop)))
@@ -100,6 +105,13 @@ final class TemplateScenarios {
             shop.add(1);
             return isolationLevel(shop);
         });
+    }
+
+    /** Runs a JPA query in a template whose timeout expires at once. */
+    private static Object readTooLate(Shop shop) {
+        TransactionTemplate template = new TransactionTemplate(shop.bean(PlatformTransactionManager.class));
+        template.setTimeout(0);
+        return template.execute(status -> shop.items().count());
     }
 
     private static TransactionTemplate serializable(Shop shop, int propagation) {

@@ -72,8 +72,13 @@ public final class SpringTransactions {
 
     /** Returns the isolation level of the definition. */
     public static Isolation isolationOf(TransactionDefinition definition) {
+        return isolationOf(definition.getIsolationLevel());
+    }
+
+    /** Returns the isolation level with this value. */
+    public static Isolation isolationOf(int level) {
         return Arrays.stream(Isolation.values())
-                .filter(isolation -> isolation.value() == definition.getIsolationLevel())
+                .filter(isolation -> isolation.value() == level)
                 .findFirst()
                 .orElse(Isolation.DEFAULT);
     }

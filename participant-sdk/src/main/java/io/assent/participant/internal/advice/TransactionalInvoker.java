@@ -25,12 +25,7 @@ public final class TransactionalInvoker {
             TransactionDefinition definition,
             Predicate<Throwable> rollbackOn,
             ApplicationEventPublisher events) {
-        DefaultTransactionAttribute attribute = new DefaultTransactionAttribute() {
-            @Override
-            public boolean rollbackOn(Throwable failure) {
-                return rollbackOn.test(failure);
-            }
-        };
+        DefaultTransactionAttribute attribute = new Attribute(rollbackOn);
         attribute.setIsolationLevel(definition.getIsolationLevel());
         attribute.setTimeout(definition.getTimeout());
         attribute.setReadOnly(definition.isReadOnly());
@@ -42,6 +37,25 @@ public final class TransactionalInvoker {
     /** Runs the body in a transaction, on behalf of this invocation. */
     public @Nullable Object invoke(MethodInvocation invocation, ThrowingCall body) throws Throwable {
         return interceptor.invoke(new Substitute(invocation, body));
+    }
+
+    /** Returns whether the definition is that of an invoker, rather than one of the application. */
+    public static boolean isOwn(TransactionDefinition definition) {
+        return definition instanceof Attribute;
+    }
+
+    private static final class Attribute extends DefaultTransactionAttribute {
+
+        private final transient Predicate<Throwable> rollbackOn;
+
+        Attribute(Predicate<Throwable> rollbackOn) {
+            this.rollbackOn = rollbackOn;
+        }
+
+        @Override
+        public boolean rollbackOn(Throwable failure) {
+            return rollbackOn.test(failure);
+        }
     }
 
     private record Substitute(MethodInvocation original, ThrowingCall body) implements MethodInvocation {

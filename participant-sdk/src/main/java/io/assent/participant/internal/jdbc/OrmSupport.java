@@ -1,6 +1,7 @@
 package io.assent.participant.internal.jdbc;
 
 import io.assent.participant.TransactionContext;
+import java.sql.Connection;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ListableBeanFactory;
 
@@ -18,6 +19,11 @@ public interface OrmSupport {
      */
     default boolean releaseConnection(Object resource) {
         return false;
+    }
+
+    /** Returns the connection of a persistence context that is in a transaction, or null if the resource is none. */
+    default @Nullable Connection connectionOf(Object resource) {
+        return null;
     }
 
     /**

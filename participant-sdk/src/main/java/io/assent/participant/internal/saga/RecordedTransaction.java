@@ -5,11 +5,18 @@ import io.assent.participant.internal.advice.MethodCache;
 import io.assent.participant.internal.advice.SpringTransactions;
 import io.assent.participant.internal.advice.ThrowingCall;
 import io.assent.participant.internal.advice.TransactionalInvoker;
+import io.assent.participant.internal.jdbc.EnclosingMethod;
+import io.assent.participant.internal.jdbc.EnclosingTransaction;
+import io.assent.participant.internal.jdbc.IsolationControl;
+import java.sql.Connection;
+import java.sql.SQLException;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
+import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.UnexpectedRollbackException;
 import org.springframework.transaction.interceptor.TransactionAspectSupport;
+import org.springframework.util.ClassUtils;
 
 /**
  * Runs the body of a step or a compensation in the method's own transaction, or in a new one if it declares none. Every
@@ -17,7 +24,10 @@ import org.springframework.transaction.interceptor.TransactionAspectSupport;
  */
 final class RecordedTransaction {
 
-    private final MethodCache<TransactionalInvoker> invokers;
+    private final MethodCache<Declaration> declarations;
+
+    private record Declaration(
+            PlatformTransactionManager manager, TransactionalInvoker invoker, EnclosingMethod enclosing) {}
 
     /** Carries a checked exception past the rollback rules of {@code @Transactional}, which would try to commit. */
     static final class CheckedFailure extends RuntimeException {
@@ -35,14 +45,61 @@ final class RecordedTransaction {
     }
 
     RecordedTransaction(SpringTransactions spring) {
-        this.invokers = new MethodCache<>(invocation ->
-                spring.invoker(spring.manager("", invocation), TransactionDefinition.withDefaults(), failure -> true));
+        this.declarations = new MethodCache<>(invocation -> declare(invocation, spring));
+    }
+
+    private static Declaration declare(MethodInvocation invocation, SpringTransactions spring) {
+        PlatformTransactionManager manager = spring.manager("", invocation);
+        String name =
+                ClassUtils.getQualifiedMethodName(invocation.getMethod(), SpringTransactions.targetClass(invocation));
+        TransactionDefinition own = spring.declared(invocation);
+        return new Declaration(
+                manager,
+                spring.invoker(manager, TransactionDefinition.withDefaults(), failure -> true),
+                new EnclosingMethod(
+                        name,
+                        own != null,
+                        own != null && own.getIsolationLevel() != TransactionDefinition.ISOLATION_DEFAULT));
+    }
+
+    /**
+     * Locks the step's record and calls the method, inside {@link #run}. If the method calls another one that declares
+     * an isolation level, the transaction may restart, and then locks the record again.
+     *
+     * @param lock writes the record, or throws
+     */
+    @Nullable
+    Object callWithRecord(MethodInvocation invocation, StepTable table, Runnable lock, ThrowingCall method)
+            throws Throwable {
+        Connection connection = table.connection();
+        IsolationControl isolation;
+        try {
+            isolation = connection.unwrap(IsolationControl.class);
+            isolation.runRepeatably(lock::run);
+        } catch (SQLException e) {
+            throw StepTable.translate(e);
+        }
+        Declaration declaration = declarations.get(invocation);
+        EnclosingTransaction entered = declaration.enclosing().enter(declaration.manager(), () -> connection);
+        try (entered) {
+            Object result = method.run();
+            Exception failure = isolation.failure();
+            if (failure != null) {
+                throw new UnexpectedRollbackException(
+                        invocation.getMethod().getName() + " returned normally, but its transaction had failed to"
+                                + " restart at another isolation level. Let the exception propagate.",
+                        failure);
+            }
+            return result;
+        } finally {
+            isolation.markUsed();
+        }
     }
 
     @Nullable
     Object run(MethodInvocation invocation, ThrowingCall body) throws Throwable {
         try {
-            return invokers.get(invocation).invoke(invocation, () -> {
+            return declarations.get(invocation).invoker().invoke(invocation, () -> {
                 Object result = body.run();
                 TransactionContext distributed = TransactionContext.current();
                 if (TransactionAspectSupport.currentTransactionStatus().isRollbackOnly()

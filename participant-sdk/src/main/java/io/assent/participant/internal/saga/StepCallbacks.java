@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.core.NestedExceptionUtils;
+import org.springframework.dao.ConcurrencyFailureException;
 import org.springframework.util.ReflectionUtils;
 
 /**
@@ -167,17 +168,33 @@ public final class StepCallbacks {
             return transaction.run(invocation, () -> {
                 WriteConfinement confinement = WriteConfinement.begin(pending.otherWrite()::set);
                 try (confinement) {
-                    if (pending.table().claim(pending.step().id())) {
-                        proceedInSchema(invocation, pending.table(), pending.step());
-                        pending.table()
-                                .onConfirmedCommit(() -> pending.confirmed().set(true));
-                    }
+                    compensateIfClaimed(invocation, pending);
                 }
                 return null;
             });
         } finally {
             PENDING.set(pending); // Retry advice calls the method again.
         }
+    }
+
+    /** The record is claimed again if the transaction restarts. Another instance can have been faster by then. */
+    private void compensateIfClaimed(MethodInvocation invocation, Pending pending) throws Throwable {
+        AtomicBoolean claimed = new AtomicBoolean();
+        Runnable claim = () -> {
+            if (pending.table().claim(pending.step().id())) {
+                claimed.set(true);
+            } else if (claimed.get()) {
+                throw new ConcurrencyFailureException("Another attempt has compensated the step \""
+                        + pending.step().step() + "\" while this one changed its isolation level.");
+            }
+        };
+        transaction.callWithRecord(invocation, pending.table(), claim, () -> {
+            if (claimed.get()) {
+                proceedInSchema(invocation, pending.table(), pending.step());
+                pending.table().onConfirmedCommit(() -> pending.confirmed().set(true));
+            }
+            return null;
+        });
     }
 
     /** Calls the compensation, and rolls it back unless it had its step's schema or selected that schema itself. */

@@ -26,6 +26,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
 import org.springframework.aop.scope.ScopedProxyUtils;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.beans.factory.config.EmbeddedValueResolver;
 import org.springframework.core.MethodIntrospector;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.annotation.AnnotationUtils;
@@ -33,7 +34,6 @@ import org.springframework.expression.ParseException;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.annotation.AnnotationTransactionAttributeSource;
 import org.springframework.transaction.interceptor.TransactionAttribute;
-import org.springframework.transaction.interceptor.TransactionAttributeSource;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 import org.springframework.util.function.SingletonSupplier;
@@ -51,7 +51,7 @@ public final class StepCatalog {
 
     private final ConfigurableListableBeanFactory beans;
     private final Supplier<JsonMapper> json = SingletonSupplier.of(JsonCodec::newMapper);
-    private final TransactionAttributeSource transactions = new AnnotationTransactionAttributeSource(false);
+    private final AnnotationTransactionAttributeSource transactions = new AnnotationTransactionAttributeSource(false);
     private final Map<String, Step> steps = new HashMap<>();
     private final Map<String, BeanMethod> stepMethods = new TreeMap<>();
     private final Map<String, StepSignature> compensations = new HashMap<>();
@@ -88,6 +88,7 @@ public final class StepCatalog {
      */
     public StepCatalog(ConfigurableListableBeanFactory beans) {
         this.beans = beans;
+        transactions.setEmbeddedValueResolver(new EmbeddedValueResolver(beans));
         for (String bean : beans.getBeanNamesForType(Object.class, true, false)) {
             Class<?> type =
                     ScopedProxyUtils.isScopedTarget(bean) ? null : AutoProxyUtils.determineTargetClass(beans, bean);

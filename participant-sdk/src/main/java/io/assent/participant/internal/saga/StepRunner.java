@@ -277,15 +277,13 @@ public final class StepRunner {
             StepTable table = tableInTransaction(call);
             WriteConfinement confinement = WriteConfinement.begin(dataSource -> rejectWrite(call, dataSource));
             try (confinement) {
-                if (!table.insert(call.row.inSchema(table.currentSchema()))) {
-                    throw new Repeated(table, call.row.id());
-                }
-                join(call, table, call.receipt).forEach(other -> requireNoRow(call, table, other));
-                call.ran = true;
-                if (call.step.key() == null) {
-                    call.work.unkeyedSteps().add(call.step.name());
-                }
-                Object result = callMethod(call, invocation);
+                Object result = transaction.callWithRecord(invocation, table, () -> insertAndJoin(call, table), () -> {
+                    call.ran = true;
+                    if (call.step.key() == null) {
+                        call.work.unkeyedSteps().add(call.step.name());
+                    }
+                    return callMethod(call, invocation);
+                });
                 requireUnchanged(call, invocation.getArguments());
                 if (!table.setResult(call.row.id(), call.step.result().write(result))) {
                     throw new UnexpectedRollbackException(call + " returned normally,"
@@ -298,6 +296,23 @@ public final class StepRunner {
                 return result;
             }
         });
+    }
+
+    /** Runs again if the transaction restarts. The method has then begun, so it is too late for the stored result. */
+    private void insertAndJoin(Call call, StepTable table) {
+        try {
+            if (!table.insert(call.row.inSchema(table.currentSchema()))) {
+                throw new Repeated(table, call.row.id());
+            }
+            join(call, table, call.receipt).forEach(other -> requireNoRow(call, table, other));
+        } catch (Repeated repeated) {
+            throw call.ran
+                    ? new SagaException(
+                            call + " has run in another attempt while this one changed its isolation level. Repeat"
+                                    + " the call to receive the stored result.",
+                            null)
+                    : repeated;
+        }
     }
 
     private List<EquivalentStep> join(Call call, StepTable table, String failureReceipt) {

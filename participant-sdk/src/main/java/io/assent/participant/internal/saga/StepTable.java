@@ -30,7 +30,8 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  *
  * <p>A step inserts its row before it joins the saga. By the time a callback for that step arrives, its row is therefore
  * committed, locked by the running step, or gone. A callback that sees no row inserts the same key, which waits for a
- * running step. A step that begins later cannot join, so no tombstone is needed.
+ * running step. A step that begins later cannot join, so no tombstone is needed. A step that restarts its transaction at
+ * another isolation level releases its row meanwhile, and therefore inserts it and joins again.
  */
 public final class StepTable {
 
@@ -265,7 +266,8 @@ public final class StepTable {
         }
     }
 
-    private Connection connection() {
+    /** Returns the connection of the thread's transaction. */
+    Connection connection() {
         return database.current()
                 .get()
                 .orElseThrow(() -> new IllegalTransactionStateException("The step was recorded in the database of \""
@@ -278,7 +280,7 @@ public final class StepTable {
         return new String[] {step.id(), step.saga(), step.step(), step.storedArgument(), step.result(), now};
     }
 
-    private static DataAccessException translate(SQLException failure) {
+    static DataAccessException translate(SQLException failure) {
         String task = "Accessing assent_saga_step";
         DataAccessException known = new SQLExceptionSubclassTranslator().translate(task, null, failure);
         return known == null ? new UncategorizedSQLException(task, null, failure) : known;

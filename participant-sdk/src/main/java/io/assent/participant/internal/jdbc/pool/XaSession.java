@@ -1,7 +1,9 @@
 package io.assent.participant.internal.jdbc.pool;
 
 import io.assent.participant.facts.Dialect;
+import io.assent.participant.internal.jdbc.IsolationControl;
 import io.assent.participant.internal.jdbc.dialect.BuiltInDialect;
+import io.assent.participant.internal.jdbc.sql.JdbcCall;
 import io.assent.participant.internal.jdbc.sql.JdbcProxies;
 import java.lang.reflect.Method;
 import java.sql.Connection;
@@ -37,6 +39,7 @@ public final class XaSession {
     private final ReentrantLock lock = new ReentrantLock();
     private final NetworkTimeout networkTimeout;
     private final TransactionEndDetector endDetector = new TransactionEndDetector();
+    private final IsolationControl isolationControl = new IsolationControl();
     private volatile boolean inBranch;
     private boolean autoCommitOff;
     private boolean holdsPreparedBranch;
@@ -96,6 +99,11 @@ public final class XaSession {
         return networkTimeout;
     }
 
+    /** Returns the control over the isolation level of the session's branch. */
+    public IsolationControl isolationControl() {
+        return isolationControl;
+    }
+
     /** Gives the session to the branch that is about to begin. */
     public void assignTo(BranchPermit next) throws SQLException {
         if (id == null) {
@@ -112,11 +120,7 @@ public final class XaSession {
 
     /** Starts a branch. From now on, no call on the {@link #connection} ends it. */
     public void begin(Xid branch) throws XAException, SQLException {
-        if (inBranch) {
-            endDetector.suspect(); // A restart has rolled the row back, and may fail to insert it again.
-        } else {
-            endDetector.reset();
-        }
+        endDetector.reset();
         if (!autoCommitOff && (dialect.needsAutoCommitOff() || engine.mayReconnect())) {
             handle.setAutoCommit(false);
             autoCommitOff = true;
@@ -126,6 +130,11 @@ public final class XaSession {
         unusedSelection = false;
         deferredRow = null;
         savepointsBeforeRow = 0;
+    }
+
+    /** Records that the branch has been rolled back in order to {@link #begin} again, so that its level may change. */
+    public void leaveForRestart() {
+        inBranch = false;
     }
 
     /** Returns whether the branch may have lost work in a way that its prepare would not reveal (rule P10). */
@@ -244,7 +253,7 @@ public final class XaSession {
     }
 
     /** Closes the physical connection unconditionally. On H2, this rolls back even a prepared branch. */
-    void terminate() {
+    public void terminate() {
         lock.lock();
         try {
             if (closed) {
@@ -258,12 +267,6 @@ public final class XaSession {
         } finally {
             lock.unlock();
         }
-    }
-
-    /** Work on the session's connection. */
-    @FunctionalInterface
-    public interface JdbcCall {
-        void run() throws SQLException;
     }
 
     private static void closeQuietly(JdbcCall closing) {
@@ -290,12 +293,19 @@ public final class XaSession {
     }
 
     private @Nullable Object invoke(Object proxy, Method method, Object @Nullable [] args) throws Throwable {
+        boolean own = args != null && args[0] == XaSession.class;
+        // A savepoint is set again after a restart.
+        if (!own && IsolationControl.isUse(method) && !method.getName().equals("setSavepoint")) {
+            isolationControl.markUsed();
+        }
         return switch (method.getName()) {
             case "close", "abort" -> {
                 close();
                 yield null;
             }
-            case "unwrap", "isWrapperFor" -> wrapped(method, args);
+            case "unwrap" -> own ? this : forward(method, args);
+            case "isWrapperFor" -> own ? (Object) true : forward(method, args);
+            case "getMetaData" -> isolationControl.observe(forward(method, args));
             case "getAutoCommit" -> {
                 restoreAutoCommit();
                 yield inBranch ? false : forward(method, args);
@@ -333,7 +343,7 @@ public final class XaSession {
         savepoints++;
         BranchSavepoint savepoint = new BranchSavepoint(
                 savepoints, "assent_savepoint_" + savepoints, args == null ? null : (String) args[0]);
-        dialect.setSavepoint(handle, savepoint.identifier());
+        isolationControl.runRepeatably(() -> dialect.setSavepoint(handle, savepoint.identifier()));
         return savepoint;
     }
 
@@ -355,14 +365,6 @@ public final class XaSession {
         dialect.releaseSavepoint(
                 handle, BranchSavepoint.of(Objects.requireNonNull(args)[0]).identifier());
         return null;
-    }
-
-    private @Nullable Object wrapped(Method method, Object @Nullable [] args) throws Throwable {
-        boolean own = args != null && args[0] == XaSession.class;
-        if (!own) {
-            return forward(method, args);
-        }
-        return "unwrap".equals(method.getName()) ? this : (Object) true;
     }
 
     private @Nullable Object forward(Method method, Object @Nullable [] args) throws Throwable {

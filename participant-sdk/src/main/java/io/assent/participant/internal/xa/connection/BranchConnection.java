@@ -1,6 +1,8 @@
 package io.assent.participant.internal.xa.connection;
 
 import io.assent.participant.WorkOutsideBranchException;
+import io.assent.participant.internal.jdbc.IsolationControl;
+import io.assent.participant.internal.jdbc.StatementDeadline;
 import io.assent.participant.internal.jdbc.sql.JdbcProxies;
 import io.assent.participant.internal.jdbc.sql.PartialProxies;
 import io.assent.participant.internal.jdbc.sql.SqlEffect;
@@ -8,6 +10,7 @@ import io.assent.participant.internal.jdbc.sql.SqlText;
 import io.assent.participant.internal.xa.spring.InterceptedDataSource;
 import java.lang.reflect.Method;
 import java.sql.Connection;
+import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -21,6 +24,7 @@ final class BranchConnection {
 
     private final BranchSession session;
     private final Connection proxy;
+    private final StatementDeadline deadline = new StatementDeadline();
 
     /** Whether the handle was opened during the manager's commit, for example by an entity listener. */
     private final boolean openedDuringCommit;
@@ -76,15 +80,24 @@ final class BranchConnection {
             case "commit" -> commit();
             case "setTransactionIsolation" -> session.checkIsolation((Integer) Objects.requireNonNull(argument));
             default -> {
-                boolean own = argument == BranchSession.class || argument == InterceptedDataSource.class;
-                return own ? unwrap(method) : delegate(method, args);
+                boolean own = argument == BranchSession.class
+                        || argument == InterceptedDataSource.class
+                        || argument == IsolationControl.class
+                        || argument == StatementDeadline.class;
+                return own ? unwrap(method, argument) : delegate(method, args);
             }
         }
         return null;
     }
 
-    private Object unwrap(Method method) {
-        return "unwrap".equals(method.getName()) ? session : (Object) true;
+    private Object unwrap(Method method, @Nullable Object type) throws SQLException {
+        if (!"unwrap".equals(method.getName())) {
+            return true;
+        }
+        if (type == IsolationControl.class) {
+            return session.session().isolationControl();
+        }
+        return type == StatementDeadline.class ? deadline : session;
     }
 
     private void close() {
@@ -149,8 +162,9 @@ final class BranchConnection {
         boolean executes = method.getName().startsWith("execute");
         SqlText sql = args != null && args[0] instanceof String given ? SqlText.of(given) : prepared;
         session.check(statement, sql);
-        Object result =
-                executes ? session.execute(statement, sql, method, args) : JdbcProxies.forward(statement, method, args);
+        Object result = executes
+                ? deadline.execute(statement, () -> session.execute(statement, sql, method, args))
+                : JdbcProxies.forward(statement, method, args);
         changed = changed || sql.effect() == SqlEffect.CHANGES;
         mayHaveChanged = mayHaveChanged || changed || sql.callsFunctions();
         return result;

@@ -135,7 +135,7 @@ public final class BranchSession implements BranchAccess {
         return settings != null;
     }
 
-    private XaSession session() throws SQLException {
+    XaSession session() throws SQLException {
         XaSession known = session;
         if (known == null) {
             known = XaSession.of(target.get());
@@ -374,11 +374,12 @@ public final class BranchSession implements BranchAccess {
         }
     }
 
-    /** Fails unless the branch has at least this isolation level. */
+    /** Fails unless the branch has at least this isolation level, or is unused and can change to it. */
     void checkIsolation(int level) throws SQLException {
-        if (level > target.get().getTransactionIsolation()) {
+        if (level > target.get().getTransactionIsolation()
+                && (reading != null || !session().isolationControl().changeTo(level))) {
             throw new SQLException(
-                    withId("The isolation level of a branch is chosen when it is opened, and this method needs"
+                    withId("The isolation level of a branch is fixed by its first statement, and this method needs"
                             + " a stricter one. Declare it in @Branch(isolation = ...) or @Transactional(isolation = ...) on"
                             + " the first method that works in the branch."));
         }

@@ -1,6 +1,8 @@
 package io.assent.participant.internal.xa.connection;
 
 import io.assent.participant.TransactionContext;
+import io.assent.participant.internal.jdbc.IsolationControl;
+import io.assent.participant.internal.jdbc.StatementDeadline;
 import io.assent.participant.internal.jdbc.WriteConfinement;
 import io.assent.participant.internal.jdbc.sql.JdbcProxies;
 import io.assent.participant.internal.jdbc.sql.PartialProxies;
@@ -15,6 +17,8 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
@@ -22,20 +26,29 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  *
  * <p>The check runs for each statement rather than when the connection is opened, because a thread may keep a
  * connection and enter a distributed transaction later.
+ *
+ * <p>The local transaction of a saga step or of {@code outside = LOCAL} also runs on such a connection, which therefore
+ * offers an {@link IsolationControl} and a {@link StatementDeadline}.
  */
 final class OutsideConnection {
 
-    /** {@link #onConnection} receives only these methods, and those that return a statement. */
-    private static final Set<String> WATCHED =
-            Set.of("unwrap", "isWrapperFor", "setSavepoint", "commit", "rollback", "close");
+    private static final Logger LOG = LoggerFactory.getLogger(OutsideConnection.class);
 
-    private static final PartialProxies CONNECTIONS = new PartialProxies(
-            method -> WATCHED.contains(method.getName()) || Statement.class.isAssignableFrom(method.getReturnType()));
+    /** {@link #onConnection} receives only these methods, and those that use the transaction. */
+    private static final Set<String> WATCHED = Set.of("isWrapperFor", "getMetaData", "commit", "rollback", "close");
+
+    private static final PartialProxies CONNECTIONS =
+            new PartialProxies(method -> WATCHED.contains(method.getName()) || IsolationControl.isUse(method));
 
     private final Connection target;
     private final ReadOnlySession session;
     private final WatchedDataSource dataSource;
     private final boolean openedBeforeBranch;
+    private final IsolationControl isolation = new IsolationControl();
+    private final StatementDeadline deadline = new StatementDeadline();
+
+    /** The level to restore when the transaction ends, or null if it has not been changed. */
+    private @Nullable Integer previousIsolation;
 
     /** Whether the application has the driver's connection, whose own API bypasses the check of statements. */
     private boolean unwrapped;
@@ -48,6 +61,7 @@ final class OutsideConnection {
         this.session = new ReadOnlySession(target);
         this.dataSource = dataSource;
         this.openedBeforeBranch = !dataSource.readsFromBranch();
+        isolation.begin(this::restartAt, false);
     }
 
     /** Returns a guarded proxy for a connection of the given data source. */
@@ -57,8 +71,9 @@ final class OutsideConnection {
     }
 
     private @Nullable Object onConnection(Object proxy, Method method, Object @Nullable [] args) throws Throwable {
-        if (args != null && (args[0] == WatchedDataSource.class || args[0] == InterceptedDataSource.class)) {
-            return "unwrap".equals(method.getName()) ? dataSource : (Object) true;
+        Object own = args == null ? null : ownObject(args[0]);
+        if (own != null) {
+            return "unwrap".equals(method.getName()) ? own : (Object) true;
         }
         if ("unwrap".equals(method.getName()) && TransactionContext.current() != null && !dataSource.mayChange()) {
             unwrapped = true;
@@ -76,7 +91,7 @@ final class OutsideConnection {
             case "commit", "rollback" -> examined = examined && args != null; // An argument is a savepoint.
             default -> {}
         }
-        Object result = JdbcProxies.forward(target, method, args);
+        Object result = forward(method, args);
         if (!(result instanceof Statement statement)) {
             return result;
         }
@@ -89,14 +104,78 @@ final class OutsideConnection {
                         : onStatement(statement, prepared, called, arguments));
     }
 
+    private @Nullable Object ownObject(@Nullable Object type) {
+        if (type == WatchedDataSource.class || type == InterceptedDataSource.class) {
+            return dataSource;
+        }
+        return type == IsolationControl.class ? isolation : type == StatementDeadline.class ? deadline : null;
+    }
+
+    /** Calls the connection, and tracks whether the isolation level of its transaction can still change. */
+    private @Nullable Object forward(Method method, Object @Nullable [] args) throws Throwable {
+        String name = method.getName();
+        if (args == null && (name.equals("commit") || name.equals("rollback") || name.equals("close"))) {
+            return endTransaction(method);
+        }
+        if (name.equals("unwrap")) {
+            isolation.markUsed();
+        } else if (IsolationControl.isUse(method)) {
+            markUsedInTransaction();
+        }
+        Object result = JdbcProxies.forward(target, method, args);
+        return name.equals("getMetaData") && !target.getAutoCommit() ? isolation.observe(result) : result;
+    }
+
+    /** A wrapper can select a tenant in auto-commit mode, before the transaction begins. */
+    private void markUsedInTransaction() throws SQLException {
+        if (isolation.canChange() && !target.getAutoCommit()) {
+            isolation.markUsed();
+        }
+    }
+
+    private void restartAt(int level) throws SQLException {
+        if (!target.getAutoCommit()) {
+            target.rollback();
+        }
+        if (previousIsolation == null) {
+            previousIsolation = target.getTransactionIsolation();
+        }
+        target.setTransactionIsolation(level);
+    }
+
+    /** Restores the level after every transaction, because a persistence context can keep its connection for the next. */
+    private @Nullable Object endTransaction(Method method) throws Throwable {
+        if (method.getName().equals("close")) {
+            restoreIsolation(); // The end of the transaction may have failed.
+            return JdbcProxies.forward(target, method, null);
+        }
+        Object result = JdbcProxies.forward(target, method, null);
+        restoreIsolation();
+        isolation.begin(this::restartAt, false);
+        return result;
+    }
+
+    private void restoreIsolation() {
+        if (previousIsolation == null) {
+            return;
+        }
+        try {
+            restartAt(previousIsolation);
+            previousIsolation = null;
+        } catch (SQLException e) {
+            LOG.debug("Failed to restore the isolation level of a connection", e);
+        }
+    }
+
     private @Nullable Object onStatement(Statement statement, String prepared, Method method, Object @Nullable [] args)
             throws Throwable {
+        markUsedInTransaction();
         String sql = args != null && args[0] instanceof String given ? given : prepared;
         if (TransactionContext.current() == null) {
             WriteConfinement.check(target, sql, dataSource.name(), dataSource::mayChange);
             restrictTransaction();
             session.set(false);
-            return JdbcProxies.forward(statement, method, args);
+            return deadline.execute(statement, () -> JdbcProxies.forward(statement, method, args));
         }
         SqlText text = SqlText.of(sql);
         SqlEffect effect = text.effect();

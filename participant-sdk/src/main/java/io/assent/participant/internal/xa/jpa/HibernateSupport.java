@@ -5,6 +5,7 @@ import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.jdbc.OrmSupport;
 import io.assent.participant.internal.xa.spring.UnitOfWorkTracker;
 import jakarta.persistence.EntityManagerFactory;
+import java.sql.Connection;
 import java.util.Arrays;
 import java.util.Optional;
 import org.hibernate.Hibernate;
@@ -65,6 +66,14 @@ public final class HibernateSupport implements OrmSupport {
             session.getJdbcCoordinator().getLogicalConnection().manualDisconnect();
         }
         return session != null;
+    }
+
+    @Override
+    public @Nullable Connection connectionOf(Object resource) {
+        SessionImplementor session = sessionOf(resource);
+        return session == null
+                ? null
+                : session.getJdbcCoordinator().getLogicalConnection().getPhysicalConnection();
     }
 
     @Override

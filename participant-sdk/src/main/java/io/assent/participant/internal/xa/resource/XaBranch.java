@@ -5,6 +5,7 @@ import io.assent.participant.Deadline;
 import io.assent.participant.ResourceBranch;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.facts.Dialect.Prepared;
+import io.assent.participant.internal.jdbc.IsolationControl;
 import io.assent.participant.internal.jdbc.dialect.BranchXid;
 import io.assent.participant.internal.jdbc.dialect.BuiltInDialect;
 import io.assent.participant.internal.jdbc.pool.BranchPermit;
@@ -20,6 +21,7 @@ import io.assent.protocol.participant.BranchEvent.TombstoneResult;
 import io.assent.protocol.participant.Facts;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -47,6 +49,7 @@ final class XaBranch implements ResourceBranch {
     private final BranchXid xid;
     private final XaDatabase database;
     private final BranchFactReader stored;
+    private final IsolationControl.Restart restarter = this::restartAt;
     private @Nullable XaLease lease;
     private boolean rowInserted;
     private boolean reusable = true;
@@ -55,6 +58,9 @@ final class XaBranch implements ResourceBranch {
     private boolean ended;
 
     private @Nullable String failureReason;
+
+    /** The deadline of the latest unit of work. */
+    private Deadline until = Deadline.in(Duration.ZERO);
 
     XaBranch(BranchXid xid, XaDatabase database) {
         this.xid = xid;
@@ -70,8 +76,12 @@ final class XaBranch implements ResourceBranch {
         }
         limitOwnCalls();
         Optional<Obstacle> obstacle = insertRow(opening);
+        until = opening.until();
         if (lease != null) {
-            lease.session().networkTimeout().allowUntil(opening.until());
+            lease.session().networkTimeout().allowUntil(until);
+            if (opening.open()) {
+                lease.session().isolationControl().begin(restarter, opening.isolation() != Isolation.DEFAULT);
+            }
         }
         return obstacle;
     }
@@ -165,28 +175,47 @@ final class XaBranch implements ResourceBranch {
         }
     }
 
-    /** The row's key is free for a moment. If a tombstone or another instance takes it, the branch fails (F2). */
     @Override
-    public boolean restart(Deadline until) {
+    public boolean restart(Deadline deadline) {
+        until = deadline;
+        try {
+            restartAt(connection().getTransactionIsolation());
+        } catch (SQLException e) {
+            throw new CannotCreateTransactionException(
+                    "Failed to restart the branch of " + xid.transaction()
+                            + " for a retry. Retry the whole transaction.",
+                    e);
+        }
+        Objects.requireNonNull(lease).session().isolationControl().begin(restarter, true);
+        return true;
+    }
+
+    /**
+     * The row's key is free for a moment. If a tombstone or another instance takes it, the branch fails (F2). Any failure
+     * closes the session, so that an application that catches the exception cannot work outside the branch.
+     */
+    private void restartAt(int isolation) throws SQLException {
         XaLease open = Objects.requireNonNull(lease);
-        String problem =
-                "Failed to restart the branch of " + xid.transaction() + " for a retry. Retry the whole transaction.";
         try {
             endWork(open, XAResource.TMSUCCESS);
             open.session().resource().rollback(xid);
+            open.session().leaveForRestart();
+            if (open.connection().getTransactionIsolation() != isolation) {
+                open.connection().setTransactionIsolation(isolation);
+            }
             open.session().begin(xid);
             ended = false;
-        } catch (SQLException | XAException e) {
-            throw new CannotCreateTransactionException(problem, e);
-        }
-        if (rowInserted
-                && database.records()
-                        .insertInBranch(connection(), xid.transaction())
-                        .isPresent()) {
-            throw new CannotCreateTransactionException(problem);
+            Optional<Obstacle> obstacle = rowInserted
+                    ? database.records().insertInNewBranch(open.connection(), xid.transaction())
+                    : Optional.empty();
+            if (obstacle.isPresent()) {
+                throw new SQLException("The branch could not insert its row again: " + obstacle.get());
+            }
+        } catch (SQLException | XAException | RuntimeException e) {
+            open.session().terminate();
+            throw new SQLException("Failed to restart the branch of " + xid.transaction(), e);
         }
         open.session().networkTimeout().allowUntil(until);
-        return true;
     }
 
     @Override

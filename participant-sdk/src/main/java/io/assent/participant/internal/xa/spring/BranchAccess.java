@@ -25,9 +25,9 @@ public interface BranchAccess {
     boolean isUsedByCurrentTransaction();
 
     /**
-     * Checks the isolation level of the branch.
+     * Checks the isolation level of the branch, and raises it if the branch has run no statement.
      *
-     * @throws org.springframework.transaction.InvalidIsolationLevelException if it is weaker than this level
+     * @throws org.springframework.transaction.InvalidIsolationLevelException if it stays weaker than this level
      */
     void requireIsolation(int level);
 

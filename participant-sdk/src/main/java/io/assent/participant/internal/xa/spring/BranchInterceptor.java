@@ -9,11 +9,13 @@ import io.assent.participant.TransactionContext;
 import io.assent.participant.WorkOutsideBranchException;
 import io.assent.participant.internal.advice.MethodCache;
 import io.assent.participant.internal.advice.SpringTransactions;
+import io.assent.participant.internal.jdbc.OrmSupport;
 import io.assent.participant.internal.xa.branch.Rejections;
 import io.assent.participant.internal.xa.spring.ThreadScope.EntryPoint;
 import io.assent.protocol.api.Headers;
 import io.assent.protocol.api.ProblemType;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
@@ -36,9 +38,9 @@ public final class BranchInterceptor implements MethodInterceptor {
      *
      * @param units the units of work, or null if the SDK is disabled and every method is a local transaction
      */
-    public BranchInterceptor(@Nullable UnitOfWorkTracker units, SpringTransactions spring) {
+    public BranchInterceptor(@Nullable UnitOfWorkTracker units, SpringTransactions spring, Supplier<OrmSupport> orm) {
         this.units = units;
-        this.methods = new MethodCache<>(invocation -> BranchMethod.of(invocation, spring));
+        this.methods = new MethodCache<>(invocation -> BranchMethod.of(invocation, spring, orm));
     }
 
     @Override
@@ -64,7 +66,7 @@ public final class BranchInterceptor implements MethodInterceptor {
                                 + " assent.participant.id."));
         units.endCompletedUnit();
         if (units.activeUnitOf(branchWork).isPresent()) {
-            return method.invoke(invocation, () -> {});
+            return method.invokeJoining(invocation);
         }
         checkCallSite(units, context, method, branchWork);
 

@@ -4,6 +4,10 @@ import io.assent.participant.TransactionContext;
 import io.assent.participant.TransactionContext.Scope;
 import io.assent.participant.WorkOutsideBranchException;
 import io.assent.participant.internal.advice.SpringTransactions;
+import io.assent.participant.internal.jdbc.EnclosingMethod;
+import io.assent.participant.internal.jdbc.EnclosingTransaction;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionExecution;
@@ -27,6 +31,9 @@ public sealed class BranchListener implements TransactionExecutionListener permi
     private final String name;
     private final PlatformTransactionManager manager;
     final UnitOfWorkTracker units;
+
+    /** The initiating methods with {@code @Transactional}, by qualified name. */
+    private final Map<String, EnclosingMethod> initiators = new ConcurrentHashMap<>();
 
     /**
      * Creates a listener for the given transaction manager.
@@ -207,13 +214,24 @@ public sealed class BranchListener implements TransactionExecutionListener permi
         }
         if (failure == null) {
             unit.recordBoundResource();
-            TransactionSynchronizationManager.registerSynchronization(new UnitSynchronization(unit));
+            TransactionSynchronizationManager.registerSynchronization(
+                    new UnitSynchronization(unit, encloseIfInitiating(unit, transaction)));
             if (!unit.isAdvised()) {
                 fetchConnection(unit);
             }
         } else if (!unit.isAdvised()) {
             unit.owner().end(unit);
         }
+    }
+
+    /** A method receives {@code @Transactional} together with {@code @DistributedTransactional}, so its unit encloses. */
+    private @Nullable EnclosingTransaction encloseIfInitiating(UnitOfWork unit, TransactionExecution transaction) {
+        if (unit.isAdvised() || !SpringTransactions.isOfInitiatingMethod(transaction.getTransactionName())) {
+            return null;
+        }
+        return initiators
+                .computeIfAbsent(transaction.getTransactionName(), method -> new EnclosingMethod(method, true, false))
+                .enter(manager, unit.owner().requestResources(manager)::connection);
     }
 
     /**
@@ -271,9 +289,11 @@ public sealed class BranchListener implements TransactionExecutionListener permi
     private final class UnitSynchronization implements TransactionSynchronization {
 
         private final UnitOfWork unit;
+        private final @Nullable EnclosingTransaction enclosing;
 
-        UnitSynchronization(UnitOfWork unit) {
+        UnitSynchronization(UnitOfWork unit, @Nullable EnclosingTransaction enclosing) {
             this.unit = unit;
+            this.enclosing = enclosing;
         }
 
         @Override
@@ -305,6 +325,9 @@ public sealed class BranchListener implements TransactionExecutionListener permi
 
         @Override
         public void afterCompletion(int status) {
+            if (enclosing != null) {
+                enclosing.close();
+            }
             unit.complete(status == STATUS_COMMITTED);
             if (!unit.isAdvised()) {
                 // Wrappers may still run statements while the connection is closed.

@@ -4,11 +4,15 @@ import io.assent.participant.Branch;
 import io.assent.participant.internal.advice.AnnotationPointcuts;
 import io.assent.participant.internal.advice.SpringTransactions;
 import io.assent.participant.internal.advice.TransactionalInvoker;
+import io.assent.participant.internal.jdbc.EnclosingMethod;
+import io.assent.participant.internal.jdbc.EnclosingTransaction;
+import io.assent.participant.internal.jdbc.OrmSupport;
 import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Method;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
@@ -36,6 +40,9 @@ import org.springframework.util.ClassUtils;
  * @param manager the transaction manager
  * @param transaction runs the method in a Spring transaction of a branch, which sets the isolation level
  * @param localTransaction runs the method outside a distributed transaction
+ * @param definition the attributes of that local transaction
+ * @param enclosing applies the attributes of the transactions that join the method's
+ * @param orm finds the connection of a persistence context
  */
 record BranchMethod(
         String name,
@@ -46,29 +53,33 @@ record BranchMethod(
         CallerLock callerLock,
         PlatformTransactionManager manager,
         TransactionalInvoker transaction,
-        TransactionalInvoker localTransaction) {
+        TransactionalInvoker localTransaction,
+        TransactionDefinition definition,
+        EnclosingMethod enclosing,
+        Supplier<OrmSupport> orm) {
 
     private static final List<String> RETRY_ANNOTATIONS = List.of(
             "org.springframework.resilience.annotation.Retryable",
             "org.springframework.retry.annotation.Retryable",
             "io.github.resilience4j.retry.annotation.Retry");
 
-    static BranchMethod of(MethodInvocation invocation, SpringTransactions spring) {
+    static BranchMethod of(MethodInvocation invocation, SpringTransactions spring, Supplier<OrmSupport> orm) {
         Class<?> type = SpringTransactions.targetClass(invocation);
         Method method = AopUtils.getMostSpecificMethod(invocation.getMethod(), type);
         String name = type.getSimpleName() + "." + method.getName();
         boolean onMethod =
                 AnnotationPointcuts.onMethod(invocation, Branch.class).isPresent();
         Branch branch = AnnotationPointcuts.require(invocation, Branch.class);
-        TransactionDefinition declared =
-                Objects.requireNonNullElseGet(spring.declared(invocation), DefaultTransactionAttribute::new);
+        TransactionDefinition own = spring.declared(invocation);
+        TransactionDefinition declared = Objects.requireNonNullElseGet(own, DefaultTransactionAttribute::new);
         if (onMethod) {
             rejectIndependent(name, declared);
         }
         Isolation isolation =
                 branch.isolation() != Isolation.DEFAULT ? branch.isolation() : SpringTransactions.isolationOf(declared);
         DefaultTransactionDefinition definition = new DefaultTransactionDefinition();
-        definition.setName(ClassUtils.getQualifiedMethodName(method, type));
+        String qualifiedName = ClassUtils.getQualifiedMethodName(method, type);
+        definition.setName(qualifiedName);
         // As in Spring, a declaration on the method replaces one on its class.
         definition.setReadOnly(
                 isTransactional(method) ? declared.isReadOnly() || (onMethod && branch.readOnly()) : branch.readOnly());
@@ -86,7 +97,10 @@ record BranchMethod(
                 new CallerLock(name),
                 manager,
                 spring.invoker(manager, definition, rollbackOn),
-                spring.invoker(manager, local, rollbackOn));
+                spring.invoker(manager, local, rollbackOn),
+                local,
+                new EnclosingMethod(qualifiedName, own != null, isolation != Isolation.DEFAULT),
+                orm);
     }
 
     private static void rejectIndependent(String name, TransactionDefinition declared) {
@@ -117,29 +131,56 @@ record BranchMethod(
     }
 
     /**
-     * Invokes the method in a Spring transaction.
+     * Invokes the method in the Spring transaction of a new unit of work.
      *
      * @param check runs inside the transaction, before the method
      */
     @Nullable
     Object invoke(MethodInvocation invocation, Runnable check) throws Throwable {
-        return invoke(transaction, invocation, check);
+        return transaction.invoke(invocation, () -> {
+            rollBackIfRejected(check);
+            return enclose(invocation);
+        });
     }
 
-    /** Invokes the method in an ordinary local transaction. */
+    /** Invokes the method in the unit of work of its caller. */
+    @Nullable
+    Object invokeJoining(MethodInvocation invocation) throws Throwable {
+        return transaction.invoke(invocation, () -> join(invocation));
+    }
+
+    /** Invokes the method in an ordinary local transaction. With {@code @Transactional}, only Spring's rules apply. */
     @Nullable
     Object invokeLocally(MethodInvocation invocation) throws Throwable {
-        return invoke(localTransaction, invocation, () -> {});
+        return localTransaction.invoke(invocation, () -> {
+            if (!TransactionAspectSupport.currentTransactionStatus().isNewTransaction()) {
+                return join(invocation);
+            }
+            return enclosing.isTransactional() ? proceed(invocation) : enclose(invocation);
+        });
     }
 
-    private @Nullable Object invoke(TransactionalInvoker invoker, MethodInvocation invocation, Runnable check)
-            throws Throwable {
-        return invoker.invoke(invocation, () -> {
-            rollBackIfRejected(check);
-            Object result = invocation.proceed();
-            rollBackIfRejected(() -> AsyncResults.rejectIfAsync(name, result));
-            return result;
-        });
+    private @Nullable Object enclose(MethodInvocation invocation) throws Throwable {
+        EnclosingTransaction entered =
+                enclosing.enter(manager, () -> new RequestResources(manager, orm.get()).connection());
+        try (entered) {
+            return proceed(invocation);
+        }
+    }
+
+    /** Without a level in the annotation, the method's own {@code @Transactional} joins, or else the methods it calls. */
+    private @Nullable Object join(MethodInvocation invocation) throws Throwable {
+        if (annotation.isolation() != Isolation.DEFAULT) {
+            EnclosingTransaction.join(
+                    manager, definition, TransactionAspectSupport.currentTransactionStatus()::isCompleted);
+        }
+        return proceed(invocation);
+    }
+
+    private @Nullable Object proceed(MethodInvocation invocation) throws Throwable {
+        Object result = invocation.proceed();
+        rollBackIfRejected(() -> AsyncResults.rejectIfAsync(name, result));
+        return result;
     }
 
     /** The method's rollback rules do not apply to the SDK's own checks. */

@@ -3,19 +3,24 @@ package io.assent.participant.internal.xa.spring;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.advice.AnnotationPointcuts;
 import io.assent.participant.internal.advice.SpringTransactions;
+import io.assent.participant.internal.jdbc.EnclosingTransaction;
 import io.assent.participant.internal.jdbc.OrmSupport;
 import java.lang.reflect.Method;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.support.StaticMethodMatcherPointcut;
+import org.springframework.beans.factory.NoSuchBeanDefinitionException;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.annotation.AnnotationTransactionAttributeSource;
 import org.springframework.transaction.interceptor.TransactionAttribute;
-import org.springframework.transaction.interceptor.TransactionAttributeSource;
+import org.springframework.transaction.support.DefaultTransactionDefinition;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.StringValueResolver;
 
 /**
  * Runs before {@code @Transactional} and reports the attributes that Spring's transaction listeners do not see.
@@ -25,23 +30,36 @@ import org.springframework.transaction.interceptor.TransactionAttributeSource;
  *   <li>{@code REQUIRES_NEW} does the same outside a unit of work, where Spring finds no transaction to suspend. A
  *       read-only method keeps the persistence context of a received request, so that a view can load lazily.
  *   <li>An isolation level must be known before the branch is opened.
+ *   <li>An {@link EnclosingTransaction} applies the level and the timeout of a method that joins it. The manager's
+ *       subclass reports such a method too, but not if it is {@code NESTED}, and not every manager has a subclass.
  * </ul>
  */
 public final class LocalTransactionInterceptor extends StaticMethodMatcherPointcut implements MethodInterceptor {
 
     // Spring's own source is not used: pointcuts are matched while that bean is still being created.
-    private final TransactionAttributeSource attributes = new AnnotationTransactionAttributeSource(false);
+    private final AnnotationTransactionAttributeSource attributes = new AnnotationTransactionAttributeSource(false);
 
     private final UnitOfWorkTracker units;
     private final ObjectProvider<PlatformTransactionManager> manager;
     private final Supplier<OrmSupport> orm;
+    private final SpringTransactions spring;
 
-    /** Creates the advice, which is also its own pointcut. */
+    /**
+     * Creates the advice, which is also its own pointcut.
+     *
+     * @param placeholders resolves placeholders in annotations
+     */
     public LocalTransactionInterceptor(
-            UnitOfWorkTracker units, ObjectProvider<PlatformTransactionManager> manager, Supplier<OrmSupport> orm) {
+            UnitOfWorkTracker units,
+            ObjectProvider<PlatformTransactionManager> manager,
+            Supplier<OrmSupport> orm,
+            SpringTransactions spring,
+            StringValueResolver placeholders) {
         this.units = units;
         this.manager = manager;
         this.orm = orm;
+        this.spring = spring;
+        attributes.setEmbeddedValueResolver(placeholders);
         setClassFilter(attributes::isCandidateClass);
     }
 
@@ -51,22 +69,46 @@ public final class LocalTransactionInterceptor extends StaticMethodMatcherPointc
         return attribute != null
                 && (attribute.getPropagationBehavior() == TransactionDefinition.PROPAGATION_NOT_SUPPORTED
                         || attribute.getPropagationBehavior() == TransactionDefinition.PROPAGATION_REQUIRES_NEW
-                        || attribute.getIsolationLevel() != TransactionDefinition.ISOLATION_DEFAULT);
+                        || attribute.getIsolationLevel() != TransactionDefinition.ISOLATION_DEFAULT
+                        || attribute.getTimeout() != TransactionDefinition.TIMEOUT_DEFAULT);
     }
 
     @Override
     public @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
         Class<?> type = SpringTransactions.targetClass(invocation);
         TransactionAttribute attribute = attributes.getTransactionAttribute(invocation.getMethod(), type);
-        if (attribute == null || TransactionContext.current() == null) {
+        if (attribute == null) {
             return invocation.proceed();
         }
-        TransactionContext.Scope scope = isIndependent(attribute, invocation.getMethod(), type)
-                ? enterIndependentScope()
-                : units.requestIsolation(SpringTransactions.isolationOf(attribute));
-        try (scope) {
-            return invocation.proceed();
+        TransactionContext.Scope joined = EnclosingTransaction.exists() ? join(attribute, invocation, type) : () -> {};
+        try (joined) {
+            if (TransactionContext.current() == null) {
+                return invocation.proceed();
+            }
+            TransactionContext.Scope scope = isIndependent(attribute, invocation.getMethod(), type)
+                    ? enterIndependentScope()
+                    : units.requestIsolation(SpringTransactions.isolationOf(attribute));
+            try (scope) {
+                return invocation.proceed();
+            }
         }
+    }
+
+    private TransactionContext.Scope join(TransactionAttribute attribute, MethodInvocation invocation, Class<?> type) {
+        if (!EnclosingTransaction.joins(attribute)) {
+            return () -> {};
+        }
+        PlatformTransactionManager own;
+        try {
+            own = spring.manager("", invocation);
+        } catch (NoSuchBeanDefinitionException e) {
+            return () -> {}; // The method has a reactive manager, or Spring reports the error.
+        }
+        DefaultTransactionDefinition named = new DefaultTransactionDefinition(attribute);
+        named.setName(ClassUtils.getQualifiedMethodName(invocation.getMethod(), type));
+        AtomicBoolean ended = new AtomicBoolean();
+        EnclosingTransaction.join(own, named, ended::get);
+        return () -> ended.set(true);
     }
 
     private boolean isIndependent(TransactionAttribute attribute, Method method, Class<?> type) {

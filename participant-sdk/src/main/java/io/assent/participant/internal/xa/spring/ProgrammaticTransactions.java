@@ -4,6 +4,8 @@ import io.assent.participant.TransactionContext;
 import io.assent.participant.TransactionContext.Scope;
 import io.assent.participant.internal.advice.SpringTransactions;
 import io.assent.participant.internal.advice.ThrowingCall;
+import io.assent.participant.internal.advice.TransactionalInvoker;
+import io.assent.participant.internal.jdbc.EnclosingTransaction;
 import java.lang.reflect.Method;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -25,6 +27,8 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * outside a unit of work, however it was declared. Spring finds no transaction to suspend there, so {@code REQUIRES_NEW}
  * and {@code NOT_SUPPORTED} would otherwise have no effect. {@link LocalTransactionInterceptor} covers annotated methods
  * even if their manager cannot be intercepted.
+ *
+ * <p>It also reports the transactions that join an {@link EnclosingTransaction}, which Spring's listeners do not see.
  */
 public final class ProgrammaticTransactions extends BranchListener implements MethodInterceptor {
 
@@ -71,11 +75,25 @@ public final class ProgrammaticTransactions extends BranchListener implements Me
         ThrowingCall call = () -> original.invokeSuper(manager, arguments);
         switch (method.getName()) {
             case ManagerSubclass.BEGIN -> begin(arguments[0], (TransactionDefinition) arguments[1], call);
-            case ManagerSubclass.SYNCHRONIZE ->
-                synchronize((DefaultTransactionStatus) arguments[0], (TransactionDefinition) arguments[1], call);
+            case ManagerSubclass.SYNCHRONIZE -> {
+                DefaultTransactionStatus status = (DefaultTransactionStatus) arguments[0];
+                TransactionDefinition definition = (TransactionDefinition) arguments[1];
+                if (EnclosingTransaction.exists() && isJoinByApplication(status, definition)) {
+                    EnclosingTransaction.join((PlatformTransactionManager) manager, definition, status::isCompleted);
+                }
+                synchronize(status, definition, call);
+            }
             default -> cleanUp(arguments[0], call);
         }
         return null;
+    }
+
+    /** The {@code @Transactional} that an initiating method needs does not hide the attributes of the methods it calls. */
+    private static boolean isJoinByApplication(DefaultTransactionStatus status, TransactionDefinition definition) {
+        return status.hasTransaction()
+                && !status.isNewTransaction()
+                && !TransactionalInvoker.isOwn(definition)
+                && !SpringTransactions.isOfInitiatingMethod(definition.getName());
     }
 
     private void begin(Object transaction, TransactionDefinition definition, ThrowingCall doBegin) throws Throwable {

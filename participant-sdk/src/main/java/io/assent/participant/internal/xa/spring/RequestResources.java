@@ -2,14 +2,17 @@ package io.assent.participant.internal.xa.spring;
 
 import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.jdbc.OrmSupport;
+import java.sql.Connection;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.support.ResourceHolderSupport;
 import org.springframework.transaction.support.ResourceTransactionManager;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionSynchronizationUtils;
+import org.springframework.util.ClassUtils;
 
 /**
  * Finds and suspends the transaction manager's resource that is bound to a request's thread, such as the {@code
@@ -19,6 +22,9 @@ import org.springframework.transaction.support.TransactionSynchronizationUtils;
 record RequestResources(@Nullable PlatformTransactionManager manager, OrmSupport orm) {
 
     private static final TransactionContext.Scope NO_OP = () -> {};
+
+    private static final boolean SPRING_JDBC = ClassUtils.isPresent(
+            "org.springframework.jdbc.datasource.ConnectionHolder", RequestResources.class.getClassLoader());
 
     private static final List<String> DATA_ACCESS_PACKAGES =
             List.of("org.springframework.jdbc.", "org.springframework.orm.", "org.mybatis.");
@@ -43,6 +49,16 @@ record RequestResources(@Nullable PlatformTransactionManager manager, OrmSupport
         return manager instanceof ResourceTransactionManager resources
                 ? TransactionSynchronizationManager.getResource(resources.getResourceFactory())
                 : null;
+    }
+
+    /** Returns the connection of the manager's current transaction, or null if that has none. */
+    @Nullable
+    Connection connection() {
+        Object resource = bound();
+        if (SPRING_JDBC && resource instanceof ConnectionHolder holder) {
+            return holder.getConnection();
+        }
+        return resource == null ? null : orm.connectionOf(resource);
     }
 
     /** Unbinds the resource, and those of an enclosing method without a transaction, until the scope is closed. */

@@ -32,6 +32,9 @@
  * annotation returns to a savepoint instead, and leaves a {@code FailedAttempt} that only its retry clears. So that an
  * optional call can fail, each of its units has a savepoint too, and {@code OptionalWork} decides at the response.
  *
+ * <p>The methods that a unit's method calls keep their isolation level and timeout, although they only join its Spring
+ * transaction. {@code EnclosingTransaction} describes how.
+ *
  * <h2>Independent work</h2>
  *
  * <p>Inside a unit, Spring itself suspends the transaction for {@code REQUIRES_NEW} and {@code NOT_SUPPORTED}. Outside

@@ -6,6 +6,7 @@ import io.assent.participant.internal.jdbc.dialect.BuiltInDialect;
 import io.assent.participant.internal.jdbc.dialect.DatabaseTraits;
 import io.assent.participant.internal.jdbc.dialect.PipelinedInsert;
 import io.assent.participant.internal.jdbc.pool.XaSession;
+import io.assent.participant.internal.jdbc.sql.JdbcCall;
 import io.assent.participant.internal.jdbc.sql.Sql;
 import io.assent.protocol.Member;
 import io.assent.protocol.TransactionId;
@@ -106,14 +107,15 @@ public final class BranchRecordStore {
             // The first insert needs no other connection: its snapshot shows any horizon that had freed the key.
             XaSession.of(connection)
                     .deferRow(
-                            deferredInsert(connection, transaction, own -> insertPipelined(pipeline, own, transaction, false)),
+                            deferredInsert(
+                                    connection, transaction, own -> insertPipelined(pipeline, own, transaction, false)),
                             deferredInsert(connection, transaction, own -> insertAndCheckHorizon(own, transaction)));
             return forgotten;
         });
     }
 
     /** Wraps an insert that returns whether the transaction is at or below the horizon, so that any obstacle fails it. */
-    private XaSession.JdbcCall deferredInsert(
+    private JdbcCall deferredInsert(
             Connection branch, TransactionId transaction, LocalTransactions.Work<Boolean> insert) {
         return () -> {
             try {
