@@ -1,60 +1,57 @@
 /*
- * Models a branch that the initiator may never learn about. A response loses the header that identifies the branch, or
- * the HTTP client follows a redirect and returns another participant's response. An initiator makes two calls to one
- * participant in transaction T. It may continue and commit although a response is lost or a call is still in flight.
- * Leaders change, and deposed leaders keep running.
+ * Models a branch that the initiator may never learn about. A response is lost, loses the header that identifies the
+ * branch, or is replaced with that of another service. A cache replays the response of another transaction, with its
+ * vote. An initiator makes two calls to one participant in transaction T. It may continue and commit although a response
+ * is lost or a call is still in flight. Leaders crash or hand over, and deposed leaders keep running.
  *
- * Headers can also be about another call. A service in the middle copies its own proof to the participant and ignores
- * the response. A gateway replaces a successful response with that of another service. A cache replays the response of
- * another transaction, with its vote.
+ * A call writes, is declared read-only, or is an idempotent retry. The retry finds the uncommitted row of the first
+ * call, does no work of its own, and succeeds without reporting the branch. It can overtake the first call's enlistment.
  *
- * A gateway may also route a call to another shard, which looks the same to the initiator as a replaced response. The
- * initiator then revokes its proof at the participant, which may have lost its record of the proofs that it has used.
+ * Rules: L9 (Participant), L12 (Leaders), the call count of L8 for a known branch, and the undecided rows of table 1.3.
+ * T may or may not be in the log from its beginning.
  *
- * Rules: L9 (Participant, Leaders) with its proven paths (Initiator), the call count of L8 for a known branch, and the
- * undecided rows of table 1.3. T may or may not be in the log from its beginning (inLog).
+ * Scope: the log is a few variables that accept only records of its latest term (see intent-log.pml). An enlistment
+ * starts when its call first uses the branch, and can arrive at any later time, which covers starting it just before the
+ * response. Other members are not modelled, and T may commit without this one. Tokens are modelled in branches.pml.
  *
- * Scope: any path may count as proven, because a gateway may have been reconfigured since it was proven. The log is one
- * variable that accepts only records of its latest term (see intent-log.pml). Other members are not modelled, and T may
- * commit without this one. Tokens are modelled in branches.pml.
- *
- * Invariants: T commits with exactly the work of the calls that the initiator saw succeed (I21). A call to another shard
- * aborts T only if the participant has lost that record.
+ * Invariants: T commits with exactly the work of the calls that the initiator saw succeed (I21), including the work on
+ * which a successful retry relied. A commit request that omits the branch aborts T only if the branch has changes.
  *
  * Mutants:
  * - M25 (L8).
  * - NOBODY: a participant does not enlist a branch that its response may fail to identify.
  * - ANYWAY: the participant responds although it could not enlist the branch.
- * - UNHEEDED: the initiator ignores a missing header on a path that it declared proven.
- * - ANY_PROOF: the participant relies on a proof that names another service.
- * - ANY_RESPONDER: the initiator accepts a response from a service that its proof does not name.
- * - NO_REVOCATION: the initiator aborts after every such response.
- * - UNFENCED: the participant relies on a proof that has been revoked.
- * - FORGETFUL: the participant confirms a revocation although it has lost its record.
+ * - UNAWAITED: the response does not wait for the enlistment.
+ * - READ_UNENLISTED: a call that reads the branch's changes without working in it does not enlist the branch.
+ * - READ_ONLY_ENLISTS: a branch without changes enlists.
  * - ANY_TRANSACTION: the initiator adopts the branch of a response that names another transaction.
  * - LOST_COUNTED: the initiator counts a call into a known branch although its response is lost.
- * - VOLATILE: such an enlistment is not logged although the transaction is in the log.
+ * - VOLATILE: an enlistment is not logged although the transaction is in the log.
  * - EARLY: the enlistment is confirmed before its record is applied.
+ * - HANDED_EMPTY: a leader passes T on without its enlistment.
+ * - NOT_RESTORED: a new leader ignores the logged enlistment.
  */
 
 #define TERMS     3
 
-/* A call. */
+/* The progress of a call. */
 #define NOT_SENT  0
 #define SENT      1
 #define ENLISTING 2         /* executed; the branch must be enlisted before the response is sent */
 #define WORKED    3         /* the response is in flight */
 #define OVER      4
 
+/* The kind of a call. */
+#define WRITE     0
+#define READ_ONLY 1
+#define RETRY     2
+
 #define UNDECIDED 0
 #define COMMIT    1
 #define ABORT     2
 
-byte call[2];
-bool proven[2];             /* the request has a proof that names the participant */
-bool copied[2];             /* the request has the proof of a service in the middle */
+byte call[2], kind[2];
 bool known[2];              /* the request identifies the live branch, so the initiator knows it */
-bool redirects[2];          /* the response is a redirect */
 bool seen[2];               /* the initiator saw a success */
 byte counted;               /* responses that identified the branch; if 0, the initiator omits it */
 bool foreignVote;           /* the initiator hands over the vote of another transaction */
@@ -62,53 +59,33 @@ bool asked;                 /* commit is requested, with retries */
 
 /* The participant. */
 byte calls;
-bool holds[2];
+bool holds[2];              /* the branch has the changes of the call */
+bool enlisting[2];          /* the call's enlistment is neither confirmed nor given up */
 bool prepared, gone;
-bool used[2];               /* it has relied on the proof of the call */
-bool revoked[2];
-bool forgot;                /* it has restarted, or its record has overflowed */
 
-/* The log, and what the leader of each term remembers. */
+/* The log. */
 bool begun, inLog;
+bool logged;                /* the log has the enlistment */
+bool version4;              /* otherwise it has a placeholder, which makes a later leader abort */
 byte last;
-bool refusing;              /* the log knows that a branch has enlisted itself */
 byte decision;
-bool open[TERMS], enlisted[TERMS], frozen[TERMS];
+
+/* What the leader of each term remembers, and its records in flight. */
+bool open[TERMS], dispatched[TERMS], enlisted[TERMS], frozen[TERMS];
 byte waits[2];              /* the term, plus 1, of the record that the enlistment waits for */
+bool passing, passesMember; /* the first leader's record for a planned change */
+
+#define HAS_CHANGES (holds[0] || holds[1])
 
 inline send(k) {
     call[k] = SENT;
     if
-    :: proven[k] = true
-    :: copied[k] = true
-    :: true
+    :: kind[k] = WRITE
+    :: kind[k] = READ_ONLY
     fi;
     if
     :: counted > 0 -> known[k] = true
     :: true
-    fi;
-    if
-    :: !copied[k] -> redirects[k] = true
-    :: true
-    fi
-}
-
-#if defined(ANY_RESPONDER)
-#define REVOCABLE(k) true
-#elif defined(NO_REVOCATION)
-#define REVOCABLE(k) false
-#elif defined(FORGETFUL)
-#define REVOCABLE(k) (!used[k])
-#else
-#define REVOCABLE(k) (!used[k] && !forgot)
-#endif
-
-/* The header of another service arrives before the participant has received the call. */
-inline reroute(k) {
-    if
-    :: REVOCABLE(k) -> call[k] = OVER                           /* only the other shard receives the call */
-    :: REVOCABLE(k) -> revoked[k] = true                        /* the gateway calls both, and delays the body */
-    :: else -> assert(forgot); goto end
     fi
 }
 
@@ -116,19 +93,12 @@ inline reroute(k) {
 inline hear(k) {
     call[k] = OVER;
     if
-    :: !redirects[k] && !copied[k] && !revoked[k] -> seen[k] = true; counted++
-#ifdef UNHEEDED
+    :: kind[k] != RETRY -> seen[k] = true; counted++
     :: seen[k] = true
-#else
-    :: !proven[k] || redirects[k] || revoked[k] -> seen[k] = true
-    :: proven[k] && !redirects[k] -> goto end                   /* it must not commit */
-#endif
-    :: proven[k] && REVOCABLE(k) -> seen[k] = true              /* the header names another service */
-    :: proven[k] && !REVOCABLE(k) -> goto end
 #ifdef LOST_COUNTED
-    :: known[k] -> counted++
+    :: known[k] && kind[k] != RETRY -> counted++
 #endif
-    :: true                                                     /* lost, on any path and into any branch */
+    :: true
     fi
 }
 
@@ -146,87 +116,102 @@ inline replay(k) {
 }
 
 active proctype Initiator() {
-    if
-    :: inLog = true
-    :: true
-    fi;
-    atomic { open[0] = true; begun = true }
+    atomic {
+        if
+        :: inLog = true; dispatched[0] = true
+        :: true
+        fi;
+        if
+        :: version4 = true
+        :: true
+        fi;
+        open[0] = true; begun = true
+    }
     do
     :: atomic { call[0] == NOT_SENT -> send(0) }
     :: atomic { call[1] == NOT_SENT -> send(1) }
+    :: atomic { call[1] == NOT_SENT && call[0] != NOT_SENT && kind[0] == WRITE -> send(1); kind[1] = RETRY }
     :: atomic { call[0] == WORKED -> hear(0) }
     :: atomic { call[1] == WORKED -> hear(1) }
     :: atomic { call[0] == NOT_SENT -> replay(0) }
-    :: atomic { call[0] == SENT && proven[0] && !revoked[0] -> reroute(0) }
     :: asked = true; break
     od;
 end: skip
 }
 
-#ifdef ANY_PROOF
-#define RELIES(k) (proven[k] || copied[k])
-#elif defined(UNFENCED)
-#define RELIES(k) proven[k]
+#if defined(NOBODY)
+#define MUST_ENLIST(k) false
+#elif defined(READ_UNENLISTED)
+#define MUST_ENLIST(k) (!known[k] && HAS_CHANGES && kind[k] != RETRY)
+#elif defined(READ_ONLY_ENLISTS)
+#define MUST_ENLIST(k) (!known[k])
 #else
-#define RELIES(k) (proven[k] && !revoked[k])
+#define MUST_ENLIST(k) (!known[k] && HAS_CHANGES)
 #endif
 
 inline work(k) {
+    /* A retry that does not find the first call's row does the work itself. */
+    kind[k] = (kind[k] == RETRY && !holds[0] -> WRITE : kind[k]);
     if
     :: gone || prepared -> call[k] = OVER
     :: else ->
-        calls++; holds[k] = true;
-        if
-#ifndef NOBODY
-        :: (!RELIES(k) || redirects[k]) && !known[k] -> call[k] = ENLISTING
+        calls = calls + (kind[k] != RETRY);
+        holds[k] = (kind[k] == WRITE);
+        enlisting[k] = MUST_ENLIST(k);
+#ifdef UNAWAITED
+        call[k] = WORKED
+#else
+        call[k] = (enlisting[k] -> ENLISTING : WORKED)
 #endif
-        :: else -> call[k] = WORKED; used[k] = RELIES(k) && !redirects[k]
-        fi
     fi
+}
+
+inline confirmIf(k, condition) {
+    enlisting[k] = !(condition);
+    call[k] = (call[k] == ENLISTING && !enlisting[k] -> WORKED : call[k])
+}
+
+/* The participant could not enlist its branch. */
+inline giveUp(k) {
+    enlisting[k] = false;
+#ifdef ANYWAY
+    call[k] = WORKED
+#else
+    call[k] = OVER; gone = !prepared
+#endif
 }
 
 active proctype Participant() {
     do
     :: atomic { call[0] == SENT -> work(0) }
     :: atomic { call[1] == SENT -> work(1) }
-    :: atomic { !forgot && !asked -> forgot = true; used[0] = false; used[1] = false }
-    /* it could not enlist its branch */
-#ifdef ANYWAY
-    :: atomic { call[0] == ENLISTING -> call[0] = WORKED }
-#else
-    :: atomic { call[0] == ENLISTING -> call[0] = OVER; gone = true }
-#endif
-    :: atomic { call[1] == ENLISTING -> call[1] = OVER; gone = true }
+    :: atomic { call[0] == ENLISTING -> giveUp(0) }
+    :: atomic { call[1] == ENLISTING -> giveUp(1) }
     od
 }
 
 #ifdef VOLATILE
-#define IS_WRITTEN false
+#define IS_WRITTEN(t) false
 #else
-#define IS_WRITTEN inLog
+#define IS_WRITTEN(t) dispatched[t]
 #endif
 #ifdef EARLY
-#define IS_AWAITED false
+#define IS_AWAITED(t) false
 #else
-#define IS_AWAITED IS_WRITTEN
+#define IS_AWAITED(t) IS_WRITTEN(t)
 #endif
 
 /* A leader enlists the branch, even if it is deposed. */
 inline enlist(k, t) {
     enlisted[t] = true;
-    waits[k] = (IS_WRITTEN -> t + 1 : 0);
-    call[k] = (IS_AWAITED -> ENLISTING : WORKED)
+    waits[k] = (IS_WRITTEN(t) -> t + 1 : 0);
+    confirmIf(k, !IS_AWAITED(t))
 }
 
 /* The record is applied. If it has no effect, the participant retries. */
 inline write(k) {
     if
-    :: last + 1 == waits[k] ->
-        refusing = true;
-        if
-        :: call[k] == ENLISTING -> call[k] = WORKED
-        :: else
-        fi
+    :: last + 1 == waits[k] -> inLog = true; logged = true; confirmIf(k, true)
     :: else
     fi;
     waits[k] = 0
@@ -243,38 +228,54 @@ inline commit(t) {
     open[t] = false;
     if
     :: (counted == 0 || foreignVote) && !enlisted[t] -> frozen[t] = true
-    :: counted == 0 && enlisted[t]                              /* BRANCH_MISMATCH */
+    :: counted == 0 && enlisted[t] -> assert(HAS_CHANGES)       /* BRANCH_MISMATCH */
     :: counted > 0 && !gone && CALLS_FIT -> prepared = true; frozen[t] = true
     :: counted > 0 && (gone || !CALLS_FIT) -> gone = !prepared
     fi
 }
+
+#define COMMITS(k) (counted > 0 && holds[k])
 
 inline decide(t) {
     frozen[t] = false;
     if
     :: last == t && decision == UNDECIDED ->
         decision = COMMIT;
-        assert(seen[0] == (counted > 0 && holds[0]));
-        assert(seen[1] == (counted > 0 && holds[1]));
         /* T commits after the work of a lost call only without its branch, which then rolls back (L2). */
-        if
-        :: call[0] == OVER && holds[0] && !seen[0] -> assert(counted == 0 && !known[0])
-        :: else
-        fi
+        assert(kind[0] != WRITE || seen[0] == COMMITS(0));
+        assert(kind[1] != WRITE || seen[1] == COMMITS(1));
+        assert(kind[1] != RETRY || !seen[1] || COMMITS(0))
     :: else
     fi
 }
 
-#define MAY_ENLIST(k, t) (call[k] == ENLISTING && waits[k] == 0 && open[t])
+#ifdef HANDED_EMPTY
+#define PASSES_MEMBER false
+#else
+#define PASSES_MEMBER enlisted[0]
+#endif
+#ifdef NOT_RESTORED
+#define RESTORED false
+#else
+#define RESTORED logged
+#endif
+
+#define MAY_ENLIST(k, t) (enlisting[k] && waits[k] == 0 && open[t])
 
 active proctype Leaders() {
     do
+    /* the first leader passes T on, and may still accept enlistments if the transfer fails */
+    :: atomic {
+        open[0] && !dispatched[0] && (version4 || !enlisted[0]) ->
+        dispatched[0] = true; passing = true; passesMember = PASSES_MEMBER
+       }
+    :: atomic { passing && last == 0 -> passing = false; inLog = true; logged = logged || passesMember }
     /* the leader changes */
     :: atomic {
         begun && last < TERMS - 1 && decision == UNDECIDED -> last++;
         if
-        :: inLog && !refusing -> open[last] = true              /* its enlistments are gone */
-        :: !inLog || refusing -> decision = ABORT
+        :: inLog && (version4 || !logged) -> open[last] = true; dispatched[last] = true; enlisted[last] = RESTORED
+        :: else -> decision = ABORT
         fi
        }
     :: atomic { MAY_ENLIST(0, 0) -> enlist(0, 0) }
