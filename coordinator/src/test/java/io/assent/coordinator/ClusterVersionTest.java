@@ -53,7 +53,7 @@ class ClusterVersionTest {
 
         assertThat(cluster.text("/version")).isEqualTo("0");
         assertThat(cluster.text("/groups/0/version")).isEqualTo("0");
-        assertThat(cluster.text("/nodes/0/supportedClusterVersion")).isEqualTo("3");
+        assertThat(cluster.text("/nodes/0/supportedClusterVersion")).isEqualTo("4");
         assertThat(cluster.text("/nodes/0/persistedClusterVersion")).isEqualTo("1");
         assertThat(meters.get("assent.cluster.version")
                         .tag("group", "0")
@@ -61,15 +61,15 @@ class ClusterVersionTest {
                         .value())
                 .isZero();
         assertThat(meters.get("assent.cluster.version.supported").gauge().value())
-                .isEqualTo(3);
+                .isEqualTo(4);
     }
 
     @Test
     void rejectsAnUnsupportedOrLowerVersionWithTheReason() {
-        assertThat(api.patch(CLUSTER, "{'version':4}")
+        assertThat(api.patch(CLUSTER, "{'version':5}")
                         .expect(ProblemType.CLUSTER_CONFLICT)
                         .text("/detail"))
-                .contains("node n1 supports only version 3");
+                .contains("node n1 supports only version 4");
         assertThat(stored.get()).isZero();
 
         stored.reset(1);
@@ -92,7 +92,7 @@ class ClusterVersionTest {
     void planOfAVersionPersistsNothing() {
         assertThat(api.post(CLUSTER + "/plan", "{'version':2}").expect(200).text("/steps/0/description"))
                 .isEqualTo("Raise the cluster version from 0 to 2");
-        api.post(CLUSTER + "/plan", "{'version':4}").expect(ProblemType.CLUSTER_CONFLICT);
+        api.post(CLUSTER + "/plan", "{'version':5}").expect(ProblemType.CLUSTER_CONFLICT);
 
         assertThat(stored.get()).isZero();
     }
@@ -117,11 +117,11 @@ class ClusterVersionTest {
 
     @Test
     void persistsAVersionRequestedByAnotherNodeOnlyIfItIsSupported() {
-        assertThat(api.post(NODE, "{'version':4}").expect(200).text("/persisted"))
+        assertThat(api.post(NODE, "{'version':5}").expect(200).text("/persisted"))
                 .isEqualTo("0");
 
         assertThat(api.post(NODE, "{'version':1}").expect(200).response().body())
-                .isEqualTo("{\"node\":\"n1\",\"supported\":3,\"persisted\":1,\"newCluster\":false}");
+                .isEqualTo("{\"node\":\"n1\",\"supported\":4,\"persisted\":1,\"newCluster\":false}");
     }
 
     @Test

@@ -163,7 +163,7 @@ class SagaDurabilityIT {
         await().atMost(Lra.TIMEOUT).untilAsserted(() -> {
             JsonNode groups = second.api().get("/v1/cluster").body().path("groups");
             assertThat(groups.findValuesAsString("leader")).containsExactly("n2", "n2");
-            assertThat(groups.findValuesAsString("version")).containsExactly("3", "3");
+            assertThat(groups.findValuesAsString("version")).containsExactly("4", "4");
         });
         assertThat(first.api().get("/v1/sagas").expect(200).body().path("sagas"))
                 .hasSize(1);

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.assent.protocol.SystemTest;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.ProblemType;
+import io.assent.protocol.state.ClusterVersion;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -58,6 +59,12 @@ class ThreeNodesIT {
         for (int i = 1; i <= 3; i++) {
             awaitReady(i);
         }
+        await().atMost(TIMEOUT)
+                .untilAsserted(() -> assertThat(node(1).get("/v1/cluster", BEARER)
+                                .body()
+                                .path("groups")
+                                .findValuesAsString("version"))
+                        .containsOnly(String.valueOf(ClusterVersion.LATEST)));
     }
 
     @AfterAll
@@ -192,6 +199,42 @@ class ThreeNodesIT {
         String id = node(1).post("/v1/leases", "{'begin':{'timeout':'10m'},'count':2}", BEARER)
                 .expect(201)
                 .text("/transactions/1");
+
+        changeLeaderOf(id);
+
+        node(1).post("/v1/transactions/" + id + "/commit", "{'branches':[]}", BEARER)
+                .expect(200);
+    }
+
+    @Test
+    @Tag("L12")
+    @Order(Order.DEFAULT + 1)
+    void transactionsWithEnlistedBranchesSurviveTwoPlannedChangesOfLeader() {
+        try (ScriptedParticipant participant = new ScriptedParticipant()) {
+            String branch = "{'participant':'a','endpoint':'" + participant.endpoint() + "','token':'k','calls':%d}";
+            // The transactions of one lease belong to one group.
+            Api.Reply lease = node(1).post("/v1/leases", "{'begin':{'timeout':'10m'},'count':2}", BEARER)
+                    .expect(201);
+            String complete = "/v1/transactions/" + lease.text("/transactions/0");
+            String incomplete = "/v1/transactions/" + lease.text("/transactions/1");
+            node(2).post(complete + "/branches", branch.formatted(0), BEARER).expect(201);
+            node(3).post(incomplete + "/branches", branch.formatted(0), BEARER).expect(201);
+
+            changeLeaderOf(lease.text("/transactions/0"));
+            changeLeaderOf(lease.text("/transactions/0"));
+
+            assertThat(node(1).post(complete + "/commit", "{'branches':[" + branch.formatted(1) + "]}", BEARER)
+                            .text("/outcome"))
+                    .isEqualTo("COMMITTED");
+            assertThat(node(1).post(incomplete + "/commit", "{'branches':[]}", BEARER)
+                            .expect(409)
+                            .response()
+                            .body())
+                    .contains("BRANCH_MISMATCH");
+        }
+    }
+
+    private static void changeLeaderOf(String id) {
         int group = TransactionId.parse(id).group();
         String leaderField = "/groups/" + group + "/leader";
         String next = node(1).get("/v1/cluster", BEARER).text(leaderField).equals("n1") ? "n2" : "n1";
@@ -200,9 +243,6 @@ class ThreeNodesIT {
             node(1).post("/v1/cluster/groups/" + group + "/leader", "{'node':'" + next + "'}", BEARER);
             return next.equals(node(1).get("/v1/cluster", BEARER).text(leaderField));
         });
-
-        node(1).post("/v1/transactions/" + id + "/commit", "{'branches':[]}", BEARER)
-                .expect(200);
     }
 
     @Test

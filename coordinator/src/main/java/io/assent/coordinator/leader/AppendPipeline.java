@@ -213,6 +213,7 @@ final class AppendPipeline {
                 128
                         + 3 * (length(r.key()) + length(r.digest()))
                         + sizeOf(r.members() == null ? List.of() : r.members());
+            case LogRecord.Enlisted r -> 64 + sizeOf(r.members());
             case LogRecord.Decided r -> 64 + sizeOf(r.members());
             case LogRecord.Learned r -> 64 + sizeOf(r.members());
             case LogRecord.OnePhase r -> 64 + sizeOf(List.of(r.member()));

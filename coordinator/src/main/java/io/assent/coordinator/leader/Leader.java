@@ -368,6 +368,7 @@ final class Leader {
         Origin origin = new Origin(
                 id,
                 table.term(),
+                state().version(),
                 context.settings().intent(),
                 now,
                 now + begin.timeoutMillis(),

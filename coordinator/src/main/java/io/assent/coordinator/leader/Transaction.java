@@ -193,7 +193,7 @@ public record Transaction(
             case COMMITTED -> open.unacknowledgedMembers().isEmpty() ? State.COMMITTED : State.COMMITTING;
             case ABORTED -> State.ABORTED;
         };
-        List<Member> members = open.members() == null ? List.of() : open.members();
+        List<Member> members = open.members() == null ? open.enlisted() : open.members();
         return new Transaction(
                 open.id(),
                 state,

@@ -181,6 +181,7 @@ class AppendPipelineTest {
                 new LogRecord.Adopted(id(3)),
                 new LogRecord.Enrolled(id(4), null, 1, 1, "k".repeat(128), "d".repeat(64)),
                 new LogRecord.Enrolled(id(5), List.of(member, member), 1, 1, null, null),
+                new LogRecord.Enlisted(id(5), List.of(member, member), 1, 1),
                 new LogRecord.OnePhase(id(6), member, 1, 1),
                 new LogRecord.OnePhaseResult(id(7), Outcome.COMMITTED, 1),
                 new LogRecord.Acknowledged(id(8), List.of("p".repeat(64), "q".repeat(64))),

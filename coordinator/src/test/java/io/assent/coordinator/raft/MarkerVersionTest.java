@@ -69,7 +69,7 @@ class MarkerVersionTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"4,supports only versions up to 3", "x,is damaged", "0,is damaged"})
+    @CsvSource({"5,supports only versions up to 4", "x,is damaged", "0,is damaged"})
     void startupFailsIfTheStoredVersionIsUnsupportedOrDamaged(String version, String message) throws IOException {
         Files.writeString(marker(), "format=3\nversion=" + version + "\nnode=n1\n");
 

@@ -56,6 +56,11 @@ public record Member(
         return PARTICIPANT_ID.matcher(text).matches();
     }
 
+    /** Returns whether the branch has enlisted itself, before the initiator has seen a response from it (L9). */
+    public boolean enlistedItself() {
+        return calls != null && calls == 0;
+    }
+
     /** Returns a copy with the given vote. */
     public Member withVote(@Nullable Vote newVote) {
         return new Member(participant, endpoint, fallbackEndpoint, protocols, onePhase, token, calls, newVote);

@@ -18,8 +18,11 @@ public final class ClusterVersion {
     /** Adds the {@link RowStore}, which holds sagas. */
     public static final int SAGAS = 3;
 
+    /** Adds the record of a transaction's enlisted branches, with which a later leader continues it. */
+    public static final int ENLISTMENTS = 4;
+
     /** The highest version that this build supports. */
-    public static final int LATEST = SAGAS;
+    public static final int LATEST = ENLISTMENTS;
 
     private ClusterVersion() {}
 

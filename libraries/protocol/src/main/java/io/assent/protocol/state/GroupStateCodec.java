@@ -37,7 +37,10 @@ public final class GroupStateCodec {
     private static final int FORMAT_WITHOUT_ROWS = 5;
 
     /** The format of cluster version 3, which adds the rows. Like the facts, they are not in a checkpoint's state. */
-    private static final int LATEST_FORMAT = 6;
+    private static final int FORMAT_WITHOUT_ENLISTMENTS = 6;
+
+    /** The format of cluster version 4, which adds the enlisted branches of each open transaction. */
+    private static final int LATEST_FORMAT = 7;
 
     private GroupStateCodec() {}
 
@@ -77,7 +80,7 @@ public final class GroupStateCodec {
         out.writeLong(state.lastTerm());
         RecordFields.writeHorizon(out, state.horizon());
         RecordFields.writeAll(out, state.marks(), LogRecordCodec::writeMark);
-        RecordFields.writeAll(out, state.open(), GroupStateCodec::writeOpen);
+        RecordFields.writeAll(out, state.open(), (to, open) -> writeOpen(to, open, format));
         FactsCodec.writeKeys(out, facts);
         RecordFields.writeAll(out, state.acceptors().all().entrySet(), (to, list) -> {
             to.writeLong(list.getKey());
@@ -98,14 +101,14 @@ public final class GroupStateCodec {
         if (format >= FORMAT_WITHOUT_ROWS) {
             ClusterCodec.writeState(out, state.cluster());
         }
-        if (format == LATEST_FORMAT) {
+        if (format >= FORMAT_WITHOUT_ENLISTMENTS) {
             RowCodec.writeRows(out, facts.rows());
         }
     }
 
     private static int formatOf(GroupState state) {
         if (state.version() >= ClusterVersion.SAGAS) {
-            return LATEST_FORMAT;
+            return state.version() == ClusterVersion.SAGAS ? FORMAT_WITHOUT_ENLISTMENTS : LATEST_FORMAT;
         }
         if (state.version() > ClusterVersion.ORIGINAL) {
             return state.version() == ClusterVersion.RETENTION ? FORMAT_WITHOUT_CLUSTER_STATE : FORMAT_WITHOUT_ROWS;
@@ -144,7 +147,7 @@ public final class GroupStateCodec {
         long lastTerm = in.readLong();
         Horizon horizon = RecordFields.readHorizon(in);
         List<BirthMark> marks = RecordFields.readAll(in, LogRecordCodec::readMark);
-        List<OpenTransaction> open = RecordFields.readAll(in, GroupStateCodec::readOpen);
+        List<OpenTransaction> open = RecordFields.readAll(in, from -> readOpen(from, format));
         FactsCodec.readKeys(in, facts);
         int listCount = in.readInt();
         SortedMap<Long, AcceptorList> acceptors = new TreeMap<>();
@@ -166,7 +169,7 @@ public final class GroupStateCodec {
         if (format >= FORMAT_WITHOUT_ROWS) {
             state.restoreCluster(ClusterCodec.readState(in));
         }
-        if (format == LATEST_FORMAT) {
+        if (format >= FORMAT_WITHOUT_ENLISTMENTS) {
             RowCodec.readRows(in, facts.rows());
         }
         state.restore(new Restored(founded, earlier, horizon, lastTerm, marks, open, acceptors, holders, version));
@@ -190,11 +193,14 @@ public final class GroupStateCodec {
             List<String> holders,
             int version) {}
 
-    private static void writeOpen(DataOutput out, OpenTransaction transaction) throws IOException {
+    private static void writeOpen(DataOutput out, OpenTransaction transaction, int format) throws IOException {
         RecordFields.writeId(out, transaction.id());
         out.writeByte(transaction.phase().code());
         out.writeLong(transaction.owner());
         LogRecordCodec.writeNullableMembers(out, transaction.members());
+        if (format > FORMAT_WITHOUT_ENLISTMENTS) {
+            LogRecordCodec.writeMembers(out, transaction.enlisted());
+        }
         out.writeLong(transaction.createdAt());
         out.writeLong(transaction.deadline());
         out.writeLong(transaction.decidedAt());
@@ -206,12 +212,13 @@ public final class GroupStateCodec {
         });
     }
 
-    private static OpenTransaction readOpen(DataInput in) throws IOException {
+    private static OpenTransaction readOpen(DataInput in, int format) throws IOException {
         return new OpenTransaction(
                 RecordFields.readId(in),
                 OpenTransaction.Phase.ofCode(in.readUnsignedByte()),
                 in.readLong(),
                 LogRecordCodec.readNullableMembers(in),
+                format > FORMAT_WITHOUT_ENLISTMENTS ? LogRecordCodec.readMembers(in) : List.of(),
                 in.readLong(),
                 in.readLong(),
                 in.readLong(),

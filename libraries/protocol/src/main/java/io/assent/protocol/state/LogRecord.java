@@ -52,6 +52,7 @@ public sealed interface LogRecord {
                 case Acknowledged r -> true;
                 case HeuristicReported r -> true;
                 case HeuristicResolved r -> true;
+                case Enlisted r -> !ofAcceptors;
                 case Decided r -> !ofAcceptors;
                 case Aborted r -> !ofAcceptors;
                 case Adopted r -> !ofAcceptors;
@@ -91,6 +92,18 @@ public sealed interface LogRecord {
             @Nullable String key,
             @Nullable String digest)
             implements OfTransaction {}
+
+    /**
+     * Registers an active transaction, and adds to the branches that its commit request must list (L12).
+     *
+     * @param members all self-enlisted branches so far, because an earlier record may never be applied (G4)
+     */
+    record Enlisted(TransactionId transaction, List<Member> members, long createdAt, long deadline)
+            implements OfTransaction {
+        public Enlisted {
+            members = List.copyOf(members);
+        }
+    }
 
     /** The commit point. Once this record is applied, the transaction is committed with the given members and votes. */
     record Decided(TransactionId transaction, List<Member> members, long decidedAt) implements OfTransaction {

@@ -99,6 +99,12 @@ public final class LogRecordCodec {
     private static void writeOfTransaction(DataOutput out, LogRecord.OfTransaction record) throws IOException {
         switch (record) {
             case LogRecord.Enrolled r -> writeEnrolled(out, r);
+            case LogRecord.Enlisted r -> {
+                writeHeader(out, 23, r);
+                writeMembers(out, r.members());
+                out.writeLong(r.createdAt());
+                out.writeLong(r.deadline());
+            }
             case LogRecord.Decided r -> {
                 writeHeader(out, 3, r);
                 writeMembers(out, r.members());
@@ -171,6 +177,7 @@ public final class LogRecordCodec {
             case 15 -> new LogRecord.Version(ClusterVersion.requireSupported(in.readUnsignedShort()));
             case 16 -> new LogRecord.Settled(RecordFields.readHorizon(in));
             case RowCodec.ROWS -> RowCodec.read(in);
+            case 23 -> new LogRecord.Enlisted(RecordFields.readId(in), readMembers(in), in.readLong(), in.readLong());
             default -> ClusterCodec.read(kind, in);
         };
     }
@@ -249,11 +256,11 @@ public final class LogRecordCodec {
         return size == ABSENT ? null : RecordFields.readAll(in, size, LogRecordCodec::readMember);
     }
 
-    private static void writeMembers(DataOutput out, List<Member> members) throws IOException {
+    static void writeMembers(DataOutput out, List<Member> members) throws IOException {
         RecordFields.writeAll(out, members, LogRecordCodec::writeMember);
     }
 
-    private static List<Member> readMembers(DataInput in) throws IOException {
+    static List<Member> readMembers(DataInput in) throws IOException {
         return RecordFields.readAll(in, LogRecordCodec::readMember);
     }
 

@@ -6,6 +6,8 @@ import io.assent.protocol.TransactionId;
 import io.assent.protocol.Vote;
 import io.assent.protocol.state.ApplyResult.Known;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -15,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param phase the transaction's progress according to the log
  * @param owner the term whose leader is allowed to decide the transaction
  * @param members the frozen member list, or null if it is unknown; includes the votes once the transaction is committed
+ * @param enlisted the branches that a commit request must list; empty once the members are frozen
  * @param createdAt the begin time in epoch milliseconds, or 0 if the log does not contain it
  * @param deadline the deadline in epoch milliseconds, or 0 if the log does not contain it
  * @param decidedAt the decision time in epoch milliseconds, or 0 while undecided
@@ -26,6 +29,7 @@ public record OpenTransaction(
         Phase phase,
         long owner,
         @Nullable List<Member> members,
+        List<Member> enlisted,
         long createdAt,
         long deadline,
         long decidedAt,
@@ -67,6 +71,7 @@ public record OpenTransaction(
 
     public OpenTransaction {
         members = members == null ? null : List.copyOf(members);
+        enlisted = phase == Phase.ENROLLED && members == null ? List.copyOf(enlisted) : List.of();
         acknowledged = List.copyOf(acknowledged);
         heuristics = List.copyOf(heuristics);
     }
@@ -77,7 +82,8 @@ public record OpenTransaction(
      * @param owner the term of the leader that wrote the record
      */
     static OpenTransaction begin(TransactionId id, long owner, long createdAt, long deadline) {
-        return new OpenTransaction(id, Phase.ENROLLED, owner, null, createdAt, deadline, 0, List.of(), List.of());
+        return new OpenTransaction(
+                id, Phase.ENROLLED, owner, null, List.of(), createdAt, deadline, 0, List.of(), List.of());
     }
 
     /**
@@ -143,12 +149,34 @@ public record OpenTransaction(
     }
 
     OpenTransaction withPhase(Phase newPhase, @Nullable List<Member> newMembers, long at) {
-        return new OpenTransaction(id, newPhase, owner, newMembers, createdAt, deadline, at, acknowledged, heuristics);
+        return new OpenTransaction(
+                id, newPhase, owner, newMembers, enlisted, createdAt, deadline, at, acknowledged, heuristics);
+    }
+
+    /**
+     * Adds the branches. A participant that enlists again can add a token but never change it, so the entry with a
+     * token is kept, whichever record is applied first (G4).
+     */
+    OpenTransaction withEnlisted(List<Member> branches) {
+        Map<String, Member> all = new TreeMap<>();
+        Stream.concat(enlisted.stream(), branches.stream())
+                .forEach(m -> all.merge(m.participant(), m, (first, next) -> first.token() == null ? next : first));
+        return new OpenTransaction(
+                id,
+                phase,
+                owner,
+                members,
+                List.copyOf(all.values()),
+                createdAt,
+                deadline,
+                decidedAt,
+                acknowledged,
+                heuristics);
     }
 
     OpenTransaction withOwner(long newOwner) {
         return new OpenTransaction(
-                id, phase, newOwner, members, createdAt, deadline, decidedAt, acknowledged, heuristics);
+                id, phase, newOwner, members, enlisted, createdAt, deadline, decidedAt, acknowledged, heuristics);
     }
 
     OpenTransaction withAcknowledged(List<String> participants) {
@@ -156,7 +184,8 @@ public record OpenTransaction(
                 .distinct()
                 .sorted()
                 .toList();
-        return new OpenTransaction(id, phase, owner, members, createdAt, deadline, decidedAt, all, heuristics);
+        return new OpenTransaction(
+                id, phase, owner, members, enlisted, createdAt, deadline, decidedAt, all, heuristics);
     }
 
     OpenTransaction withHeuristic(HeuristicOutcome heuristic) {
@@ -164,6 +193,7 @@ public record OpenTransaction(
                         heuristics.stream().filter(h -> !h.participant().equals(heuristic.participant())),
                         Stream.of(heuristic))
                 .toList();
-        return new OpenTransaction(id, phase, owner, members, createdAt, deadline, decidedAt, acknowledged, all);
+        return new OpenTransaction(
+                id, phase, owner, members, enlisted, createdAt, deadline, decidedAt, acknowledged, all);
     }
 }

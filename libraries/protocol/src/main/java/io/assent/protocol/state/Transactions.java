@@ -86,6 +86,7 @@ final class Transactions {
         return switch (record) {
             case LogRecord.Learned r -> learn(r, entryTerm);
             case LogRecord.Enrolled r -> enroll(r, entryTerm, ownsSlotOf);
+            case LogRecord.Enlisted r -> enlist(r, entryTerm);
             case LogRecord.Decided r -> decide(r, entryTerm);
             case LogRecord.OnePhase r -> delegate(r, entryTerm);
             case LogRecord.Aborted r -> abort(id, entryTerm);
@@ -184,6 +185,18 @@ final class Transactions {
                             holder.transaction(), holder.digest().equals(begin.digest()));
         }
         return ownsSlotOf.test(key) ? null : Known.SLOT_ELSEWHERE;
+    }
+
+    private ApplyResult enlist(LogRecord.Enlisted record, long entryTerm) {
+        TransactionId id = record.transaction();
+        ApplyResult fenced = fence(id, entryTerm);
+        if (fenced != null) {
+            return fenced;
+        }
+        open.put(
+                id,
+                openOrNew(id, entryTerm, record.createdAt(), record.deadline()).withEnlisted(record.members()));
+        return Known.APPLIED;
     }
 
     private ApplyResult decide(LogRecord.Decided record, long entryTerm) {

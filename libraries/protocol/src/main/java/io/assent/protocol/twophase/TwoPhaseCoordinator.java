@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * @param phase the current phase
  * @param members the members and the votes received so far; frozen once commit is requested
  * @param dispatched whether any record for the transaction was submitted to the log, whether or not it was applied
- * @param enlistmentsLost whether enlistments may have been lost with an earlier leader
+ * @param enlistmentsLost whether the initiator's enlistments may have been lost with an earlier leader
  * @param inquiring whether the only member of a one-phase commit is sent INQUIRE instead of COMMIT_ONE_PHASE
  * @param settled whether the transaction can be removed from the leader's table (L7)
  * @param appliedResult the outcome or one-phase delegation according to the log, or null if there is none yet; in the RECORDING
@@ -78,7 +78,7 @@ public record TwoPhaseCoordinator(
      * @param origin the new leader's term, together with the times from the log record
      */
     public static Step takeOver(OpenTransaction found, Origin origin) {
-        List<Member> known = found.members() == null ? List.of() : found.members();
+        List<Member> known = found.members() == null ? found.enlisted() : found.members();
         LogRecord.Adopted adoptRecord = new LogRecord.Adopted(origin.id());
         if (found.phase() != OpenTransaction.Phase.ENROLLED) {
             // Skip the ADOPT record. The log would only return the current state (G5), which is already known.
@@ -86,7 +86,7 @@ public record TwoPhaseCoordinator(
                     .on(new CoordinatorEvent.Applied(adoptRecord, found.unchangedResult(), found), 0);
         }
         if (known.stream().anyMatch(m -> m.vote() == Vote.NO)) {
-            // A NO vote marks an enlistment that only the earlier leader knew about. Committing without it is unsafe.
+            // Below cluster version 4, a NO vote stands for enlistments that only the earlier leader knew about.
             AbortReason lost = AbortReason.of(AbortReason.Code.COORDINATOR_LOST);
             return createAdopting(found, origin, List.of()).on(new CoordinatorEvent.AbortRequested(lost), 0);
         }
@@ -122,13 +122,21 @@ public record TwoPhaseCoordinator(
      * {@inheritDoc}
      *
      * <p>The step leads to the state that {@link IntentLog#BEGIN} or {@link IntentLog#PREPARE} would have produced. An
-     * active transaction with enlisted branches cannot be passed on: the log has no record for an open member list, and a
-     * later leader must not commit without those branches (L9).
+     * active transaction takes along the branches that have enlisted themselves (L12). It cannot be passed on if its
+     * initiator has enlisted one, because a later leader rejects a commit request that relies on that.
      */
     @Override
     public @Nullable Step handOver() {
-        boolean frozen = phase == Phase.PREPARING;
-        if (!frozen && !(phase == Phase.ACTIVE && members.isEmpty())) {
+        LogRecord.OfTransaction record;
+        if (phase == Phase.PREPARING) {
+            record = origin.enrolled(members);
+        } else if (phase != Phase.ACTIVE) {
+            return null;
+        } else if (members.isEmpty()) {
+            record = origin.enrolled(null);
+        } else if (origin.canLogEnlistments() && members.stream().allMatch(Member::enlistedItself)) {
+            record = origin.enlisted(members);
+        } else {
             return null;
         }
         TwoPhaseCoordinator logged = new TwoPhaseCoordinator(
@@ -143,8 +151,7 @@ public record TwoPhaseCoordinator(
                 reason,
                 decidedAt,
                 progress);
-        return new Step(
-                logged, dispatched ? List.of() : List.of(origin.enrolled(frozen ? members : null)), List.of(), null);
+        return new Step(logged, dispatched ? List.of() : List.of(record), List.of(), null);
     }
 
     @Override

@@ -35,9 +35,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class TwoPhaseTransition {
 
-    /** The call count of a branch that enlists itself because its response may not identify it to the initiator. */
-    private static final Integer SELF_ENLISTED_CALLS = 0;
-
     private final TwoPhaseCoordinator before;
     private final long now;
     private final List<LogRecord.OfTransaction> recordsToAppend = new ArrayList<>();
@@ -101,14 +98,21 @@ final class TwoPhaseTransition {
 
     // Enlistment and vote collection.
 
+    /**
+     * A later leader continues a transaction that is in the log, so it must know a branch that the initiator may not
+     * (L12).
+     */
     private void enlist(Member member) {
         applyParticipation(Participation.enlist(before, member));
-        if (rejection == null && dispatched && SELF_ENLISTED_CALLS.equals(member.calls())) {
-            // A commit request is checked against enlistments that exist only in this leader's memory. A later leader
-            // that finds the transaction in the log must not commit without this branch, which the initiator may not
-            // know about. Log a placeholder member that votes NO and whose token matches no branch.
-            Member placeholder = member.withWork("none", SELF_ENLISTED_CALLS).withVote(Vote.NO);
-            dispatch(before.origin().enrolled(List.of(placeholder)));
+        if (rejection != null || !dispatched || !member.enlistedItself()) {
+            return;
+        }
+        Origin origin = before.origin();
+        if (origin.canLogEnlistments()) {
+            dispatch(origin.enlisted(members));
+        } else {
+            // The placeholder votes NO and its token matches no branch, so a later leader aborts.
+            dispatch(origin.enrolled(List.of(member.withWork("none", 0).withVote(Vote.NO))));
         }
     }
 

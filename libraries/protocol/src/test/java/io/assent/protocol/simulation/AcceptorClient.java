@@ -194,7 +194,7 @@ final class AcceptorClient {
             return null;
         }
         world.trace().moment("recovery of what acceptors hold");
-        Origin origin = new Origin(id, leader.term, world.config().intent(), 0, leader.now(), null, null);
+        Origin origin = leader.origin(id, 0, leader.now(), null);
         return leader.adopt(world.hooks().recover(origin, place()));
     }
 

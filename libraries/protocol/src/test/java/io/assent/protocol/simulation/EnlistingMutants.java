@@ -118,6 +118,7 @@ final class EnlistingMutants {
                     open.phase(),
                     open.owner(),
                     null,
+                    List.of(),
                     open.createdAt(),
                     open.deadline(),
                     open.decidedAt(),

@@ -134,6 +134,7 @@ final class InvariantChecker {
                     aborted(truth(r.transaction()));
                 }
             }
+            case LogRecord.Enlisted r -> {}
             case LogRecord.Acknowledged r -> {}
             case LogRecord.Learned r -> {
                 if (result instanceof Known) {

@@ -188,9 +188,14 @@ final class LeaderProcess implements LeaderTable {
         if (deadline < open.deadline()) {
             world.trace().moment("a leader does not wait for the deadline of a clock that was ahead");
         }
-        Origin origin = new Origin(open.id(), term, world.config().intent(), open.createdAt(), deadline, null, null);
+        Origin origin = origin(open.id(), open.createdAt(), deadline, null);
         Step step = world.hooks().takeOver(open, origin, acceptorClient.place());
         return adopt(step);
+    }
+
+    Origin origin(TransactionId id, long createdAt, long deadline, @Nullable String key) {
+        String digest = key == null ? null : "d";
+        return new Origin(id, term, state().version(), world.config().intent(), createdAt, deadline, key, digest);
     }
 
     Entry adopt(Step step) {
@@ -236,14 +241,7 @@ final class LeaderProcess implements LeaderTable {
         world.checker().issued(id);
         acceptorClient.begun(id);
         world.trace().line(node.name(), () -> "begins " + world.trace().name(id));
-        Origin origin = new Origin(
-                id,
-                term,
-                world.config().intent(),
-                now(),
-                now() + world.config().timeout(),
-                key,
-                key == null ? null : "d");
+        Origin origin = origin(id, now(), now() + world.config().timeout(), key);
         Step step = world.hooks().begin(origin, acceptorClient.place());
         Entry entry = enter(step.next());
         issued++;

@@ -55,6 +55,7 @@ final class TraceFormatter {
                                 ? "end"
                                 : r.floor().sequence());
             case LogRecord.Enrolled r -> "ENROLL " + world.name(r.transaction()) + " " + names(r.members());
+            case LogRecord.Enlisted r -> "ENLIST " + world.name(r.transaction()) + " " + names(r.members());
             case LogRecord.Decided r -> "DECIDE " + world.name(r.transaction()) + " " + names(r.members());
             case LogRecord.OnePhase r -> "ONE_PHASE " + world.name(r.transaction()) + " " + names(List.of(r.member()));
             case LogRecord.Aborted r -> "ABORTED " + world.name(r.transaction());

@@ -45,6 +45,13 @@ final class GroupFixtures {
         return state;
     }
 
+    /** Like {@link #founded}, at the latest cluster version. */
+    static GroupState upgraded() {
+        GroupState state = founded();
+        state.apply(new LogRecord.Version(ClusterVersion.LATEST), 1);
+        return state;
+    }
+
     static LogRecord.Founded founding(long incarnation, long replaces) {
         return new LogRecord.Founded(incarnation, TestIds.KEY, replaces, ALL_SLOTS);
     }
@@ -63,6 +70,15 @@ final class GroupFixtures {
 
     static LogRecord.Enrolled enrollWithKey(String key, String digest, TransactionId id) {
         return new LogRecord.Enrolled(id, null, 1_000, 2_000, key, digest);
+    }
+
+    static LogRecord.Enlisted enlist(TransactionId id, Member... members) {
+        return new LogRecord.Enlisted(id, List.of(members), 1_000, 2_000);
+    }
+
+    /** Returns a branch that has enlisted itself. */
+    static Member selfEnlisted(String participant, @Nullable String token) {
+        return member(participant, null).withWork(token, 0);
     }
 
     static LogRecord.Decided decide(TransactionId id, Member... members) {

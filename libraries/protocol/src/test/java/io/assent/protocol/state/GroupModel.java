@@ -29,6 +29,7 @@ final class GroupModel {
         private String phase = "ENROLLED";
         private long owner;
         private Optional<List<Member>> members = Optional.empty();
+        private final TreeSet<String> enlisted = new TreeSet<>();
         private final TreeSet<String> acknowledged = new TreeSet<>();
         private final Map<String, Boolean> resolved = new TreeMap<>();
 
@@ -77,6 +78,7 @@ final class GroupModel {
         Model known = transactions.get(id);
         return switch (record) {
             case LogRecord.Enrolled r -> enroll(r, term);
+            case LogRecord.Enlisted r -> mayAct(id, term) ? enlist(r, term) : status(id, term);
             case LogRecord.Decided r ->
                 mayAct(id, term) ? become(id, "COMMITTED", r.members(), term) : status(id, term);
             case LogRecord.OnePhase r ->
@@ -131,7 +133,7 @@ final class GroupModel {
         };
     }
 
-    /** Returns whether ENROLL, DECIDE or ONE_PHASE applies: the transaction is undecided and the term owns it. */
+    /** Returns whether ENROLL, ENLIST, DECIDE or ONE_PHASE applies: the term owns the undecided transaction. */
     private boolean mayAct(TransactionId id, long term) {
         Model known = transactions.get(id);
         return known == null ? term == id.birthTerm() : known.undecided() && term == known.owner;
@@ -157,6 +159,12 @@ final class GroupModel {
         if (known.members.isEmpty()) {
             known.members = Optional.ofNullable(record.members());
         }
+        return "APPLIED";
+    }
+
+    private String enlist(LogRecord.Enlisted record, long term) {
+        Model known = transactions.computeIfAbsent(record.transaction(), any -> owned(term));
+        record.members().forEach(member -> known.enlisted.add(member.participant()));
         return "APPLIED";
     }
 
@@ -201,7 +209,8 @@ final class GroupModel {
         boolean aborted = known.phase.equals("ABORTED");
         String members = aborted || known.members.isEmpty() ? "" : votes(known.members.get());
         return "open " + known.phase + (known.undecided() ? " owner " + known.owner : "") + " members " + members
-                + " owing " + known.unacknowledgedMembers() + " heuristics " + known.resolved;
+                + " owing " + known.unacknowledgedMembers() + " heuristics " + known.resolved + " enlisted "
+                + (known.members.isEmpty() ? known.enlisted : List.of());
     }
 
     /** Formats a status of the real state for comparison with the model. */
@@ -224,7 +233,9 @@ final class GroupModel {
         boolean undecided = open.phase() == OpenTransaction.Phase.ENROLLED;
         return "open " + open.phase() + (undecided ? " owner " + open.owner() : "") + " members "
                 + (open.members() == null ? "" : votes(open.members())) + " owing "
-                + open.unacknowledgedMembers().stream().map(Member::participant).toList() + " heuristics " + resolved;
+                + open.unacknowledgedMembers().stream().map(Member::participant).toList() + " heuristics " + resolved
+                + " enlisted "
+                + open.enlisted().stream().map(Member::participant).toList();
     }
 
     private static String votes(List<Member> members) {

@@ -7,6 +7,7 @@ import static io.assent.protocol.state.GroupFixtures.abort;
 import static io.assent.protocol.state.GroupFixtures.acknowledged;
 import static io.assent.protocol.state.GroupFixtures.adopt;
 import static io.assent.protocol.state.GroupFixtures.decide;
+import static io.assent.protocol.state.GroupFixtures.enlist;
 import static io.assent.protocol.state.GroupFixtures.enroll;
 import static io.assent.protocol.state.GroupFixtures.enrollWithKey;
 import static io.assent.protocol.state.GroupFixtures.enrollWithoutMembers;
@@ -16,6 +17,8 @@ import static io.assent.protocol.state.GroupFixtures.heuristic;
 import static io.assent.protocol.state.GroupFixtures.onePhase;
 import static io.assent.protocol.state.GroupFixtures.onePhaseResult;
 import static io.assent.protocol.state.GroupFixtures.resolved;
+import static io.assent.protocol.state.GroupFixtures.selfEnlisted;
+import static io.assent.protocol.state.GroupFixtures.upgraded;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.protocol.Outcome;
@@ -67,6 +70,8 @@ class GroupModelTest {
         all.put("enrolled", List.of(at(BIRTH, enroll(T, A))));
         all.put("adopted", List.of(at(BIRTH, enroll(T, A)), at(BIRTH + 1, adopt(T))));
         all.put("adopted without members", List.of(at(BIRTH, enrollWithoutMembers(T)), at(BIRTH + 2, adopt(T))));
+        all.put("enlisted", List.of(at(BIRTH, enlist(T, selfEnlisted("b", "k")))));
+        all.put("adopted, enlisted", List.of(at(BIRTH, enlist(T, selfEnlisted("b", "k"))), at(BIRTH + 1, adopt(T))));
         all.put("one-phase", List.of(at(BIRTH, onePhase(T))));
         all.put(
                 "committed, unacknowledged",
@@ -92,6 +97,8 @@ class GroupModelTest {
                 enroll(id, A, B),
                 enrollWithoutMembers(id),
                 enrollWithKey("k", "d", id),
+                enlist(id, selfEnlisted("a", "k")),
+                enlist(id, selfEnlisted("a", "k"), selfEnlisted("c", "k")),
                 decide(id),
                 decide(id, A, B),
                 decide(id, READER),
@@ -162,9 +169,9 @@ class GroupModelTest {
     void G2_sameRecordsProduceIdenticalSnapshotsOnEveryReplica() {
         for (long seed = 0; seed < 300; seed++) {
             List<Entry> log = randomLog(new Random(seed));
-            GroupState live = founded();
-            GroupState replayed = founded();
-            GroupState installed = founded();
+            GroupState live = upgraded();
+            GroupState replayed = upgraded();
+            GroupState installed = upgraded();
             int cut = new Random(seed).nextInt(log.size());
             for (int i = 0; i < log.size(); i++) {
                 Entry entry = log.get(i);
@@ -186,8 +193,8 @@ class GroupModelTest {
     @Test
     void G3_applyingARecordIsIdempotent() {
         for (long seed = 0; seed < 300; seed++) {
-            GroupState once = founded();
-            GroupState twice = founded();
+            GroupState once = upgraded();
+            GroupState twice = upgraded();
             for (Entry entry : randomLog(new Random(seed))) {
                 once.apply(entry.record(), entry.term());
                 twice.apply(entry.record(), entry.term());

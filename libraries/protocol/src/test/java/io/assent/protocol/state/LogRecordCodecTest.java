@@ -37,7 +37,10 @@ class LogRecordCodecTest {
             Vote.READ_ONLY);
 
     static Stream<LogRecord> records() {
-        return Stream.concat(recordsBeforeVersion2(), ClusterCodecTest.records());
+        Stream<LogRecord> enlistments = Stream.of(
+                new LogRecord.Enlisted(T, List.of(), 0, 0),
+                new LogRecord.Enlisted(T, List.of(BARE, FULL), -1, Long.MAX_VALUE));
+        return Stream.concat(Stream.concat(recordsBeforeVersion2(), ClusterCodecTest.records()), enlistments);
     }
 
     private static Stream<LogRecord> recordsBeforeVersion2() {

@@ -6,6 +6,7 @@ import static io.assent.protocol.state.GroupFixtures.abort;
 import static io.assent.protocol.state.GroupFixtures.acknowledged;
 import static io.assent.protocol.state.GroupFixtures.assertFinished;
 import static io.assent.protocol.state.GroupFixtures.decide;
+import static io.assent.protocol.state.GroupFixtures.enlist;
 import static io.assent.protocol.state.GroupFixtures.enroll;
 import static io.assent.protocol.state.GroupFixtures.enrollWithKey;
 import static io.assent.protocol.state.GroupFixtures.forget;
@@ -15,6 +16,7 @@ import static io.assent.protocol.state.GroupFixtures.heuristic;
 import static io.assent.protocol.state.GroupFixtures.onePhase;
 import static io.assent.protocol.state.GroupFixtures.onePhaseResult;
 import static io.assent.protocol.state.GroupFixtures.restored;
+import static io.assent.protocol.state.GroupFixtures.selfEnlisted;
 import static io.assent.protocol.state.GroupFixtures.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
@@ -120,6 +122,16 @@ class RestoredGroupStateTest {
         assertThat(state.acceptors().all())
                 .as("acceptor lists after the restore")
                 .isEmpty();
+    }
+
+    @Test
+    void activeTransactionWithEnlistedBranchesExpires_D4() {
+        state.apply(enlist(old(5, 1), selfEnlisted("a", "k")), 5);
+        restoreAs();
+
+        assertThat(state.apply(enlist(old(5, 1), selfEnlisted("b", "k")), 5)).isEqualTo(Known.EXPIRED);
+        assertThat(statusOf(old(5, 1))).isEqualTo(Status.EXPIRED);
+        assertThat(state.open()).isEmpty();
     }
 
     @Test

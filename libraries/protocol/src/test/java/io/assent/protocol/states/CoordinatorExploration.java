@@ -24,6 +24,7 @@ import io.assent.protocol.paxoscommit.PaxosCommitCoordinator;
 import io.assent.protocol.paxoscommit.PaxosCommitCoordinator.Place;
 import io.assent.protocol.state.ApplyResult;
 import io.assent.protocol.state.BirthMark;
+import io.assent.protocol.state.ClusterVersion;
 import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.Horizon;
 import io.assent.protocol.state.LogRecord;
@@ -148,7 +149,7 @@ final class CoordinatorExploration extends Exploration<CoordinatorWorld> {
     }
 
     private Origin origin(long term, IntentLog intent, @Nullable String key) {
-        return new Origin(id, term, intent, 0, 0, key, key == null ? null : "digest");
+        return new Origin(id, term, ClusterVersion.LATEST, intent, 0, 0, key, key == null ? null : "digest");
     }
 
     private LogRecord enrolled(@Nullable List<Member> members) {

@@ -141,6 +141,7 @@ final class CoordinatorLabels {
     private static String record(LogRecord.OfTransaction record) {
         return switch (record) {
             case LogRecord.Enrolled r -> "ENROLL";
+            case LogRecord.Enlisted r -> "ENLIST";
             case LogRecord.Decided r -> "DECIDE";
             case LogRecord.Aborted r -> "ABORTED";
             case LogRecord.Adopted r -> "ADOPT";

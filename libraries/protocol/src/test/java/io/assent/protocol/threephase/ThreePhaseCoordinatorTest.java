@@ -22,6 +22,7 @@ import io.assent.protocol.message.Message;
 import io.assent.protocol.message.Reply;
 import io.assent.protocol.state.ApplyResult;
 import io.assent.protocol.state.ApplyResult.Known;
+import io.assent.protocol.state.ClusterVersion;
 import io.assent.protocol.state.LogRecord;
 import io.assent.protocol.state.OpenTransaction;
 import io.assent.protocol.state.TransactionStatus;
@@ -61,7 +62,7 @@ class ThreePhaseCoordinatorTest {
     }
 
     private static Origin origin(long term) {
-        return new Origin(T, term, IntentLog.OFF, 1_000, 30_000, null, null);
+        return new Origin(T, term, ClusterVersion.LATEST, IntentLog.OFF, 1_000, 30_000, null, null);
     }
 
     private static CoordinatorRole begin() {
@@ -272,6 +273,7 @@ class ThreePhaseCoordinatorTest {
                 OpenTransaction.Phase.COMMITTED,
                 TERM,
                 List.of(A.withVote(Vote.YES), B.withVote(Vote.YES)),
+                List.of(),
                 1_000,
                 30_000,
                 20_000,

@@ -152,6 +152,7 @@ class CoordinatorPropertyTest {
             }
             return switch (record) {
                 case LogRecord.Enrolled r -> Known.APPLIED;
+                case LogRecord.Enlisted r -> Known.APPLIED;
                 case LogRecord.Adopted r -> Known.APPLIED;
                 case LogRecord.HeuristicReported r -> Known.APPLIED;
                 case LogRecord.HeuristicResolved r -> Known.APPLIED;

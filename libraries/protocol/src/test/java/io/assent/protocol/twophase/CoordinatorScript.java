@@ -21,6 +21,7 @@ import io.assent.protocol.message.BranchState;
 import io.assent.protocol.message.Message;
 import io.assent.protocol.message.Reply;
 import io.assent.protocol.state.ApplyResult;
+import io.assent.protocol.state.ClusterVersion;
 import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.LogRecord;
 import io.assent.protocol.state.OpenTransaction;
@@ -75,6 +76,11 @@ final class CoordinatorScript {
         return begun(origin(BIRTH_TERM, IntentLog.OFF, key));
     }
 
+    /** Begins a transaction in a cluster whose version does not have the record ENLIST yet. */
+    static CoordinatorScript begunAtVersion3(IntentLog intent) {
+        return begun(new Origin(T, BIRTH_TERM, ClusterVersion.SAGAS, intent, 1_000, DEADLINE, null, null));
+    }
+
     private static CoordinatorScript begun(Origin origin) {
         Step first = TwoPhaseCoordinator.begin(origin);
         Visits.begun(first);
@@ -113,6 +119,15 @@ final class CoordinatorScript {
         for (LogRecord record : records) {
             log.apply(record, BIRTH_TERM);
         }
+        return takenOver(log, term);
+    }
+
+    /** Lets the leader of the next term take over. The queued records are lost. */
+    CoordinatorScript changeLeader() {
+        return takenOver(log, term + 1);
+    }
+
+    private static CoordinatorScript takenOver(GroupState log, long term) {
         log.advance(term);
         OpenTransaction found = open(log);
         Step first = TwoPhaseCoordinator.takeOver(found, origin(term, IntentLog.PREPARE, null));
@@ -136,7 +151,7 @@ final class CoordinatorScript {
     }
 
     static Origin origin(long term, IntentLog intent, @Nullable String key) {
-        return new Origin(T, term, intent, 1_000, DEADLINE, key, key == null ? null : "digest");
+        return new Origin(T, term, ClusterVersion.LATEST, intent, 1_000, DEADLINE, key, key == null ? null : "digest");
     }
 
     private CoordinatorScript on(CoordinatorEvent event) {
@@ -189,6 +204,15 @@ final class CoordinatorScript {
 
     CoordinatorScript resolve(String participant, Outcome outcome) {
         return on(new CoordinatorEvent.Resolved(participant, outcome, "operator"));
+    }
+
+    /** Passes the transaction on before a planned change of leader. */
+    CoordinatorScript handOver() {
+        Step logged = role().handOver();
+        assertThat(logged).as("the step that passes the transaction on").isNotNull();
+        step = logged;
+        trackActions(logged);
+        return this;
     }
 
     CoordinatorScript fireTimer() {
@@ -372,6 +396,11 @@ final class CoordinatorScript {
     private static String describe(LogRecord.OfTransaction record) {
         return switch (record) {
             case LogRecord.Enrolled r -> r.members() == null ? "ENROLL" : "ENROLL with members";
+            case LogRecord.Enlisted r ->
+                "ENLIST "
+                        + String.join(
+                                ",",
+                                r.members().stream().map(Member::participant).toList());
             case LogRecord.Decided r -> "DECIDE";
             case LogRecord.Aborted r -> "ABORTED";
             case LogRecord.Adopted r -> "ADOPT";

@@ -32,7 +32,6 @@ import org.junit.jupiter.api.Test;
  * with an idempotency key (section 1.6 of the rules). The mode ({@code assent.log.intent}) determines when an undecided
  * transaction is first written to the log.
  */
-@Tag("L9")
 @Tag("1.6")
 class IntentModeTest {
 
@@ -128,29 +127,6 @@ class IntentModeTest {
                 .applyNextRecord()
                 .expectNoActions();
         assertThat(script.log().open(T).members()).containsExactly(A);
-    }
-
-    @Test
-    void beginModeLogsASelfEnlistedBranchWithAProvisionalNoVote() {
-        Member itself = A.withWork("k1", 0);
-        CoordinatorScript script = begun(IntentLog.BEGIN)
-                .applyNextRecord()
-                .enlist(itself)
-                .expectAccepted()
-                .expectActions("log ENROLL with members");
-        assertThat(script.record())
-                .isEqualTo(new LogRecord.Enrolled(
-                        T, List.of(A.withWork("none", 0).withVote(Vote.NO)), 1_000, DEADLINE, null, null));
-        script.applyNextRecord()
-                .expectNoActions()
-                .expectMembers(itself)
-                .commit()
-                .expectActions("log ENROLL with members", "send PREPARE a");
-    }
-
-    @Test
-    void prepareModeDoesNotLogASelfEnlistedBranch() {
-        begun(IntentLog.PREPARE).enlist(A.withWork("k1", 0)).expectAccepted().expectNoActions();
     }
 
     @Test

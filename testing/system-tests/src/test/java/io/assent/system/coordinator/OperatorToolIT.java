@@ -9,6 +9,7 @@ import io.assent.launcher.Polling;
 import io.assent.launcher.Ports;
 import io.assent.launcher.Server;
 import io.assent.protocol.SystemTest;
+import io.assent.protocol.state.ClusterVersion;
 import io.assent.system.PlainHttp;
 import io.assent.system.ServerGroup;
 import io.assent.system.TestJars;
@@ -71,7 +72,7 @@ class OperatorToolIT {
                 SECRET_ARGUMENT, "--assent.lra.url=http://127.0.0.1:0/lra-coordinator", "--assent.lra.anonymous=true");
         nodes.addAll(servers.startCluster(List.of("n1", "n2", "n3", "n4"), program(), settings));
         endpoint = nodes.getFirst().url();
-        assent(OK, "raise-version 3");
+        assent(OK, "raise-version " + ClusterVersion.LATEST);
         assertThat(assent(OK, "status"))
                 .containsPattern("n1 +UP +(yes|-) +ACTIVE +0")
                 .contains("is healthy");
