@@ -2922,11 +2922,11 @@ paths:
       - transactions
       summary: Send a batch
       description: |-
-        Combines up to 256 begin, commit and abort requests. Each item has exactly one of `begin`, `commit` and `abort`, and needs the role `INITIATOR`.
+        Combines up to 256 begin, enlist, commit and abort requests. Each item has exactly one of `begin`, `enlist`, `commit` and `abort`, and needs the same role as the individual request.
 
         The response has one line of JSON for each item, which is a `BatchAnswer` with the status that the request would have received alone. The coordinator writes each line as soon as it is ready, so lines can arrive in any order. If the response ends without a line for an item, retry that item.
 
-        A commit item can name a `local` branch for which the caller has the role `PARTICIPANT`. The leader may then send a line with status 102 before the final one, in place of a COMMIT request to that branch. Commit the branch and list it in the `acknowledgements` of another batch. If it fails to commit, repeat the commit request. The leader sends COMMIT to the endpoint after a repeated request, or after 500 ms without an acknowledgement.
+        A commit item can name a `local` branch for which the caller has the role `PARTICIPANT`. The leader may then send a line with status 102 before the final one, in place of a COMMIT request to that branch. Commit the branch and list it in the `acknowledgements` of another batch. If it fails to commit, repeat the commit request. The leader sends COMMIT to the endpoint after a repeated request, or after 500 ms without an acknowledgement. Set `acknowledgesLater`, as the SDK does, or a gateway that buffers responses delays every commit by that time.
       operationId: sendBatch
       requestBody:
         content:
@@ -5585,7 +5585,7 @@ components:
           type:
           - string
           - "null"
-          description: the id of the transaction to commit or abort
+          description: the id of the transaction; required except in a begin request
         key:
           type:
           - string
@@ -5612,6 +5612,11 @@ components:
           - type: "null"
           description: the branch that the sender of a commit request offers to commit
             itself
+        enlist:
+          anyOf:
+          - $ref: "#/components/schemas/BranchRequest"
+          - type: "null"
+          description: the body of a request that enlists a branch
     BatchRequestLocalBranch:
       type: object
       properties:
@@ -6550,7 +6555,8 @@ components:
           anyOf:
           - $ref: "#/components/schemas/TransactionView"
           - type: "null"
-          description: the transaction; absent if the request failed
+          description: the transaction; absent if the request failed or enlisted a
+            branch
         problem:
           anyOf:
           - $ref: "#/components/schemas/ProblemView"
@@ -6562,6 +6568,11 @@ components:
           - "null"
           description: "the horizon of the transaction's group, if it has one; present\
             \ only in an interim line"
+        branch:
+          anyOf:
+          - $ref: "#/components/schemas/BranchView"
+          - type: "null"
+          description: the branch that the request enlisted
       required:
       - request
       - status

@@ -152,8 +152,8 @@ POST /v1/batch:
   tags: [transactions]
   summary: Send a batch
   description: >-
-    Combines up to 256 begin, commit and abort requests. Each item has exactly one of `begin`, `commit` and `abort`, and
-    needs the role `INITIATOR`.
+    Combines up to 256 begin, enlist, commit and abort requests. Each item has exactly one of `begin`, `enlist`,
+    `commit` and `abort`, and needs the same role as the individual request.
 
 
     The response has one line of JSON for each item, which is a `BatchAnswer` with the status that the request would
@@ -164,7 +164,8 @@ POST /v1/batch:
     A commit item can name a `local` branch for which the caller has the role `PARTICIPANT`. The leader may then send a
     line with status 102 before the final one, in place of a COMMIT request to that branch. Commit the branch and list
     it in the `acknowledgements` of another batch. If it fails to commit, repeat the commit request. The leader sends
-    COMMIT to the endpoint after a repeated request, or after 500 ms without an acknowledgement.
+    COMMIT to the endpoint after a repeated request, or after 500 ms without an acknowledgement. Set
+    `acknowledgesLater`, as the SDK does, or a gateway that buffers responses delays every commit by that time.
   responses:
     "200":
       description: The body has one line for each item. A failed item does not affect the others.

@@ -181,7 +181,7 @@ class ApiDescriptionTest {
         assertThat(schema("LookupRequestItem").path("properties").propertyNames())
                 .containsExactlyInAnyOrder("transaction", "branch");
         assertThat(schema("BatchRequestItem").path("properties").propertyNames())
-                .containsExactlyInAnyOrder("transaction", "key", "begin", "commit", "abort", "local");
+                .containsExactlyInAnyOrder("transaction", "key", "begin", "enlist", "commit", "abort", "local");
         assertThat(schema("Item").isMissingNode()).isTrue();
     }
 

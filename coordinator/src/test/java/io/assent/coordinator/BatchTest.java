@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.assent.coordinator.leader.Group;
 import io.assent.coordinator.leader.LeaderResponse;
 import io.assent.coordinator.leader.Transaction;
+import io.assent.protocol.Member;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.RequestRefusal;
 import io.assent.protocol.TransactionId;
@@ -20,11 +21,13 @@ import org.junit.jupiter.params.provider.CsvSource;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Tests {@code POST /v1/batch}, which combines begin, commit and abort requests. */
+/** Tests {@code POST /v1/batch}, which combines begin, enlist, commit and abort requests. */
 @ApiTest
 class BatchTest {
 
     private static final String PATH = "/v1/batch";
+    private static final String BRANCH =
+            "{'participant':'bank-a','endpoint':'http://127.0.0.1:1/a','token':'k','calls':0}";
     private static final JsonMapper JSON = JsonMapper.builder().build();
 
     private final FakeGroup group;
@@ -73,6 +76,53 @@ class BatchTest {
                         .filter(Group.Begin.class::isInstance)
                         .map(begin -> ((Group.Begin) begin).key()))
                 .containsExactly("k");
+    }
+
+    private static String enlist(Object transaction, String branch) {
+        return "{'transaction':'" + transaction + "','enlist':" + branch + "}";
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true,201", "false,200"})
+    void enlistItemGetsTheSameResponseAsASingleRequest(boolean isNew, int status) {
+        TransactionId id = group.issue();
+        List<Transaction.Branch> branches = List.of(FakeGroup.branch("other"), FakeGroup.branch("bank-a"));
+        group.respondWith(new LeaderResponse.Shown(
+                FakeGroup.transaction(id, Transaction.State.ACTIVE, null, null, branches), isNew));
+        Api.Reply single =
+                api.post("/v1/transactions/" + id + "/branches", BRANCH).expect(status);
+
+        JsonNode line = lines(api.post(PATH, "{'requests':[" + enlist(id, BRANCH) + "]}"))
+                .get(0);
+
+        assertThat(line.propertyNames()).containsExactlyInAnyOrder("request", "status", "branch");
+        assertThat(line.path("status").asInt()).isEqualTo(status);
+        assertThat(line.path("branch")).isEqualTo(single.body());
+        assertThat(group.requests())
+                .extracting(FakeGroup.Request::argument)
+                .hasSize(2)
+                .containsOnly(Member.of("bank-a", "http://127.0.0.1:1/a").withWork("k", 0));
+    }
+
+    @Test
+    void eachRejectedEnlistItemGetsItsOwnProblemDetail() {
+        TransactionId id = group.issue();
+        group.respondWith(new LeaderResponse.Rejected(
+                RequestRefusal.BRANCH_CONFLICT, FakeGroup.transaction(id, Transaction.State.ACTIVE, null)));
+        String items =
+                String.join(",", enlist(id, BRANCH), enlist(id, "{'participant':'a'}"), enlist("nonsense", BRANCH));
+
+        Map<Integer, JsonNode> lines =
+                lines(api.post(PATH, "{'requests':[" + items + "]}").expect(200));
+
+        assertThat(lines.values().stream().map(line -> line.at("/problem/type").asString()))
+                .containsExactly(
+                        ProblemType.BRANCH_CONFLICT.urn(),
+                        ProblemType.INVALID_REQUEST.urn(),
+                        ProblemType.MALFORMED_ID.urn());
+        assertThat(lines.get(0).at("/problem/instance").asString()).isEqualTo("/v1/transactions/" + id + "/branches");
+        assertThat(lines.get(1).at("/problem/errors/0/field").asString()).isEqualTo("endpoint");
+        assertThat(group.requests()).hasSize(1);
     }
 
     @Test
@@ -140,6 +190,10 @@ class BatchTest {
                 "{'requests':[{'commit':{}}]}|requests[0].transaction",
                 "{'requests':[{'commit':{},'abort':{},'transaction':'x'}]}|requests[0]",
                 "{'requests':[{'abort':{},'transaction':'x','key':'k'}]}|requests[0].key",
+                "{'requests':[{'enlist':{}}]}|requests[0].transaction",
+                "{'requests':[{'enlist':{},'commit':{},'transaction':'x'}]}|requests[0]",
+                "{'requests':[{'enlist':{},'transaction':'x','key':'k'}]}|requests[0].key",
+                "{'requests':[{'enlist':{},'transaction':'x','local':{'participant':'a'}}]}|requests[0].local",
                 "{'requests':[{'begin':{'nane':1}}]}|requests[0].begin.nane"
             })
     void rejectsTheWholeBatchIfItsStructureIsInvalid(String body, String fields) {

@@ -17,8 +17,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests the fast path, a servlet filter that passes begin, commit and abort requests directly to their controllers. It
- * must return the same responses as Spring MVC's dispatch.
+ * Tests the fast path, a servlet filter that passes begin, enlist, commit and abort requests directly to their
+ * controllers. It must return the same responses as Spring MVC's dispatch.
  */
 @ApiTest
 class FastPathTest {
@@ -38,7 +38,8 @@ class FastPathTest {
 
     static Stream<LeaderResponse> responses() {
         TransactionId id = TransactionId.parse("0000000000000000000000000000000000000000");
-        Transaction committed = FakeGroup.transaction(id, Transaction.State.COMMITTED, Outcome.COMMITTED);
+        Transaction committed = FakeGroup.transaction(
+                id, Transaction.State.COMMITTED, Outcome.COMMITTED, null, List.of(FakeGroup.branch("bank-a")));
         Transaction aborted = FakeGroup.transaction(
                 id,
                 Transaction.State.ABORTED,
@@ -64,6 +65,9 @@ class FastPathTest {
             assertSameResponse(path, "{}");
             assertSameResponse(path, "");
         }
+        assertSameResponse(
+                "/v1/transactions/" + group.issue() + "/branches",
+                "{'participant':'bank-a','endpoint':'http://127.0.0.1:1/a','calls':0}");
     }
 
     @ParameterizedTest
@@ -87,7 +91,7 @@ class FastPathTest {
 
     private List<String> paths() {
         String transaction = "/v1/transactions/" + group.issue();
-        return List.of("/v1/transactions", transaction + "/commit", transaction + "/abort");
+        return List.of("/v1/transactions", transaction + "/branches", transaction + "/commit", transaction + "/abort");
     }
 
     private void assertSameResponse(String path, String body) {

@@ -76,6 +76,22 @@ class ParticipantRightsTest {
                 "\"shop\"");
     }
 
+    @Test
+    void enlistingUnderAnotherParticipantsIdFailsOnlyThatItemOfABatch() {
+        String own = "{'transaction':'" + id + "','enlist':{'participant':'bank-a','endpoint':'http://127.0.0.1:1/a'}}";
+        group.respondWith(new LeaderResponse.Shown(
+                FakeGroup.transaction(id, Transaction.State.ACTIVE, null, null, List.of(FakeGroup.branch("bank-a"))),
+                true));
+
+        Api.Reply reply = post("/v1/batch", "{'requests':[" + own.replace("bank-a", "shop") + "," + own + "]}");
+
+        assertThat(reply.response().body().lines())
+                .satisfiesExactlyInAnyOrder(
+                        line -> assertThat(line).contains("\"request\":0", ProblemType.FORBIDDEN.urn(), "shop"),
+                        line -> assertThat(line).contains("\"request\":1", "\"status\":201"));
+        assertThat(group.requests()).hasSize(1);
+    }
+
     /** A permitted vote reaches the acceptor, which is not ready because it has no storage in this test. */
     @Test
     void votingForAnotherParticipantsBranchIsForbidden() {

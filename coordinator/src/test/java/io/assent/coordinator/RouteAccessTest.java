@@ -266,6 +266,19 @@ class RouteAccessTest {
     }
 
     @Test
+    void enlistItemOfABatchNeedsTheSameRoleAsASingleRequest() {
+        String batch = "{'requests':[{'transaction':'" + group.issue() + "','enlist':{}}]}";
+        for (Role role : Role.values()) {
+            Api.Reply line = api.post("/v1/batch", batch, "Authorization", "Bearer " + role + "-" + SECRET);
+
+            boolean permitted = role == Role.INITIATOR || role == Role.PARTICIPANT;
+            assertThat(line.expect(200).text("/problem/type"))
+                    .as("%s", role)
+                    .isEqualTo((permitted ? ProblemType.INVALID_REQUEST : ProblemType.FORBIDDEN).urn());
+        }
+    }
+
+    @Test
     void unknownPathOrMethodReturns404Or405ToAnAuthenticatedClient() {
         String[] operator = {"Authorization", "Bearer OPERATOR-" + SECRET};
 

@@ -3,6 +3,7 @@ package io.assent.coordinator;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.assent.coordinator.leader.Logs;
 import io.assent.protocol.SystemTest;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.ProblemType;
@@ -16,6 +17,7 @@ import java.time.Duration;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Flow;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -97,6 +99,34 @@ class ThreeNodesIT {
                 assertThat(local.expect(200).text("/outcome")).isEqualTo("COMMITTED");
             }
         }
+    }
+
+    /** Two of the three nodes forward the items to the leader. */
+    @Test
+    @Tag("L12")
+    void everyNodeServesEnlistmentsInABatchAndRespondsAfterTheirRecords() {
+        String id = node(1).post("/v1/transactions", "{'timeout':'10m'}", with("Idempotency-Key", "batch"))
+                .expect(201)
+                .text("/id");
+        TransactionId parsed = TransactionId.parse(id);
+        String batch = "{'requests':[{'transaction':'" + id
+                + "','enlist':{'participant':'p%d','endpoint':'http://127.0.0.1:1/a','token':'%s','calls':0}}]}";
+        for (int i = 1; i <= 3; i++) {
+            Api.Reply line = node(i).post("/v1/batch", batch.formatted(i, "k"), BEARER);
+
+            assertThat(nodes.contexts().stream()
+                            .flatMap(node -> node.getBean("logs", Logs.class).of(parsed.group()).stream())
+                            .flatMap(log -> Stream.ofNullable(log.state().open(parsed)))
+                            .map(open -> open.enlisted().size()))
+                    .as("the number of logged branches on each node")
+                    .contains(i);
+            assertThat(line.text("/status")).isEqualTo("201");
+            assertThat(line.text("/branch/participant")).isEqualTo("p" + i);
+            assertThat(node(i).post("/v1/batch", batch.formatted(i, "other"), BEARER)
+                            .text("/problem/type"))
+                    .isEqualTo(ProblemType.BRANCH_CONFLICT.urn());
+        }
+        node(1).post("/v1/transactions/" + id + "/abort", "", BEARER).expect(200);
     }
 
     private static String[] with(String name, String value) {

@@ -28,8 +28,8 @@ import org.springframework.web.bind.annotation.RequestBody;
 import org.springframework.web.bind.annotation.RestController;
 
 /**
- * Handles {@code POST /v1/batch}, which combines a client's concurrent begin, commit and abort requests, because an
- * HTTP exchange costs more than any of these operations.
+ * Handles {@code POST /v1/batch}, which combines a client's concurrent begin, enlist, commit and abort requests,
+ * because an HTTP exchange costs more than any of these operations.
  *
  * <p>Each item is handled by its usual controller, and its response is written as soon as it is ready.
  */
@@ -37,6 +37,7 @@ import org.springframework.web.bind.annotation.RestController;
 final class BatchController {
 
     private static final PathContainer BEGIN = PathContainer.parsePath("/v1/transactions");
+    private static final PathContainer ENLIST = PathContainer.parsePath("/v1/transactions/id/branches");
     private static final PathContainer COMMIT = PathContainer.parsePath("/v1/transactions/id/commit");
     private static final PathContainer ABORT = PathContainer.parsePath("/v1/transactions/id/abort");
 
@@ -44,6 +45,7 @@ final class BatchController {
     private static final String DO_NOT_BUFFER = "X-Accel-Buffering";
 
     private final BeginController begins;
+    private final BranchController branches;
     private final DecisionController decisions;
     private final LocalBranchRequests localBranches;
     private final LeaderRouting routing;
@@ -53,11 +55,13 @@ final class BatchController {
 
     BatchController(
             BeginController begins,
+            BranchController branches,
             DecisionController decisions,
             LocalBranchRequests localBranches,
             LeaderRouting routing,
             MeterRegistry meters) {
         this.begins = begins;
+        this.branches = branches;
         this.decisions = decisions;
         this.localBranches = localBranches;
         this.routing = routing;
@@ -128,8 +132,10 @@ final class BatchController {
             errors.add(field, "must not be null");
             return;
         }
-        int kinds = (item.begin() == null ? 0 : 1) + (item.commit() == null ? 0 : 1) + (item.abort() == null ? 0 : 1);
-        errors.require(kinds == 1, field, "must contain exactly one of begin, commit and abort");
+        long kinds = Stream.of(item.begin(), item.enlist(), item.commit(), item.abort())
+                .filter(Objects::nonNull)
+                .count();
+        errors.require(kinds == 1, field, "must contain exactly one of begin, enlist, commit and abort");
         errors.require(
                 item.begin() == null || item.transaction() == null,
                 field + ".transaction",
@@ -137,7 +143,7 @@ final class BatchController {
         errors.require(
                 item.begin() != null || item.transaction() != null,
                 field + ".transaction",
-                "is required in a commit or abort request");
+                "is required in an enlist, commit or abort request");
         errors.require(
                 item.begin() != null || item.key() == null, field + ".key", "is allowed only in a begin request");
         if (item.local() != null) {
@@ -151,7 +157,7 @@ final class BatchController {
      * IDs.
      */
     private static PathContainer route(BatchRequest.Item item) {
-        return item.begin() != null ? BEGIN : item.commit() != null ? COMMIT : ABORT;
+        return item.begin() != null ? BEGIN : item.enlist() != null ? ENLIST : item.commit() != null ? COMMIT : ABORT;
     }
 
     private LeaderCall call(BatchRequest.Item item, Caller caller, Consumer<@Nullable String> interim) {
@@ -161,6 +167,9 @@ final class BatchController {
             return begins.call(item.begin(), item.key() == null ? List.of() : List.of(item.key()), caller, path);
         }
         String id = Objects.requireNonNullElse(item.transaction(), "");
+        if (item.enlist() != null) {
+            return branches.call(id, item.enlist(), caller, path);
+        }
         return item.commit() != null
                 ? decisions.commitCall(id, item.commit(), localBranches.offer(item, caller, interim), path)
                 : decisions.abortCall(id, item.abort(), path);

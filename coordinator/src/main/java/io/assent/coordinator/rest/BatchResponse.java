@@ -6,6 +6,7 @@ import io.assent.coordinator.routing.IncomingRequest;
 import io.assent.coordinator.routing.LeaderRouting;
 import io.assent.protocol.api.BatchAnswer;
 import io.assent.protocol.api.BatchRequest;
+import io.assent.protocol.api.BranchView;
 import io.assent.protocol.api.Headers;
 import io.assent.protocol.api.ProblemView;
 import io.assent.protocol.api.TransactionView;
@@ -123,7 +124,7 @@ final class BatchResponse {
     }
 
     private void respond(Part part, ResponseEntity<?> response) {
-        byte[] line = RestJson.STRICT.writeValueAsBytes(line(part.index(), response));
+        byte[] line = RestJson.STRICT.writeValueAsBytes(line(part, response));
         statusListener.accept(response.getStatusCode());
         steps.add(() -> {
             lines.add(line);
@@ -189,22 +190,24 @@ final class BatchResponse {
     }
 
     /** Converts a response to a batch line. A response from another node arrives as raw bytes and is parsed first. */
-    private static BatchAnswer line(int index, ResponseEntity<?> result) {
+    private static BatchAnswer line(Part part, ResponseEntity<?> result) {
         HttpHeaders headers = result.getHeaders();
         Object body = result.getBody();
         boolean forwarded = body instanceof byte[];
         if (body instanceof byte[] written) {
             boolean isProblem = MediaType.APPLICATION_PROBLEM_JSON.isCompatibleWith(headers.getContentType());
-            body = isProblem
-                    ? RestJson.STRICT.readValue(written, ProblemView.class)
-                    : RestJson.STRICT.readValue(written, TransactionView.class);
+            Class<?> success = part.item().enlist() != null ? BranchView.class : TransactionView.class;
+            Class<?> type = isProblem ? ProblemView.class : success;
+            body = RestJson.STRICT.readValue(written, type);
         }
         return new BatchAnswer(
-                index,
+                part.index(),
                 result.getStatusCode().value(),
                 headers.getFirst(HttpHeaders.RETRY_AFTER),
                 forwarded ? headers.getFirst(Headers.LEADER) : null,
                 body instanceof TransactionView transaction ? transaction : null,
-                body instanceof ProblemView problem ? problem : null);
+                body instanceof ProblemView problem ? problem : null,
+                null,
+                body instanceof BranchView branch ? branch : null);
     }
 }

@@ -47,20 +47,22 @@ final class BranchController {
             @PathVariable String id,
             @RequestBody(required = false) @Nullable BranchRequest body,
             HttpServletRequest request) {
+        return call(id, body, Caller.of(request), request.getRequestURI()).await(routing, IncomingRequest.of(request));
+    }
+
+    /** Validates a request, which may be part of a batch. */
+    LeaderCall call(String id, @Nullable BranchRequest body, Caller caller, String path) {
         TransactionId transaction = ids.read(id);
         Member member = reader.read(body);
-        Caller caller = Caller.of(request);
         if (!caller.is(Role.INITIATOR)) {
             caller.requireToSpeakFor(member.participant());
         }
-        String path = request.getRequestURI();
-        LeaderCall call = LeaderCall.of(
+        return LeaderCall.of(
                 transaction.group(),
                 limits.waitDefault(),
                 group -> group.enlist(transaction, member, limits.branches()),
                 (result, group) -> responses.fromResult(
                         result, transaction, group, path, shown -> toResponse(shown, member, group)));
-        return call.await(routing, IncomingRequest.of(request));
     }
 
     private ResponseEntity<?> toResponse(LeaderResponse.Shown shown, Member member, Group group) {

@@ -3,6 +3,7 @@ package io.assent.coordinator.rest;
 import io.assent.protocol.api.AbortRequest;
 import io.assent.protocol.api.BatchRequest;
 import io.assent.protocol.api.BeginRequest;
+import io.assent.protocol.api.BranchRequest;
 import io.assent.protocol.api.CommitRequest;
 import jakarta.servlet.FilterChain;
 import jakarta.servlet.ServletException;
@@ -26,8 +27,8 @@ import org.springframework.web.filter.OncePerRequestFilter;
 import org.springframework.web.filter.ServerHttpObservationFilter;
 
 /**
- * Dispatches begin, commit, abort and batch requests directly to their controllers, because Spring MVC's dispatch costs
- * more than these operations do.
+ * Dispatches begin, enlist, commit, abort and batch requests directly to their controllers, because Spring MVC's
+ * dispatch costs more than these operations do.
  *
  * <p>A request with a query string or an unusual content type or {@code Accept} header goes through Spring MVC, with
  * the same result. This filter runs after authentication and {@link BodyFilter}.
@@ -41,15 +42,18 @@ public final class FastPathFilter extends OncePerRequestFilter {
 
     private static final String BEGIN = "/v1/transactions";
     private static final String BATCH = "/v1/batch";
-    private static final Pattern DECISION = Pattern.compile(BEGIN + "/([0-9a-v]{40})/(commit|abort)");
+    private static final Pattern OF_TRANSACTION = Pattern.compile(BEGIN + "/([0-9a-v]{40})/(branches|commit|abort)");
     private static final List<String> JSON = List.of("application/json", "application/json;charset=utf-8");
 
     private final BeginController begins;
+    private final BranchController branches;
     private final DecisionController decisions;
     private final BatchController batches;
 
-    FastPathFilter(BeginController begins, DecisionController decisions, BatchController batches) {
+    FastPathFilter(
+            BeginController begins, BranchController branches, DecisionController decisions, BatchController batches) {
         this.begins = begins;
+        this.branches = branches;
         this.decisions = decisions;
         this.batches = batches;
     }
@@ -58,7 +62,7 @@ public final class FastPathFilter extends OncePerRequestFilter {
     protected void doFilterInternal(HttpServletRequest request, HttpServletResponse response, FilterChain chain)
             throws ServletException, IOException {
         String path = request.getRequestURI();
-        Matcher decision = DECISION.matcher(path);
+        Matcher ofTransaction = OF_TRANSACTION.matcher(path);
         if (!isEligible(request)) {
             chain.doFilter(request, response);
         } else if (path.equals(BEGIN)) {
@@ -66,8 +70,8 @@ public final class FastPathFilter extends OncePerRequestFilter {
         } else if (path.equals(BATCH)) {
             setPathPattern(BATCH, request);
             batch(request, response);
-        } else if (decision.matches()) {
-            decide(decision.group(1), decision.group(2), request, response);
+        } else if (ofTransaction.matches()) {
+            dispatch(ofTransaction.group(1), ofTransaction.group(2), request, response);
         } else {
             chain.doFilter(request, response);
         }
@@ -103,11 +107,13 @@ public final class FastPathFilter extends OncePerRequestFilter {
                 .ifPresent(context -> context.setPathPattern(pattern));
     }
 
-    private void decide(String id, String action, HttpServletRequest request, HttpServletResponse response)
+    private void dispatch(String id, String action, HttpServletRequest request, HttpServletResponse response)
             throws IOException {
-        Handler handler = action.equals("commit")
-                ? () -> decisions.commit(id, read(request, CommitRequest.class), request)
-                : () -> decisions.abort(id, read(request, AbortRequest.class), request);
+        Handler handler = () -> switch (action) {
+            case "branches" -> branches.enlist(id, read(request, BranchRequest.class), request);
+            case "commit" -> decisions.commit(id, read(request, CommitRequest.class), request);
+            default -> decisions.abort(id, read(request, AbortRequest.class), request);
+        };
         TransactionLogging.begin(id);
         try {
             respond(BEGIN + "/{id}/" + action, handler, request, response);

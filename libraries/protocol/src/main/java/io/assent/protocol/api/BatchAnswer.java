@@ -10,9 +10,10 @@ import org.jspecify.annotations.Nullable;
  * @param status the HTTP status code, or 102 in the interim line that tells the caller to commit its local branch
  * @param retryAfter the number of seconds to wait before retrying the request; usually absent
  * @param leader the base URL of the group's leader; present only if the leader is not the node that received the batch
- * @param transaction the transaction; absent if the request failed
+ * @param transaction the transaction; absent if the request failed or enlisted a branch
  * @param problem the error details; absent if the request succeeded
  * @param horizon the horizon of the transaction's group, if it has one; present only in an interim line
+ * @param branch the branch that the request enlisted
  */
 public record BatchAnswer(
         int request,
@@ -21,12 +22,25 @@ public record BatchAnswer(
         @Nullable String leader,
         @Nullable TransactionView transaction,
         @Nullable ProblemView problem,
-        @Nullable String horizon) {
+        @Nullable String horizon,
+        @Nullable BranchView branch) {
 
     /** The status of an interim line, which precedes the final line of its request. */
     public static final int INTERIM = 102;
 
-    /** Creates a final line. */
+    /** Creates a line without a branch. */
+    public BatchAnswer(
+            int request,
+            int status,
+            @Nullable String retryAfter,
+            @Nullable String leader,
+            @Nullable TransactionView transaction,
+            @Nullable ProblemView problem,
+            @Nullable String horizon) {
+        this(request, status, retryAfter, leader, transaction, problem, horizon, null);
+    }
+
+    /** Creates a final line without a branch. */
     public BatchAnswer(
             int request,
             int status,

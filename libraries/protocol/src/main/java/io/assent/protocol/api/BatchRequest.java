@@ -41,15 +41,16 @@ public record BatchRequest(
             @Nullable String transaction, @Nullable String participant) {}
 
     /**
-     * One request in a batch. Exactly one of {@code begin}, {@code commit} and {@code abort} must be set, to the body
-     * that the individual request would have.
+     * One request in a batch. Exactly one of {@code begin}, {@code enlist}, {@code commit} and {@code abort} must be
+     * set, to the body that the individual request would have.
      *
-     * @param transaction the id of the transaction to commit or abort
+     * @param transaction the id of the transaction; required except in a begin request
      * @param key the optional idempotency key of a begin request
      * @param begin the body of a begin request
      * @param commit the body of a commit request
      * @param abort the body of an abort request
      * @param local the branch that the sender of a commit request offers to commit itself
+     * @param enlist the body of a request that enlists a branch
      */
     public record Item(
             @Nullable String transaction,
@@ -57,7 +58,24 @@ public record BatchRequest(
             @Nullable BeginRequest begin,
             @Nullable CommitRequest commit,
             @Nullable AbortRequest abort,
-            @Nullable LocalBranch local) {
+            @Nullable LocalBranch local,
+            @Nullable BranchRequest enlist) {
+
+        /** Creates a request that enlists a branch. */
+        public static Item enlist(String transaction, BranchRequest branch) {
+            return new Item(transaction, null, null, null, null, null, branch);
+        }
+
+        /** Creates a begin, commit or abort request. */
+        public Item(
+                @Nullable String transaction,
+                @Nullable String key,
+                @Nullable BeginRequest begin,
+                @Nullable CommitRequest commit,
+                @Nullable AbortRequest abort,
+                @Nullable LocalBranch local) {
+            this(transaction, key, begin, commit, abort, local, null);
+        }
 
         /** Creates a request without a local branch. */
         public Item(
@@ -71,12 +89,13 @@ public record BatchRequest(
         /** Returns the path of the equivalent individual request. */
         public String path() {
             String all = "/v1/transactions";
-            return begin != null ? all : all + "/" + transaction + (commit != null ? "/commit" : "/abort");
+            String action = enlist != null ? "/branches" : commit != null ? "/commit" : "/abort";
+            return begin != null ? all : all + "/" + transaction + action;
         }
 
         /** Returns the body of the equivalent individual request. */
         public @Nullable Object body() {
-            return begin != null ? begin : commit != null ? commit : abort;
+            return begin != null ? begin : enlist != null ? enlist : commit != null ? commit : abort;
         }
     }
 }
