@@ -6,8 +6,8 @@ import io.assent.protocol.participant.Work;
 import java.util.function.Consumer;
 
 /**
- * Enlists a branch with the coordinator before a simulated service sends a response that may lose its branch header. A
- * commit request that omits the branch then fails.
+ * Enlists a branch with the coordinator before a simulated service responds (L9). A commit request that omits the branch
+ * then fails.
  */
 final class BranchEnlister {
 
@@ -27,13 +27,22 @@ final class BranchEnlister {
     }
 
     /** Returns whether to enlist. A caller that sent the token already lists the branch and counts its calls (L8). */
-    boolean isDue(Call call, String service, Work work) {
-        CallProof proof = call.proof();
-        boolean relies = proof != null
-                && !call.redirects()
-                && (proof.names(service) ? proof.use() : !world.hooks().checksNameInProof());
+    boolean isDue(Call call, Work work) {
         boolean known = work.token() != null && work.token().equals(call.token());
-        return !relies && !known && world.hooks().enlistsItself();
+        return !known
+                && world.config().faults().http().enlisting()
+                && world.hooks().enlistsItself();
+    }
+
+    /** Responds to a retry that has found its change in a branch. It did no work, so it does not report the branch. */
+    void respondToRetry(Call call, Member branch, Work work, Consumer<Call.Response> response) {
+        world.trace().moment("a retry found the uncommitted change of a lost call");
+        Consumer<Boolean> respond = good -> response.accept(new Call.Response(good, null, null, null));
+        if (isDue(call, work) && world.hooks().enlistsAfterReading()) {
+            enlist(call.transaction(), branch, work, respond);
+        } else {
+            respond.accept(true);
+        }
     }
 
     /** Enlists the branch. {@code result} receives whether the call may return successfully. */
@@ -94,6 +103,9 @@ final class BranchEnlister {
                             name,
                             () -> (enlisted ? "has enlisted " : "cannot enlist ") + member.participant() + " in "
                                     + world.name(transaction));
+            if (enlisted && member.enlistedItself()) {
+                world.checker().truth(transaction).enlisted.put(member.participant(), member);
+            }
             if (enlisted) {
                 world.injector().leaderMayChange();
             }

@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  * @param units the number of units of work; 0 if the call does not use the branch
  * @param prepareNow whether the response should include a vote
  * @param timeout the longest time for which the branch may work
- * @param proof names the service whose recent responses on this path had the branch header, if any
  * @param redirects whether the response is a redirect, which the HTTP client follows transparently
+ * @param idempotent whether the service first checks if an earlier attempt has made the change
  */
 record Call(
         TransactionId transaction,
@@ -24,39 +24,38 @@ record Call(
         int units,
         boolean prepareNow,
         long timeout,
-        @Nullable CallProof proof,
-        boolean redirects) {
+        boolean redirects,
+        boolean idempotent) {
 
     /**
      * The response to a call.
      *
      * @param work the work in the branch header; null if the call was rejected or used no branch
-     * @param hasHeader whether the branch header is present, even if it is empty
      */
     record Response(
             boolean good,
             @Nullable Refusal refusal,
             @Nullable Work work,
-            @Nullable Vote vote,
-            boolean hasHeader) {
-
-        Response(boolean good, @Nullable Refusal refusal, @Nullable Work work, @Nullable Vote vote) {
-            this(good, refusal, work, vote, true);
-        }
+            @Nullable Vote vote) {
 
         /** Returns the response after a gateway has dropped the branch header. */
         Response withoutHeader() {
-            return new Response(good, refusal, null, null, false);
+            return new Response(good, refusal, null, null);
         }
     }
 
+    /** Returns the retry of this call for a service that makes the change only once. */
+    Call retried() {
+        return new Call(transaction, token, effect, units, prepareNow, timeout, redirects, true);
+    }
+
     /** Returns the call that an intermediary forwards. It requests no vote, because more calls may follow. */
-    Call passedOn(@Nullable CallProof ownProof) {
-        return new Call(transaction, null, effect, units, false, timeout, ownProof, false);
+    Call passedOn() {
+        return new Call(transaction, null, effect, units, false, timeout, false, false);
     }
 
     /** Returns the call to a redirect's target. It keeps the headers, but may lose the body. */
     Call redirected(boolean sameParticipant, Database.@Nullable Effect again, int newUnits) {
-        return new Call(transaction, sameParticipant ? token : null, again, newUnits, false, timeout, proof, false);
+        return new Call(transaction, sameParticipant ? token : null, again, newUnits, false, timeout, false, false);
     }
 }

@@ -52,6 +52,10 @@ final class Database {
         Session(TransactionId transaction) {
             this.transaction = transaction;
         }
+
+        boolean has(@Nullable Effect effect) {
+            return !ended && effects.contains(effect);
+        }
     }
 
     /** The state of the unique key of a branch's row. */

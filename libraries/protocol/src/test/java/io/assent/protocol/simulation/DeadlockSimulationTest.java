@@ -75,7 +75,7 @@ class DeadlockSimulationTest {
     @EnumSource
     @SystemTest
     void aVerdictThatRollsBackAPreparedBranchViolatesAtomicity(Protocol protocol) {
-        boolean violated = LongStream.rangeClosed(1, 200)
+        boolean violated = LongStream.rangeClosed(1, 2_000)
                 .mapToObj(seed -> Runs.run(seed, new RollsBackPreparedVictims(seed, only(protocol)).simulation()))
                 .anyMatch(outcome -> outcome.caughtBy().equals("I1"));
 

@@ -7,6 +7,7 @@ import io.assent.protocol.coordinator.Origin;
 import io.assent.protocol.coordinator.Step;
 import io.assent.protocol.participant.Work;
 import io.assent.protocol.paxoscommit.PaxosCommitCoordinator.Place;
+import io.assent.protocol.state.LogRecord;
 import io.assent.protocol.state.OpenTransaction;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -37,30 +38,9 @@ final class EnlistingMutants {
         }
     }
 
-    static final class OthersLeftOut extends Hooks {
+    static final class ReaderDoesNotEnlist extends Hooks {
         @Override
-        boolean enlistsDownstream() {
-            return false;
-        }
-    }
-
-    static final class MissingHeaderIgnored extends Hooks {
-        @Override
-        boolean rejectsMissingHeader() {
-            return false;
-        }
-    }
-
-    static final class AnyProof extends Hooks {
-        @Override
-        boolean checksNameInProof() {
-            return false;
-        }
-    }
-
-    static final class AnyResponder extends Hooks {
-        @Override
-        boolean checksResponder() {
+        boolean enlistsAfterReading() {
             return false;
         }
     }
@@ -103,7 +83,43 @@ final class EnlistingMutants {
         }
     }
 
-    static final class AdoptedWithoutEnlistments extends Hooks {
+    static final class EnlistmentNotLogged extends Hooks {
+        @Override
+        Step lead(CoordinatorRole role, CoordinatorEvent event, long now) {
+            Step step = super.lead(role, event, now);
+            return logsEnlistments(step) ? new Step(step.next(), List.of(), List.of(), null) : step;
+        }
+    }
+
+    static final class OnlyNewBranchLogged extends Hooks {
+        @Override
+        Step lead(CoordinatorRole role, CoordinatorEvent event, long now) {
+            Step step = super.lead(role, event, now);
+            return event instanceof CoordinatorEvent.Enlisted enlisted && logsEnlistments(step)
+                    ? logging(step, role.origin().enlisted(List.of(enlisted.member())))
+                    : step;
+        }
+    }
+
+    static final class HandedOverWithoutBranches extends Hooks {
+        @Override
+        @Nullable
+        Step handOver(CoordinatorRole role) {
+            Step step = super.handOver(role);
+            return step != null && logsEnlistments(step)
+                    ? logging(step, role.origin().enrolled(null))
+                    : step;
+        }
+    }
+
+    static final class EnlistmentsNotRestored extends Hooks {
+        @Override
+        Step takeOver(OpenTransaction open, Origin origin, Place place) {
+            return super.takeOver(open.enlisted().isEmpty() ? open : withoutMembers(open), origin, place);
+        }
+    }
+
+    static final class PlaceholderIgnored extends Hooks {
         @Override
         Step takeOver(OpenTransaction open, Origin origin, Place place) {
             boolean refuses = open.phase() == OpenTransaction.Phase.ENROLLED
@@ -111,19 +127,27 @@ final class EnlistingMutants {
                     && open.members().stream().anyMatch(m -> m.vote() == Vote.NO);
             return super.takeOver(refuses ? withoutMembers(open) : open, origin, place);
         }
+    }
 
-        private static OpenTransaction withoutMembers(OpenTransaction open) {
-            return new OpenTransaction(
-                    open.id(),
-                    open.phase(),
-                    open.owner(),
-                    null,
-                    List.of(),
-                    open.createdAt(),
-                    open.deadline(),
-                    open.decidedAt(),
-                    open.acknowledged(),
-                    open.heuristics());
-        }
+    private static boolean logsEnlistments(Step step) {
+        return step.append().stream().anyMatch(LogRecord.Enlisted.class::isInstance);
+    }
+
+    private static Step logging(Step step, LogRecord.OfTransaction record) {
+        return new Step(step.next(), List.of(record), List.of(), null);
+    }
+
+    private static OpenTransaction withoutMembers(OpenTransaction open) {
+        return new OpenTransaction(
+                open.id(),
+                open.phase(),
+                open.owner(),
+                null,
+                List.of(),
+                open.createdAt(),
+                open.deadline(),
+                open.decidedAt(),
+                open.acknowledged(),
+                open.heuristics());
     }
 }

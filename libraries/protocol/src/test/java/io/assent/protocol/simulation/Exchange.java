@@ -27,13 +27,8 @@ final class Exchange {
     /** An effect that a participant executed during this exchange. */
     record Done(ParticipantProcess by, Database.Effect effect) {}
 
-    /** The response that reaches the calling service, with the service and the transaction that its header names. */
-    record Received(
-            ParticipantProcess from,
-            Call.Response response,
-            List<Done> done,
-            String responder,
-            TransactionId transaction) {}
+    /** The response that reaches the calling service, with the transaction that its header names. */
+    record Received(ParticipantProcess from, Call.Response response, List<Done> done, TransactionId transaction) {}
 
     /**
      * Creates an exchange.
@@ -52,27 +47,31 @@ final class Exchange {
     /** Calls the participant, perhaps through another service, unless a gateway replays a response. */
     void begin(ParticipantProcess process, @Nullable Intermediary through, Call call) {
         between = through;
-        Received replayed = world.gateways().replay(ProvenPaths.to(process, call.effect()), call);
+        Received replayed = world.gateways().replay(process, call);
         if (replayed == null) {
             send(process, call);
             return;
         }
         world.trace().moment("a gateway replayed the response of another transaction");
         List<Done> apparent = call.effect() == null ? List.of() : List.of(new Done(process, call.effect()));
-        receiver.accept(new Received(
-                replayed.from(), replayed.response(), apparent, replayed.responder(), replayed.transaction()));
+        receiver.accept(new Received(replayed.from(), replayed.response(), apparent, replayed.transaction()));
     }
 
     void send(ParticipantProcess process, Call call) {
         boolean repeats = !world.isHealed()
                 && scheduler.chance(world.config().faults().http().repeated());
-        String responder = between == null ? process.participant() : Intermediary.NAME;
         boolean diverts = between == null
                 && world.config().participants() > 1
                 && world.gateways().misapplies();
         diverted = diverts ? process : null;
-        Consumer<Call.Response> last = response -> arrived(process, responder, call, response);
-        send(process, call, repeats ? first -> again(process, call, last) : last);
+        Consumer<Call.Response> last = response -> arrived(process, call, response);
+        if (repeats && between == null && call.effect() != null && scheduler.chance(0.5)) {
+            // The connection breaks, so the retry does not wait for the end of the first attempt.
+            send(process, call, first -> {});
+            scheduler.after(scheduler.between(10, 80), "retry", () -> again(process, call.retried(), last));
+        } else {
+            send(process, call, repeats ? first -> again(process, call, last) : last);
+        }
     }
 
     private void again(ParticipantProcess process, Call call, Consumer<Call.Response> response) {
@@ -97,7 +96,7 @@ final class Exchange {
         });
     }
 
-    private void arrived(ParticipantProcess process, String responder, Call call, Call.Response response) {
+    private void arrived(ParticipantProcess process, Call call, Call.Response response) {
         if (call.effect() != null) {
             done.add(new Done(process, call.effect()));
         }
@@ -108,12 +107,8 @@ final class Exchange {
             }
         } else {
             Received received = new Received(
-                    process,
-                    world.gateways().passed(service, response),
-                    List.copyOf(done),
-                    responder,
-                    call.transaction());
-            world.gateways().store(ProvenPaths.to(process, call.effect()), received);
+                    process, world.gateways().passed(service, response), List.copyOf(done), call.transaction());
+            world.gateways().store(call, received);
             receiver.accept(received);
         }
     }
@@ -130,6 +125,6 @@ final class Exchange {
                 ? null
                 : new Database.Effect(world.nextEffect(), scheduler.below(Database.ACCOUNTS), 0);
         Call next = call.redirected(target.participant().equals(from.participant()), again, again == null ? 0 : 1);
-        send(target, next, response -> arrived(target, target.participant(), next, response));
+        send(target, next, response -> arrived(target, next, response));
     }
 }

@@ -1,5 +1,7 @@
 package io.assent.protocol.simulation;
 
+import io.assent.protocol.coordinator.Step;
+import io.assent.protocol.state.LogRecord;
 import java.util.List;
 
 /** Injects crashes, partitions, elections, log compactions and clock jumps until the simulation is healed. */
@@ -43,6 +45,9 @@ final class FaultInjector {
         if (scheduler.chance(trouble.election() * 0.08)) {
             world.raft().campaign(candidate());
         }
+        if (world.config().faults().http().enlisting() && scheduler.chance(trouble.election() * 0.04)) {
+            handOver();
+        }
         if (scheduler.chance(trouble.compaction() * 0.15)) {
             Replica replica = any(world.raft().replicas());
             if (replica.up) {
@@ -56,6 +61,36 @@ final class FaultInjector {
         if (scheduler.chance(world.config().faults().wipe() * 0.01)) {
             wipe(any(world.nodes()));
         }
+    }
+
+    /**
+     * Lets a leader pass its transactions on. The transfer does not wait for their records and may fail, and the leader
+     * keeps serving requests. A real leader avoids all of that only to abort fewer transactions.
+     */
+    private void handOver() {
+        LeaderProcess leader = world.leaderOrAny().leader();
+        if (leader == null || !leader.isAlive()) {
+            return;
+        }
+        for (LeaderProcess.Entry entry : leader.entries()) {
+            Step step = world.hooks().handOver(entry.role());
+            if (step != null) {
+                if (step.append().stream().anyMatch(LogRecord.Enlisted.class::isInstance)) {
+                    world.trace().moment("enlisted branches are passed on");
+                }
+                leader.advance(entry, step, false);
+            }
+        }
+        if (scheduler.chance(0.5)) {
+            campaignSoon();
+        }
+    }
+
+    private void campaignSoon() {
+        scheduler.after(
+                scheduler.between(0, 100),
+                "campaign",
+                () -> world.raft().campaign(any(world.raft().replicas())));
     }
 
     /** Sets a node's wall clock to a wrong time. */
@@ -229,13 +264,13 @@ final class FaultInjector {
         }
     }
 
-    /** May start an election just after an enlistment, which may exist only in the leader's memory. */
+    /** May change the leader just after an enlistment, which may exist only in the leader's memory. */
     void leaderMayChange() {
-        if (!healed && scheduler.chance(0.1)) {
-            scheduler.after(
-                    scheduler.between(0, 100),
-                    "campaign",
-                    () -> world.raft().campaign(any(world.raft().replicas())));
+        if (!healed && scheduler.chance(trouble.election() * 0.04)) {
+            campaignSoon();
+        }
+        if (!healed && scheduler.chance(trouble.election() * 0.08)) {
+            scheduler.after(scheduler.between(0, 30), "hand over", this::handOver);
         }
     }
 

@@ -1,5 +1,7 @@
 package io.assent.protocol.simulation;
 
+import io.assent.protocol.state.ClusterVersion;
+
 /**
  * The clock, disk and HTTP faults of a run, in addition to the other faults of its {@link RunConfig}. They use a
  * separate random stream, so choosing them does not change the seed's other random choices.
@@ -11,13 +13,22 @@ package io.assent.protocol.simulation;
  * @param wipe how often an acceptor loses its storage; at most once per run
  * @param http the faults of business calls
  * @param upgradeAt when the cluster version is raised, or {@link #NEVER}
+ * @param version the cluster version to which it is raised
  */
-record Faults(double jumps, long farthest, boolean drifting, boolean torn, double wipe, Http http, long upgradeAt) {
+record Faults(
+        double jumps,
+        long farthest,
+        boolean drifting,
+        boolean torn,
+        double wipe,
+        Http http,
+        long upgradeAt,
+        int version) {
 
     static final long NEVER = Long.MAX_VALUE;
 
     /** Disables all of these faults. */
-    static final Faults NONE = new Faults(0, 0, false, false, 0, Http.PLAIN, NEVER);
+    static final Faults NONE = new Faults(0, 0, false, false, 0, Http.PLAIN, NEVER, ClusterVersion.ORIGINAL);
 
     private static final long STREAM = 0x46_61_75_6c_74_73L;
     private static final long HOUR = 3_600_000;
@@ -25,6 +36,9 @@ record Faults(double jumps, long farthest, boolean drifting, boolean torn, doubl
     /**
      * The behavior of the HTTP infrastructure between an initiator and its participants.
      *
+     * @param enlisting whether services enlist their branches (L9), which they always do behind gateways. Otherwise
+     *     the initiator alone lists the branches, as in earlier releases. An enlistment would reject most of the commit
+     *     requests that L2 and L8 must make harmless.
      * @param gateways whether calls pass through gateways whose configuration changes
      * @param headless the probability that a configuration drops the branch header
      * @param redirected the probability that the HTTP client follows a redirect
@@ -34,9 +48,16 @@ record Faults(double jumps, long farthest, boolean drifting, boolean torn, doubl
      *     gateway diverts a successful call, or a cache replays a response
      */
     record Http(
-            boolean gateways, double headless, double redirected, double repeated, double indirect, double misapplied) {
+            boolean enlisting,
+            boolean gateways,
+            double headless,
+            double redirected,
+            double repeated,
+            double indirect,
+            double misapplied) {
 
-        static final Http PLAIN = new Http(false, 0, 0, 0, 0, 0);
+        static final Http PLAIN = new Http(false, false, 0, 0, 0, 0, 0);
+        static final Http ENLISTING = new Http(true, false, 0, 0, 0, 0, 0);
 
         private static Http of(Scheduler chance) {
             boolean gateways = chance.chance(0.25);
@@ -48,9 +69,11 @@ record Faults(double jumps, long farthest, boolean drifting, boolean torn, doubl
             double indirect = chance.chance(0.5) ? chance.between(10, 60) / 100.0 : 0;
             // Half of the runs without redirects use that probability for these faults instead.
             double misapplied = !redirects && repeats ? 2 * redirected : 0;
-            return gateways
-                    ? new Http(true, headless, redirects ? redirected : 0, repeats ? repeated : 0, indirect, misapplied)
-                    : PLAIN;
+            if (!gateways) {
+                return chance.chance(0.3) ? ENLISTING : PLAIN;
+            }
+            return new Http(
+                    true, true, headless, redirects ? redirected : 0, repeats ? repeated : 0, indirect, misapplied);
         }
     }
 
@@ -64,15 +87,28 @@ record Faults(double jumps, long farthest, boolean drifting, boolean torn, doubl
         boolean wipes = chance.chance(0.4) && mix.paxos() > 0;
         double soon = chance.between(20, 100) / 100.0;
         Http http = Http.of(chance);
-        boolean upgrades = chance.chance(0.6) && mix.paxos() > 0;
+        boolean upgrades = chance.chance(0.75);
         long upgradeAt = chance.chance(0.5) ? 0 : chance.between(500, 5_000);
+        int version = chance.chance(0.75) ? ClusterVersion.ENLISTMENTS : ClusterVersion.SAGAS;
         return new Faults(
-                jumps ? often : 0, farthest, drifting, torn, wipes ? soon : 0, http, upgrades ? upgradeAt : NEVER);
+                jumps ? often : 0,
+                farthest,
+                drifting,
+                torn,
+                wipes ? soon : 0,
+                http,
+                upgrades ? upgradeAt : NEVER,
+                version);
     }
 
     /** No faults, and a cluster version that is raised at the start. */
     static Faults upgraded() {
-        return new Faults(0, 0, false, false, 0, Http.PLAIN, 0);
+        return new Faults(0, 0, false, false, 0, Http.PLAIN, 0, ClusterVersion.LATEST);
+    }
+
+    /** Like {@link #upgraded}, with services that enlist their branches. */
+    static Faults enlisting() {
+        return new Faults(0, 0, false, false, 0, Http.ENLISTING, 0, ClusterVersion.LATEST);
     }
 
     boolean upgrades() {

@@ -1,7 +1,5 @@
 package io.assent.protocol.simulation;
 
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -18,7 +16,6 @@ final class Gateways {
     private final Simulation world;
     private final Scheduler scheduler;
     private final boolean present;
-    private final List<ProvenPaths> paths = new ArrayList<>();
     private final Map<String, Exchange.Received> stored = new TreeMap<>();
     private final boolean[] drops = new boolean[SERVICES * GATEWAYS_PER_SERVICE];
 
@@ -26,9 +23,6 @@ final class Gateways {
         this.world = world;
         scheduler = world.scheduler();
         present = world.config().faults().http().gateways();
-        for (int i = 0; i < SERVICES; i++) {
-            paths.add(new ProvenPaths(world, present));
-        }
         if (present) {
             configure();
         }
@@ -46,15 +40,8 @@ final class Gateways {
         return world.places() - 1 - place;
     }
 
-    /** Returns the path history of the service at the given address. */
-    ProvenPaths paths(int place) {
-        return paths.get(service(place));
-    }
-
-    /** Returns the path of a call. In some runs, half of the initiators write to all participants on one path. */
-    String path(int initiator, ParticipantProcess process, Database.@Nullable Effect effect) {
-        boolean sharded = world.config().faults().http().misapplied() > 0 && initiator % 4 < 2 && effect != null;
-        return sharded ? "POST shards" : ProvenPaths.to(process, effect);
+    private static String path(ParticipantProcess process, Call call) {
+        return (call.effect() == null ? "GET " : "POST ") + process.participant();
     }
 
     /** Randomly returns the other service as an intermediary, or null for a direct call. */
@@ -72,15 +59,15 @@ final class Gateways {
     }
 
     /** Stores a successful response that reports a branch. */
-    void store(String path, Exchange.Received received) {
+    void store(Call call, Exchange.Received received) {
         if (received.response().good() && received.response().work() != null) {
-            stored.put(path, received);
+            stored.put(path(received.from(), call), received);
         }
     }
 
     /** Randomly returns the stored response of another transaction, or null to forward the call. */
-    Exchange.@Nullable Received replay(String path, Call call) {
-        Exchange.Received earlier = stored.get(path);
+    Exchange.@Nullable Received replay(ParticipantProcess process, Call call) {
+        Exchange.Received earlier = stored.get(path(process, call));
         return earlier != null && !earlier.transaction().equals(call.transaction()) && misapplies() ? earlier : null;
     }
 

@@ -81,6 +81,13 @@ class GoldenTraceTest {
                         "adoption",
                         IntentLog.PREPARE,
                         world -> world.trace().at("ENROLL applied", () -> killLeader(world))),
+                new Scenario(
+                        "leader-lost-after-an-enlistment",
+                        RunConfig.scenario(IntentLog.BEGIN, RunConfig.Mix.TWO_PHASE)
+                                .with(Faults.enlisting()),
+                        new Hooks(),
+                        world -> world.trace().at("about to commit", () -> killLeader(world)),
+                        ""),
                 new Scenario("three-phase-commit", IntentLog.PREPARE, THREE_PHASE, world -> {}),
                 new Scenario(
                         "three-phase-all-coordinators-lost-after-a-pre-commit",

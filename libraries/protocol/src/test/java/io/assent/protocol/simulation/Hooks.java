@@ -78,6 +78,11 @@ class Hooks {
         };
     }
 
+    @Nullable
+    Step handOver(CoordinatorRole role) {
+        return role.handOver();
+    }
+
     /** Returns the deadline of a transaction on the clock of a leader that takes it over. */
     long deadline(OpenTransaction open, long now) {
         return open.deadlineAt(now);
@@ -186,7 +191,7 @@ class Hooks {
         resume.run();
     }
 
-    /** Whether a participant enlists its branch if the response may lose the branch header. */
+    /** Whether a participant enlists its branch. */
     boolean enlistsItself() {
         return true;
     }
@@ -217,28 +222,13 @@ class Hooks {
         return null;
     }
 
-    /** Whether an intermediary enlists the branches of the participants that it calls. */
-    boolean enlistsDownstream() {
-        return true;
-    }
-
-    /** Whether a service relies only on a proof that names it. */
-    boolean checksNameInProof() {
-        return true;
-    }
-
-    /** Whether a response from a service that the proof does not name requires the proof's revocation. */
-    boolean checksResponder() {
+    /** Whether a call that has only read the uncommitted changes of a branch enlists that branch. */
+    boolean enlistsAfterReading() {
         return true;
     }
 
     /** Whether a caller ignores the branch of a response that names another transaction. */
     boolean checksTransactionOfResponse() {
-        return true;
-    }
-
-    /** Whether a missing branch header on a proven path fails the transaction. */
-    boolean rejectsMissingHeader() {
         return true;
     }
 

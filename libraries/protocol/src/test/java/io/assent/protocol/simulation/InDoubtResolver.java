@@ -9,6 +9,7 @@ import io.assent.protocol.participant.BranchCondition;
 import io.assent.protocol.participant.BranchEvent;
 import io.assent.protocol.participant.BranchEvent.LookupOutcome;
 import io.assent.protocol.participant.Facts;
+import io.assent.protocol.participant.Notice;
 import io.assent.protocol.participant.PendingOperation;
 import io.assent.protocol.simulation.ParticipantProcess.Slot;
 import io.assent.protocol.state.Horizon;
@@ -190,6 +191,24 @@ final class InDoubtResolver {
             world.trace().moment("look-up answered " + outcome);
             process.feed(slot, new BranchEvent.OutcomeLearned(outcome));
             process.settle(slot);
+        }
+    }
+
+    /** Handles a notice of the branch. An operator resolves an expired branch, and any other alert is a violation. */
+    void note(Slot slot, Notice notice) {
+        world.trace().moment("notice " + notice);
+        TransactionId id = slot.branch.transaction();
+        if (notice == Notice.EXPIRED_IN_DOUBT && world.operatorRollsBack(id, process.participant())) {
+            int since = process.life();
+            scheduler.after(10, "operator", () -> {
+                if (since == process.life() && !slot.isBusy()) {
+                    process.feed(slot, new BranchEvent.OutcomeLearned(LookupOutcome.ABORTED));
+                    process.settle(slot);
+                }
+            });
+        }
+        if (notice.isAlert() && notice != Notice.EXPIRED_IN_DOUBT) {
+            throw new Violation("P11", process.participant() + " raised " + notice + " for " + id);
         }
     }
 }

@@ -215,9 +215,7 @@ final class Initiator {
         Seen before = seen.get(process.participant());
         double forgetful = before != null && before.vote == Vote.READ_ONLY ? 0.8 : 0.4;
         String token = before == null || scheduler.chance(forgetful) ? null : before.token;
-        ProvenPaths paths = world.gateways().paths(place);
         Intermediary through = world.gateways().between(place);
-        String path = world.gateways().path(number, process, planned.effect()) + (through == null ? "" : " indirectly");
         Call call = new Call(
                 transaction,
                 token,
@@ -225,9 +223,9 @@ final class Initiator {
                 units(planned),
                 planned.prepareNow(),
                 world.config().timeout(),
-                paths.proofOf(path, process),
                 !world.isHealed()
-                        && scheduler.chance(world.config().faults().http().redirected()));
+                        && scheduler.chance(world.config().faults().http().redirected()),
+                false);
         boolean[] done = {false};
         boolean restarted = before != null && restart(process);
         double losing = workload.lostAnswer() * (before == null ? 1 : restarted ? 5 : 2);
@@ -238,7 +236,7 @@ final class Initiator {
                         done[0] = true;
                         if (received.transaction().equals(transaction)
                                 || !world.hooks().checksTransactionOfResponse()) {
-                            answered(at, received, paths.heard(path, call, received));
+                            answered(at, received);
                         } else {
                             replayed(at);
                         }
@@ -292,7 +290,7 @@ final class Initiator {
         }
     }
 
-    private void answered(int at, Received received, boolean whole) {
+    private void answered(int at, Received received) {
         Call.Response response = received.response();
         if (!response.good()) {
             world.trace()
@@ -302,7 +300,7 @@ final class Initiator {
             received.done().forEach(this::succeeded);
         }
         Work work = response.work();
-        if (response.good() && whole && (work == null || add(received, work))) {
+        if (response.good() && (work == null || add(received, work))) {
             call(at + 1);
         } else {
             broken = true;

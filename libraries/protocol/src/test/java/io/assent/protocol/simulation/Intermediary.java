@@ -7,12 +7,10 @@ import java.util.function.Consumer;
 
 /**
  * Simulates a service without a branch that forwards a call to a participant and returns its branch header. Like a
- * participant, it enlists the branch if the header may be lost. Sometimes it instead copies its request's headers to a
- * call whose branch header it ignores.
+ * participant, it enlists the branch first. Sometimes it instead copies its request's headers to a call whose branch
+ * header it ignores.
  */
 final class Intermediary {
-
-    static final String NAME = "service";
 
     private final Simulation world;
     private final int place;
@@ -21,7 +19,7 @@ final class Intermediary {
     Intermediary(Simulation world, int place) {
         this.world = world;
         this.place = place;
-        enlister = new BranchEnlister(world, place, NAME);
+        enlister = new BranchEnlister(world, place, "service");
     }
 
     int place() {
@@ -37,28 +35,18 @@ final class Intermediary {
                             false,
                             received -> response.accept(
                                     new Call.Response(received.response().good(), null, null, null)))
-                    .send(process, call.passedOn(call.proof()));
+                    .send(process, call.passedOn());
             return;
         }
-        ProvenPaths paths = world.gateways().paths(place);
-        String path = ProvenPaths.to(process, call.effect());
-        Call own = call.passedOn(paths.proofOf(path, process));
-        new Exchange(world, place, false, received -> {
-                    boolean whole = paths.heard(path, own, received);
-                    answered(call, received, whole, response);
-                })
-                .send(process, own);
+        new Exchange(world, place, false, received -> answered(call, received, response))
+                .send(process, call.passedOn());
     }
 
-    private void answered(Call call, Received received, boolean whole, Consumer<Call.Response> response) {
+    private void answered(Call call, Received received, Consumer<Call.Response> response) {
         Call.Response given = received.response();
         Work work = given.work();
-        Call.Response error = new Call.Response(false, null, null, Vote.NO);
-        if (!whole) {
-            response.accept(error);
-        } else if (work != null
-                && enlister.isDue(call, NAME, work)
-                && world.hooks().enlistsDownstream()) {
+        if (work != null && enlister.isDue(call, work)) {
+            Call.Response error = new Call.Response(false, null, null, Vote.NO);
             enlister.enlist(
                     call.transaction(),
                     received.from().asMember(),

@@ -45,7 +45,7 @@ final class InvariantChecker {
 
     private static void require(boolean holds, String invariant, TransactionTruth truth, String text) {
         if (!holds) {
-            throw new Violation(invariant, text + " (" + truth.id + ")");
+            throw truth.violation(invariant, text);
         }
     }
 
@@ -90,6 +90,9 @@ final class InvariantChecker {
         lastIndex = index;
         for (int i = 0; i < records.size(); i++) {
             firstApplied(state, term, records.get(i), facts.get(i));
+            if (records.get(i) instanceof LogRecord.OfTransaction record) {
+                truth(record.transaction()).requireEnlistmentsIn(state);
+            }
         }
         return true;
     }
@@ -134,7 +137,11 @@ final class InvariantChecker {
                     aborted(truth(r.transaction()));
                 }
             }
-            case LogRecord.Enlisted r -> {}
+            case LogRecord.Enlisted r -> {
+                if (result == Known.APPLIED) {
+                    requireUndecided(truth(r.transaction()));
+                }
+            }
             case LogRecord.Acknowledged r -> {}
             case LogRecord.Learned r -> {
                 if (result instanceof Known) {
@@ -156,18 +163,10 @@ final class InvariantChecker {
     private static void learned(TransactionTruth truth, LogRecord.Learned record) {
         if (record.members().isEmpty() && record.outcome() == Outcome.COMMITTED) {
             truth.committed = true;
-            requireAllCallsIncluded(truth);
+            truth.requireAllCallsIncluded();
         }
         boolean chosen = record.outcome() == Outcome.COMMITTED ? truth.committed : truth.aborted;
         require(chosen, "Q3", truth, record.outcome() + " learned that no acceptors chose");
-    }
-
-    /** I21: a commit includes the effects of every call for which the initiator received a response. */
-    private static void requireAllCallsIncluded(TransactionTruth truth) {
-        truth.branches().forEach((participant, branch) -> {
-            boolean commits = truth.commits(participant) || branch.answered.isEmpty();
-            require(commits, "I21", truth, "committed without the answered calls of " + participant);
-        });
     }
 
     /** Counts a record that an acceptor has persisted, and checks the outcome if one is chosen. */
@@ -222,7 +221,7 @@ final class InvariantChecker {
             require(!branch.aborted, "I1", truth, "chosen to commit after " + member.participant() + " rolled back");
             require(!branch.toldAborted, "I9", truth, "chosen to commit after its branch was told ABORTED");
         }
-        requireAllCallsIncluded(truth);
+        truth.requireAllCallsIncluded();
     }
 
     private static void requireUndecided(TransactionTruth truth) {
@@ -250,7 +249,7 @@ final class InvariantChecker {
                 require(!branch.toldAborted, "I9", truth, "committed after its branch was told ABORTED");
             }
         }
-        requireAllCallsIncluded(truth);
+        truth.requireAllCallsIncluded();
     }
 
     private void aborted(TransactionTruth truth) {
@@ -268,7 +267,7 @@ final class InvariantChecker {
             require(branch.committed, "I3", truth, "one-phase commit noted that did not happen");
             truth.committed = true;
             truth.members = List.of(Member.of(truth.onePhase, "").withVote(Vote.YES));
-            requireAllCallsIncluded(truth);
+            truth.requireAllCallsIncluded();
         } else if (result == Known.ABORTED && outcome == Outcome.ABORTED) {
             require(!branch.committed, "I1", truth, "one-phase abort noted, and it committed");
             aborted(truth);

@@ -185,6 +185,9 @@ final class LeaderProcess implements LeaderTable {
     private Entry takeOver(OpenTransaction open) {
         long deadline = world.hooks().deadline(open, now());
         world.trace().moment("take-over of " + open.phase());
+        if (!open.enlisted().isEmpty()) {
+            world.trace().moment("take-over with enlisted branches");
+        }
         if (deadline < open.deadline()) {
             world.trace().moment("a leader does not wait for the deadline of a clock that was ahead");
         }

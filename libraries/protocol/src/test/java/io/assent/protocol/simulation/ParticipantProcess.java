@@ -10,9 +10,7 @@ import io.assent.protocol.message.Reply;
 import io.assent.protocol.participant.BranchAction;
 import io.assent.protocol.participant.BranchCondition;
 import io.assent.protocol.participant.BranchEvent;
-import io.assent.protocol.participant.BranchEvent.LookupOutcome;
 import io.assent.protocol.participant.BranchStep;
-import io.assent.protocol.participant.Notice;
 import io.assent.protocol.participant.ParticipantBranch;
 import io.assent.protocol.participant.PendingOperation;
 import io.assent.protocol.participant.Refusal;
@@ -257,7 +255,12 @@ final class ParticipantProcess {
             response.accept(new Call.Response(true, null, world.hooks().workOfUntouched(slot.branch.work()), null));
             return;
         }
-        arrive(slot, () -> begin(slot, new RunningCall(call, response)), false);
+        Work work = slot.branch.work();
+        if (call.idempotent() && work != null && slot.session != null && slot.session.has(call.effect())) {
+            enlister.respondToRetry(call, asMember(), work, response);
+        } else {
+            arrive(slot, () -> begin(slot, new RunningCall(call, response)), false);
+        }
     }
 
     private void begin(Slot slot, RunningCall running) {
@@ -336,7 +339,7 @@ final class ParticipantProcess {
 
     private boolean isToEnlist(Slot slot, RunningCall running) {
         Work work = slot.branch.work();
-        return !running.enlisted && work != null && enlister.isDue(running.call, participant(), work);
+        return !running.enlisted && work != null && enlister.isDue(running.call, work);
     }
 
     /** Enlists the branch, and rolls it back if that fails. Messages are queued meanwhile. */
@@ -409,7 +412,7 @@ final class ParticipantProcess {
             }
             case BranchAction.ReportVote a -> voted(slot, a.vote());
             case BranchAction.Reply a -> reply(slot, a.reply());
-            case BranchAction.ReportNotice a -> note(slot, a.notice());
+            case BranchAction.ReportNotice a -> resolver.note(slot, a.notice());
             case BranchAction.QueryPeers a -> resolver.queryPeers(slot, a);
         }
     }
@@ -458,22 +461,6 @@ final class ParticipantProcess {
         }
         if (up) {
             answered.forEach(asked -> asked.sender().accept(DirectVotes.sent(world, place, asked.message(), reply)));
-        }
-    }
-
-    private void note(Slot slot, Notice notice) {
-        world.trace().moment("notice " + notice);
-        if (notice == Notice.EXPIRED_IN_DOUBT && world.operatorRollsBack(slot.branch.transaction(), participant)) {
-            int since = life;
-            scheduler.after(10, "operator", () -> {
-                if (since == life && !slot.isBusy()) {
-                    feed(slot, new BranchEvent.OutcomeLearned(LookupOutcome.ABORTED));
-                    settle(slot);
-                }
-            });
-        }
-        if (notice.isAlert() && notice != Notice.EXPIRED_IN_DOUBT) {
-            throw new Violation("P11", participant + " raised " + notice + " for " + slot.branch.transaction());
         }
     }
 

@@ -4,7 +4,6 @@ import io.assent.protocol.coordinator.CoordinatorEvent;
 import io.assent.protocol.coordinator.Forgetting;
 import io.assent.protocol.coordinator.Step;
 import io.assent.protocol.simulation.LeaderProcess.Entry;
-import io.assent.protocol.state.ClusterVersion;
 import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.Horizon;
 import io.assent.protocol.state.LogRecord;
@@ -36,11 +35,13 @@ final class RetentionTask {
             return;
         }
         scheduler.after(scheduler.between(50, 600), "settle", this::settle);
-        if (node.state().version() < ClusterVersion.RETENTION
-                && scheduler.now() >= world.config().faults().upgradeAt()) {
-            leader.append(new LogRecord.Version(ClusterVersion.RETENTION));
+        Faults faults = world.config().faults();
+        if (node.state().version() < faults.version() && scheduler.now() >= faults.upgradeAt()) {
+            leader.append(new LogRecord.Version(faults.version()));
         }
-        leader.acceptorClient().startSettling();
+        if (world.config().mix().paxos() > 0) {
+            leader.acceptorClient().startSettling();
+        }
     }
 
     private void forgetLater() {

@@ -32,6 +32,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("G4")
 @Tag("L1")
 @Tag("L9")
+@Tag("L12")
 @Tag("P11")
 @Tag("2")
 @Tag("V")
@@ -65,9 +66,8 @@ class SimulationTest {
             "a leader finds a mark of its future",
             "a leader waited in vain for a member to pre-commit",
             "a node whose acceptor was wiped is refused",
-            "a proof was revoked",
-            "a proof was used before its revocation",
             "a redirect followed below the initiator",
+            "a retry found the uncommitted change of a lost call",
             "a seal is in the way of a ballot",
             "a torn entry of the log is read as not written",
             "a torn record of a database is read as not written",
@@ -88,6 +88,7 @@ class SimulationTest {
             "database went on after its process had died",
             "deposed leader answered ABORTED",
             "ended by records of an earlier leader",
+            "enlisted branches are passed on",
             "entries of the log survived that were not flushed",
             "floor moved",
             "horizon moved",
@@ -119,7 +120,7 @@ class SimulationTest {
             "take-over of COMMITTED",
             "take-over of ENROLLED",
             "take-over of ONE_PHASE",
-            "the field was missing on a proven path",
+            "take-over with enlisted branches",
             "the floor passed an unfinished transaction",
             "tombstone found its key held",
             "unit cancelled by a message");
@@ -266,7 +267,8 @@ class SimulationTest {
     private static void assertAllCommitRequestsSucceed(IntentLog intent, RunConfig.Mix mix) {
         for (long seed = 1; seed <= 20; seed++) {
             Scheduler scheduler = new Scheduler(seed);
-            Simulation simulation = new Simulation(scheduler, RunConfig.faultFree(intent, mix), new Hooks(), false);
+            RunConfig config = RunConfig.faultFree(intent, mix).with(seed % 2 == 0 ? Faults.NONE : Faults.enlisting());
+            Simulation simulation = new Simulation(scheduler, config, new Hooks(), false);
             Map<String, Integer> moments = simulation.run(100_000).moments();
             int asked = moments.getOrDefault("about to commit", 0);
             assertThat(moments.getOrDefault("initiator told COMMITTED", 0))

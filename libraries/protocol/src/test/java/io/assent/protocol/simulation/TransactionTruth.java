@@ -4,6 +4,9 @@ import io.assent.protocol.Member;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.Vote;
 import io.assent.protocol.paxoscommit.Tally;
+import io.assent.protocol.state.ClusterVersion;
+import io.assent.protocol.state.GroupState;
+import io.assent.protocol.state.OpenTransaction;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -52,6 +55,9 @@ final class TransactionTruth {
     String saidAborted;
 
     List<Member> members = List.of();
+    /** The branches whose own enlistment a leader has confirmed, by participant. */
+    final Map<String, Member> enlisted = new TreeMap<>();
+
     private final Map<String, Branch> branches = new TreeMap<>();
 
     TransactionTruth(TransactionId id) {
@@ -70,5 +76,39 @@ final class TransactionTruth {
     /** Whether the participant is to commit: a member of the committed decision that voted YES. */
     boolean commits(String participant) {
         return committed && members.stream().anyMatch(m -> m.participant().equals(participant) && m.vote() == Vote.YES);
+    }
+
+    /** I21: a commit includes every enlisted branch, and the effects of every call whose response arrived. */
+    void requireAllCallsIncluded() {
+        branches.forEach((participant, branch) -> {
+            if (!commits(participant) && !branch.answered.isEmpty()) {
+                throw violation("I21", "committed without the answered calls of " + participant);
+            }
+        });
+        for (String participant : enlisted.keySet()) {
+            if (members.stream().noneMatch(member -> member.participant().equals(participant))) {
+                throw violation("I21", "committed without the enlisted branch of " + participant);
+            }
+        }
+    }
+
+    /** L12: if a later leader could continue the active transaction, the log has every confirmed enlistment. */
+    void requireEnlistmentsIn(GroupState state) {
+        OpenTransaction open = state.open(id);
+        if (open == null || open.phase() != OpenTransaction.Phase.ENROLLED || open.members() != null) {
+            return;
+        }
+        if (!open.enlisted().isEmpty() && state.version() < ClusterVersion.ENLISTMENTS) {
+            throw violation("L12", "ENLIST was written before the cluster version was raised");
+        }
+        for (Member confirmed : enlisted.values()) {
+            if (!open.enlisted().contains(confirmed)) {
+                throw violation("L12", "the log lacks the enlistment of " + confirmed.participant());
+            }
+        }
+    }
+
+    Violation violation(String invariant, String text) {
+        return new Violation(invariant, text + " (" + id + ")");
     }
 }

@@ -57,6 +57,7 @@ final class CoordinatorExploration extends Exploration<CoordinatorWorld> {
     private final Member a;
     private final Member b;
     private final Member reader;
+    private final Member selfEnlisted;
 
     /**
      * The starting point of a later leader.
@@ -73,6 +74,7 @@ final class CoordinatorExploration extends Exploration<CoordinatorWorld> {
         a = new Member("a", "http://a", null, List.of(protocol), true, null, null, null);
         b = new Member("b", "http://b", null, List.of(protocol), false, null, null, null);
         reader = b.withVote(Vote.READ_ONLY);
+        selfEnlisted = a.withWork(null, 0);
     }
 
     // Initial states
@@ -106,6 +108,7 @@ final class CoordinatorExploration extends Exploration<CoordinatorWorld> {
             return;
         }
         takeOver(enrolled(null));
+        takeOver(new LogRecord.Enlisted(id, List.of(selfEnlisted.withoutShortcuts()), 0, 0));
         takeOver(enrolled(List.of(a, b)));
         takeOver(enrolled(List.of(a, reader)));
         takeOver(enrolled(List.of(reader)));
@@ -113,6 +116,9 @@ final class CoordinatorExploration extends Exploration<CoordinatorWorld> {
         takeOver(new LogRecord.HeuristicReported(id, "a", HeuristicKind.COMMIT));
         if (protocol == Protocol.TWO_PHASE) {
             takeOver(new LogRecord.OnePhase(id, a, 0, 0));
+            Origin earlier = new Origin(id, BIRTH_TERM, ClusterVersion.SAGAS, IntentLog.BEGIN, 0, 0, null, null);
+            reach(CoordinatorWorld.of(
+                    founded(SlotRange.SLOTS - 1), TwoPhaseCoordinator.begin(earlier), AcceptorGroup.NOT_ASKED));
         }
     }
 
@@ -126,6 +132,7 @@ final class CoordinatorExploration extends Exploration<CoordinatorWorld> {
         state.apply(
                 new LogRecord.Founded(TestIds.INCARNATION, TestIds.KEY, 0, List.of(new SlotRange(0, lastSlot))),
                 BIRTH_TERM);
+        state.apply(new LogRecord.Version(ClusterVersion.LATEST), BIRTH_TERM);
         state.apply(new LogRecord.Acceptors(AcceptorGroup.LIST), BIRTH_TERM);
         return state;
     }
@@ -303,6 +310,10 @@ final class CoordinatorExploration extends Exploration<CoordinatorWorld> {
                 commit(a.withVote(Vote.YES), b.withVote(Vote.YES)),
                 new CoordinatorEvent.AbortRequested(AbortReason.of(AbortReason.Code.INITIATOR)));
         Stream<CoordinatorEvent> told = Stream.concat(always, resolutions(world));
+        if (protocol != Protocol.PAXOS_COMMIT && world.role().members().isEmpty()) {
+            // Each enlistment of this kind can add a record, so it occurs only once.
+            told = Stream.concat(told, Stream.of(new CoordinatorEvent.Enlisted(selfEnlisted)));
+        }
         return world.role().member("a").isEmpty()
                 ? told
                 : Stream.concat(told, Stream.of(new CoordinatorEvent.Enlisted(elsewhere), commit(elsewhere)));
