@@ -7,10 +7,8 @@ import io.assent.participant.internal.http.coordinator.BatchCollector.PendingReq
 import io.assent.protocol.api.BatchAnswer;
 import io.assent.protocol.api.BatchRequest;
 import io.assent.protocol.api.BatchRequest.Acknowledgement;
-import io.assent.protocol.message.Message;
 import java.net.URI;
 import java.time.Duration;
-import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -18,15 +16,14 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.springframework.http.HttpStatus;
 
 /**
  * Exchanges batches with one coordinator. This class is thread-safe.
  *
  * <p>A commit with a local branch is always sent as a batch, if need be alone, because only that response can have an
- * interim line. The caller commits its branch on that line, and then waits for the final one (rule L11).
+ * interim line. The caller commits its branch on that line, and then waits for the final one (rule L11). The
+ * acknowledgement travels with a later batch, so no line waits for it, and a gateway that buffers them delays nothing else.
  */
 final class BatchChannel {
 
@@ -35,10 +32,6 @@ final class BatchChannel {
 
     /** How long a feature is suspended if an older coordinator, or a gateway in front of it, does not support it. */
     private static final Duration UNSUPPORTED_RETRY_DELAY = Duration.ofMinutes(1);
-
-    private static final Duration MAX_BUFFERING_RETRY_DELAY = Duration.ofDays(1);
-
-    private static final Logger LOG = LoggerFactory.getLogger(BatchChannel.class);
 
     private final CoordinatorHttp http;
     private final URI url;
@@ -55,7 +48,7 @@ final class BatchChannel {
 
     private volatile long noBatchesUntil;
     private volatile long noLocalCommitsUntil;
-    private volatile Duration bufferingRetryDelay = UNSUPPORTED_RETRY_DELAY;
+    private volatile long noEnlistmentsUntil;
 
     BatchChannel(CoordinatorHttp http, URI coordinator, LongSupplier nanos) {
         this.http = http;
@@ -63,6 +56,7 @@ final class BatchChannel {
         this.nanos = nanos;
         this.noBatchesUntil = after(Duration.ZERO);
         this.noLocalCommitsUntil = after(Duration.ZERO);
+        this.noEnlistmentsUntil = after(Duration.ZERO);
         this.acknowledgements = new PendingAcknowledgements(nanos);
         threads.setKeepAliveTime(IDLE_SECONDS, TimeUnit.SECONDS);
         threads.allowCoreThreadTimeOut(true);
@@ -79,22 +73,25 @@ final class BatchChannel {
      * @return the response, or empty if the request must be sent individually
      */
     Optional<BatchAnswer> send(
-            BatchRequest.Item item, LocalParticipants.@Nullable LocalCommit branch, boolean concurrent) {
+            BatchRequest.Item item,
+            LocalParticipants.@Nullable LocalCommit branch,
+            boolean concurrent,
+            Duration timeout) {
         LocalParticipants.LocalCommit local = hasPassed(noLocalCommitsUntil) ? branch : null;
-        if (!hasPassed(noBatchesUntil) || (local == null && !concurrent)) {
+        boolean supported = hasPassed(noBatchesUntil) && (item.enlist() == null || hasPassed(noEnlistmentsUntil));
+        if (!supported || (local == null && !concurrent)) {
             return Optional.empty();
         }
-        boolean later = local != null && acknowledgements.countCommit();
+
         PendingRequest pending =
-                new PendingRequest(local == null ? item : withOffer(item, local, later), new CompletableFuture<>());
-        long sentAt = nanos.getAsLong();
-        Deadline until = Deadline.in(http.requestTimeout());
+                new PendingRequest(local == null ? item : withOffer(item, local), new CompletableFuture<>());
+        Deadline until = Deadline.in(timeout);
         Runnable abandon = submit(pending, concurrent);
         try {
             if (local != null) {
                 CoordinatorHttp.await(
                         CompletableFuture.anyOf(pending.interim(), pending.response()), until.left(), url.toString());
-                if (pending.interim().isDone() && !commit(local, pending, later, sentAt)) {
+                if (pending.interim().isDone() && !commit(local, pending)) {
                     return Optional.empty(); // The repeated request makes the leader deliver COMMIT and its reply.
                 }
             }
@@ -105,15 +102,14 @@ final class BatchChannel {
         }
     }
 
-    private static BatchRequest.Item withOffer(
-            BatchRequest.Item item, LocalParticipants.LocalCommit local, boolean later) {
+    private static BatchRequest.Item withOffer(BatchRequest.Item item, LocalParticipants.LocalCommit local) {
         return new BatchRequest.Item(
                 item.transaction(),
                 null,
                 null,
                 item.commit(),
                 null,
-                new BatchRequest.LocalBranch(local.participant(), later));
+                new BatchRequest.LocalBranch(local.participant(), true));
     }
 
     /** Queues a request or sends it alone, and returns the action that abandons it. */
@@ -128,42 +124,14 @@ final class BatchChannel {
     }
 
     /** Commits the local branch and acknowledges that. Returns false if the branch has not confirmed its commit. */
-    private boolean commit(LocalParticipants.LocalCommit local, PendingRequest pending, boolean later, long sentAt) {
-        boolean late = nanos.getAsLong() - sentAt >= Message.Commit.LOCAL_TIMEOUT.toNanos();
+    private boolean commit(LocalParticipants.LocalCommit local, PendingRequest pending) {
         if (!local.commit(pending.interim().join().horizon())) {
             return false;
         }
-        Acknowledgement acknowledgement = new Acknowledgement(pending.item().transaction(), local.participant());
-        if (later) {
-            if (acknowledgements.add(acknowledgement)) {
-                scheduleAcknowledgements(PendingAcknowledgements.MAX_DELAY);
-            }
-        } else if (late && pending.response().isDone()) {
-            suspendBecauseOfBuffering();
-        } else {
-            if (!late) {
-                bufferingRetryDelay = UNSUPPORTED_RETRY_DELAY;
-            }
-            post(List.of(), List.of(acknowledgement));
+        if (acknowledgements.add(new Acknowledgement(pending.item().transaction(), local.participant()))) {
+            scheduleAcknowledgements(PendingAcknowledgements.MAX_DELAY);
         }
         return true;
-    }
-
-    /**
-     * Handles an interim line that has arrived after the leader gave up. Behind a gateway that buffers responses, every
-     * further attempt would wait as long, so they quickly become rare. The cause may also be a pause of this process.
-     */
-    private synchronized void suspendBecauseOfBuffering() {
-        if (hasPassed(noLocalCommitsUntil)) {
-            Duration delay = bufferingRetryDelay;
-            noLocalCommitsUntil = after(delay);
-            bufferingRetryDelay = Collections.min(List.of(delay.multipliedBy(10), MAX_BUFFERING_RETRY_DELAY));
-            LOG.info(
-                    "A commit response arrived late, so the coordinator will send COMMIT in separate requests."
-                            + " If a gateway buffers the responses of this URL, turn that off: url={} duration={}",
-                    url,
-                    delay);
-        }
     }
 
     private long after(Duration delay) {
@@ -219,7 +187,7 @@ final class BatchChannel {
                             .toList(),
                     acknowledged.isEmpty() ? null : acknowledged);
             CompletableFuture<?> body = http.post(url, WireJson.API.writeValueAsBytes(batch), head -> {
-                suspendIfUnsupported(head.statusCode());
+                suspendIfUnsupported(head.statusCode(), requests);
                 return reader.forStatus(head.statusCode());
             });
             return () -> body.cancel(false);
@@ -229,12 +197,16 @@ final class BatchChannel {
         }
     }
 
-    /** A coordinator up to release 0.0.5 rejects the fields of a local commit as unknown. */
-    private void suspendIfUnsupported(int status) {
+    /** A coordinator rejects an enlistment as an unknown field up to release 0.0.6, and a local commit up to 0.0.5. */
+    private void suspendIfUnsupported(int status, List<PendingRequest> requests) {
         if (status == HttpStatus.NOT_FOUND.value()) {
             noBatchesUntil = after(UNSUPPORTED_RETRY_DELAY);
         } else if (status >= HttpStatus.BAD_REQUEST.value() && status < HttpStatus.TOO_MANY_REQUESTS.value()) {
-            noLocalCommitsUntil = after(UNSUPPORTED_RETRY_DELAY);
+            if (requests.stream().anyMatch(request -> request.item().enlist() != null)) {
+                noEnlistmentsUntil = after(UNSUPPORTED_RETRY_DELAY);
+            } else {
+                noLocalCommitsUntil = after(UNSUPPORTED_RETRY_DELAY);
+            }
         }
     }
 }

@@ -93,7 +93,7 @@ final class BatchCollector {
     }
 
     /**
-     * Returns the next batch, with commits and aborts first because they hold locks. The sender must stop after an
+     * Returns the next batch, with begin requests last because the others hold locks. The sender must stop after an
      * empty batch.
      */
     List<PendingRequest> next() {

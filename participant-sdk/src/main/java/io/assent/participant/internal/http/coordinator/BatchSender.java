@@ -4,18 +4,20 @@ import io.assent.participant.CoordinatorRefusedException;
 import io.assent.participant.internal.http.coordinator.CoordinatorHttp.Response;
 import io.assent.protocol.api.BatchAnswer;
 import io.assent.protocol.api.BatchRequest;
+import io.assent.protocol.api.BranchView;
 import io.assent.protocol.api.TransactionView;
 import java.net.URI;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpMethod;
 
 /**
- * Batches this service's begin, commit and abort requests under load, because an HTTP request costs a coordinator more
- * than the operation itself.
+ * Batches this service's begin, enlist, commit and abort requests under load, because an HTTP request costs a
+ * coordinator more than the operation itself.
  *
  * <p>At low concurrency, each request is sent individually and immediately. At high concurrency, {@link BatchCollector}
  * forms batches. This class is thread-safe.
@@ -48,12 +50,27 @@ final class BatchSender {
     /** Sends a request once, and commits the local branch of a commit request if the response says so. */
     Response<TransactionView> send(
             URI coordinator, BatchRequest.Item item, LocalParticipants.@Nullable LocalCommit local) {
+        return send(coordinator, item, local, http, BatchAnswer::transaction, TransactionView.class);
+    }
+
+    /** Sends an enlistment once, with a timeout of its own. */
+    Response<BranchView> enlist(URI coordinator, BatchRequest.Item item, Duration timeout) {
+        return send(coordinator, item, null, http.withTimeout(timeout), BatchAnswer::branch, BranchView.class);
+    }
+
+    private <T> Response<T> send(
+            URI coordinator,
+            BatchRequest.Item item,
+            LocalParticipants.@Nullable LocalCommit local,
+            CoordinatorHttp individually,
+            Function<BatchAnswer, @Nullable T> body,
+            Class<T> type) {
         BatchChannel channel = channels.computeIfAbsent(coordinator, node -> new BatchChannel(http, node, nanos));
         String url = coordinator + item.path();
         try {
-            return channel.send(item, local, channel.collector().enter())
-                    .map(response -> read(response, url))
-                    .orElseGet(() -> http.send(HttpMethod.POST, URI.create(url), item.body(), TransactionView.class));
+            return channel.send(item, local, channel.collector().enter(), individually.requestTimeout())
+                    .map(response -> read(response, body.apply(response), url))
+                    .orElseGet(() -> individually.send(HttpMethod.POST, URI.create(url), item.body(), type));
         } finally {
             channel.collector().leave();
         }
@@ -64,9 +81,9 @@ final class BatchSender {
         channels.values().forEach(BatchChannel::sendAcknowledgements);
     }
 
-    private static Response<TransactionView> read(BatchAnswer response, String url) {
-        if (response.transaction() != null) {
-            return new Response<>(response.transaction(), CoordinatorHttp.url(response.leader()));
+    private static <T> Response<T> read(BatchAnswer response, @Nullable T body, String url) {
+        if (body != null) {
+            return new Response<>(body, CoordinatorHttp.url(response.leader()));
         }
         if (response.problem() != null) {
             throw CoordinatorHttp.toException(

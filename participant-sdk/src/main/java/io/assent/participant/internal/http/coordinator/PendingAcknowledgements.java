@@ -19,26 +19,16 @@ final class PendingAcknowledgements {
     /** How long an acknowledgement waits before it is sent in a request of its own. */
     static final Duration MAX_DELAY = Duration.ofMillis(100);
 
-    /** The number of recent commits from which the rate is estimated. */
-    private static final int SAMPLE_SIZE = 10;
-
     private static final int CAPACITY = 4_096;
 
     private final LongSupplier nanos;
-    private final Deque<Long> recentCommits = new ArrayDeque<>();
+
     private final Deque<Acknowledgement> waiting = new ArrayDeque<>();
     private long oldestSince;
     private boolean watched;
 
     PendingAcknowledgements(LongSupplier nanos) {
         this.nanos = nanos;
-    }
-
-    /** Counts a commit request, and returns whether they are so frequent that another can carry its acknowledgement. */
-    synchronized boolean countCommit() {
-        long now = nanos.getAsLong();
-        recentCommits.add(now);
-        return recentCommits.size() > SAMPLE_SIZE && now - recentCommits.remove() < SAMPLE_SIZE * MAX_DELAY.toNanos();
     }
 
     /** Queues an acknowledgement. Returns true if the caller must start a timer that follows {@link #timeLeft}. */

@@ -19,7 +19,6 @@ import io.assent.protocol.api.ActionReceiptView;
 import io.assent.protocol.api.ActionReport;
 import io.assent.protocol.api.BatchRequest;
 import io.assent.protocol.api.BeginRequest;
-import io.assent.protocol.api.BranchRequest;
 import io.assent.protocol.api.BranchView;
 import io.assent.protocol.api.ClusterView;
 import io.assent.protocol.api.CommitBranch;
@@ -179,16 +178,12 @@ public final class RestCoordinatorClient implements CoordinatorClient {
 
     @Override
     public BranchView enlist(TransactionId transaction, Member branch, Deadline until) {
-        BranchRequest request = MemberConverter.enlistment(branch);
+        BatchRequest.Item item = BatchRequest.Item.enlist(transaction.toString(), MemberConverter.enlistment(branch));
         return callOrThrowUnavailable(
                 "enlist a branch",
                 transaction.group(),
                 Limits.whileReachable(until),
-                node -> enlistHttp.send(
-                        HttpMethod.POST,
-                        URI.create(node + path(transaction) + "/branches"),
-                        request,
-                        BranchView.class));
+                node -> batches.enlist(node, item, enlistHttp.requestTimeout()));
     }
 
     @Override

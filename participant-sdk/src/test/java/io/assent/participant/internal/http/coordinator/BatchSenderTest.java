@@ -10,9 +10,12 @@ import com.sun.net.httpserver.HttpServer;
 import io.assent.participant.CoordinatorRefusedException;
 import io.assent.participant.internal.http.ClientSecurity;
 import io.assent.participant.internal.http.WireJson;
+import io.assent.protocol.Member;
 import io.assent.protocol.api.BatchAnswer;
 import io.assent.protocol.api.BatchRequest;
 import io.assent.protocol.api.BeginRequest;
+import io.assent.protocol.api.BranchRequest;
+import io.assent.protocol.api.BranchView;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.api.ProblemView;
 import io.assent.protocol.api.TransactionView;
@@ -25,6 +28,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -33,10 +37,12 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /** Tests that concurrent requests to a coordinator are sent in batches, and that each caller gets its own response. */
@@ -49,10 +55,11 @@ class BatchSenderTest {
     private final AtomicInteger singleRequests = new AtomicInteger();
     private final List<Integer> batches = new CopyOnWriteArrayList<>();
     private final BatchSender client = new BatchSender(
-            new CoordinatorHttp(ClientSecurity.of(null), Duration.ofSeconds(60), Duration.ofSeconds(60)));
+            new CoordinatorHttp(ClientSecurity.of(null), Duration.ofSeconds(60), Duration.ofSeconds(60)), () -> 0);
 
     private HttpServer server;
     private volatile CompletableFuture<Boolean> mayRespond = CompletableFuture.completedFuture(true);
+    private volatile boolean rejectsEnlistments;
     private volatile BatchResponder responder = BatchSenderTest::respondToAll;
 
     /** Writes the body of a batch response, after its headers have been sent. */
@@ -68,8 +75,11 @@ class BatchSenderTest {
         server.createContext("/v1/transactions", exchange -> {
             singleRequests.incrementAndGet();
             mayRespond.join();
-            BeginRequest request = JSON.readValue(exchange.getRequestBody(), BeginRequest.class);
-            byte[] body = JSON.writeValueAsBytes(view(request.name()));
+            JsonNode request = JSON.readTree(exchange.getRequestBody());
+            byte[] body = JSON.writeValueAsBytes(
+                    request.has("name")
+                            ? view(request.get("name").asString())
+                            : branch(request.get("participant").asString()));
             exchange.getResponseHeaders().set("Content-Type", "application/json");
             exchange.sendResponseHeaders(201, body.length);
             exchange.getResponseBody().write(body);
@@ -88,6 +98,11 @@ class BatchSenderTest {
                 JSON.readValue(exchange.getRequestBody(), BatchRequest.class).requests();
         batches.add(items.size());
         mayRespond.join();
+        if (rejectsEnlistments && items.stream().anyMatch(item -> item.enlist() != null)) {
+            exchange.sendResponseHeaders(400, -1);
+            exchange.close();
+            return;
+        }
         exchange.sendResponseHeaders(200, 0);
         try (exchange;
                 OutputStream out = exchange.getResponseBody()) {
@@ -134,21 +149,39 @@ class BatchSenderTest {
                 null);
     }
 
+    private static BranchView branch(String participant) {
+        return JSON.convertValue(Map.of("participant", participant, "attempts", 0), BranchView.class);
+    }
+
+    private URI url() {
+        return URI.create("http://127.0.0.1:" + server.getAddress().getPort());
+    }
+
+    private String enlist(String participant) {
+        BranchRequest branch = MemberConverter.enlistment(Member.of(participant, "http://127.0.0.1:1"));
+        return client.enlist(url(), BatchRequest.Item.enlist("id", branch), Duration.ofMinutes(1))
+                .body()
+                .participant();
+    }
+
     private String begin(String name) {
         BeginRequest request = new BeginRequest(null, null, name, null, null);
-        URI url = URI.create("http://127.0.0.1:" + server.getAddress().getPort());
-        return client.send(url, new BatchRequest.Item(null, null, request, null, null))
+        return client.send(url(), new BatchRequest.Item(null, null, request, null, null))
                 .body()
                 .name();
     }
 
-    /** Withholds all responses until every caller waits, so that the requests overlap on a machine of any speed. */
     private List<CompletableFuture<String>> beginMany() {
+        return sendMany(this::begin);
+    }
+
+    /** Withholds all responses until every caller waits, so that the requests overlap on a machine of any speed. */
+    private List<CompletableFuture<String>> sendMany(UnaryOperator<String> request) {
         mayRespond = new CompletableFuture<>();
         List<Thread> callers = new CopyOnWriteArrayList<>();
         Executor newThread = task -> callers.add(Thread.ofPlatform().daemon().start(task));
         List<CompletableFuture<String>> results = IntStream.range(0, CALLERS)
-                .mapToObj(i -> CompletableFuture.supplyAsync(() -> begin("name-" + i), newThread))
+                .mapToObj(i -> CompletableFuture.supplyAsync(() -> request.apply("name-" + i), newThread))
                 .toList();
         await().pollInterval(Duration.ofMillis(1))
                 .atMost(Duration.ofMinutes(1))
@@ -186,6 +219,41 @@ class BatchSenderTest {
         assertThat(batches.size())
                 .as("requests for %s begins", batchedRequests())
                 .isLessThan(batchedRequests());
+    }
+
+    @Test
+    void concurrentEnlistmentsAreBatched() {
+        responder = (items, out) -> {
+            for (int i = 0; i < items.size(); i++) {
+                writeLine(
+                        out,
+                        new BatchAnswer(
+                                i,
+                                201,
+                                null,
+                                null,
+                                null,
+                                null,
+                                null,
+                                branch(items.get(i).enlist().participant())));
+            }
+        };
+
+        assertThat(sendMany(this::enlist).stream().map(CompletableFuture::join)).isEqualTo(names());
+        assertThat(batches.size()).isLessThan(batchedRequests());
+    }
+
+    @Test
+    void earlierCoordinatorReceivesEnlistmentsIndividuallyAndOtherRequestsInBatches() {
+        rejectsEnlistments = true;
+        assertThat(sendMany(this::enlist).stream().map(CompletableFuture::join)).isEqualTo(names());
+        batches.clear();
+
+        assertThat(sendMany(this::enlist).stream().map(CompletableFuture::join)).isEqualTo(names());
+        assertThat(batches).isEmpty();
+
+        assertThat(beginMany().stream().map(CompletableFuture::join)).isEqualTo(names());
+        assertThat(batches).isNotEmpty();
     }
 
     @Test

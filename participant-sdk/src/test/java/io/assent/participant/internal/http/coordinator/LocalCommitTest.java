@@ -66,6 +66,7 @@ class LocalCommitTest {
     private final LocalParticipants participants = new LocalParticipants();
     private final List<String> events = new CopyOnWriteArrayList<>();
     private final List<MessageBatch> received = new CopyOnWriteArrayList<>();
+    private final List<BatchRequest.LocalBranch> offers = new CopyOnWriteArrayList<>();
     private final Semaphore localCommits = new Semaphore(0);
     private HttpServer server;
     private volatile Supplier<Reply> reply = () -> new Reply.Acknowledged(ID, "own");
@@ -109,6 +110,7 @@ class LocalCommitTest {
         try (exchange) {
             BatchRequest batch = WireJson.API.readValue(exchange.getRequestBody(), BatchRequest.class);
             events.add((batch.requests().isEmpty() ? "" : "commit") + (batch.acknowledgements() == null ? "" : "+ack"));
+            batch.requests().forEach(item -> offers.add(item.local()));
             exchange.sendResponseHeaders(coordinator == Coordinator.OLD ? 400 : 200, 0);
             if (!batch.requests().isEmpty()) {
                 writeLines(exchange);
@@ -125,10 +127,7 @@ class LocalCommitTest {
             }
             case FOLLOWER -> write(exchange, FINAL);
             case CRASHING -> write(exchange, INTERIM);
-            case BEHIND_A_BUFFER -> {
-                nanos.addAndGet(Duration.ofMillis(500).toNanos());
-                write(exchange, INTERIM + FINAL);
-            }
+            case BEHIND_A_BUFFER -> write(exchange, INTERIM + FINAL);
             case OLD -> {}
         }
     }
@@ -151,26 +150,17 @@ class LocalCommitTest {
                 .isEqualTo("COMMITTED");
     }
 
-    private void reachASteadyLoad() {
-        for (int i = 0; i < 10; i++) {
-            commit();
-        }
-        events.clear();
-    }
-
     @Test
-    void occasionalCommitIsAcknowledgedAtOnceAndANewHorizonIsPassedOnOnce() {
+    void newHorizonIsPassedOnOnce() {
         commit();
         commit();
 
-        assertThat(events).containsExactly("commit", "local", "+ack", "commit", "local", "+ack");
         assertThat(received).extracting(MessageBatch::horizons).containsExactly(List.of("h"), List.of());
         assertThat(received.getFirst().messages().getFirst().type()).isEqualTo("COMMIT");
     }
 
     @Test
-    void underLoadTheNextCommitCarriesTheAcknowledgementAndTheLastIsSentAlone() {
-        reachASteadyLoad();
+    void nextCommitCarriesTheAcknowledgementAndTheLastIsSentAlone() {
         commit();
         commit();
         assertThat(events).containsExactly("commit", "local", "commit+ack", "local");
@@ -185,7 +175,6 @@ class LocalCommitTest {
 
     @Test
     void branchThatDoesNotAcknowledgeIsLeftToTheCoordinator() {
-        reachASteadyLoad();
         reply = () -> new Reply.Heuristic(ID, "own", HeuristicKind.ROLLBACK);
         commit();
         reply = () -> {
@@ -243,39 +232,14 @@ class LocalCommitTest {
     }
 
     @Test
-    void gatewayThatBuffersResponsesLeadsToOrdinaryRequestsForGrowingPeriods() {
-        for (int minutes : new int[] {1, 10, 100, 1_000, 1_440, 1_440}) {
-            assertThatBufferingSuspendsLocalCommitsFor(Duration.ofMinutes(minutes));
-        }
-    }
-
-    @Test
-    void timelyInterimLineEndsTheGrowthOfThosePeriods() {
-        assertThatBufferingSuspendsLocalCommitsFor(Duration.ofMinutes(1));
-        coordinator = Coordinator.CURRENT;
-        commit();
-
-        assertThatBufferingSuspendsLocalCommitsFor(Duration.ofMinutes(1));
-        events.clear();
-        commit();
-        assertThat(events).startsWith("commit", "local");
-    }
-
-    private void assertThatBufferingSuspendsLocalCommitsFor(Duration period) {
+    void responseThatAGatewayBuffersNeverWaitsForTheAcknowledgement() {
         coordinator = Coordinator.BEHIND_A_BUFFER;
-        events.clear();
-        // The buffering is noticed only if the final line has been read when the local commit ends.
-        await().pollInterval(Duration.ofMillis(1)).atMost(Duration.ofMinutes(1)).untilAsserted(() -> {
-            commit();
-            assertThat(events).endsWith("plain");
-        });
-        assertThat(events).startsWith("commit", "local");
 
-        nanos.addAndGet(period.toNanos() - 1);
-        events.clear();
         commit();
-        assertThat(events).containsExactly("plain");
-        nanos.incrementAndGet();
+        commit();
+
+        assertThat(offers).containsOnly(new BatchRequest.LocalBranch("own", true));
+        assertThat(events).containsExactly("commit", "local", "commit+ack", "local");
     }
 
     @Test
