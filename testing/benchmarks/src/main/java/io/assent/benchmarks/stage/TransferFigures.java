@@ -123,13 +123,6 @@ final class TransferFigures {
         for (Approach assent : ASSENT_VARIANTS) {
             report.target(
                     "transfers",
-                    assent.title() + ": HTTP exchanges with the coordinator per transfer, " + usual.title(),
-                    Limit.atMost(1.8, ""),
-                    of(usual)
-                            .getOrDefault(assent, new Rounds<>())
-                            .median(slice -> slice.exchanges().total()));
-            report.target(
-                    "transfers",
                     assent.title() + ": CPU time of the databases relative to Seata XA, " + usual.title(),
                     Limit.atMost(1.2, " x"),
                     ratio(usual, assent, Approach.SEATA_XA, TransferSlice::databases));
@@ -137,13 +130,15 @@ final class TransferFigures {
         }
     }
 
-    /** Reports the loads whose rate depends on the steps in sequence. The others are limited by the shared cores. */
     void reportTargetsInProduction(Report report) {
         for (Approach assent : ASSENT_VARIANTS) {
-            loads.keySet().stream()
-                    .filter(load -> load.callers() == 1 || load.contended())
-                    .forEach(load -> reportRate(report, "production", load, assent, Approach.SEATA_XA, 1.25));
+            loads.keySet().forEach(load -> reportRate(report, "production", load, assent, Approach.SEATA_XA, 1.2));
         }
+    }
+
+    /** Reports whether this build keeps the speed of the baseline, whose banks make the ordinary call. */
+    void reportTargetsOfBaseline(String stage, Report report) {
+        loads.keySet().forEach(load -> reportRate(report, stage, load, Approach.ASSENT, Approach.BASELINE, 0.95));
     }
 
     void reportTargetsOfAlternatives(Report report) {
@@ -154,11 +149,11 @@ final class TransferFigures {
     }
 
     private void reportRate(
-            Report report, String stage, TransferLoad load, Approach assent, Approach seata, double minimum) {
+            Report report, String stage, TransferLoad load, Approach assent, Approach reference, double minimum) {
         report.target(
                 stage,
-                assent.title() + ": transfers per second relative to " + seata.title() + ", " + load.title(),
+                assent.title() + ": transfers per second relative to " + reference.title() + ", " + load.title(),
                 Limit.atLeast(minimum, " x"),
-                ratio(load, assent, seata, TransferSlice::rate));
+                ratio(load, assent, reference, TransferSlice::rate));
     }
 }

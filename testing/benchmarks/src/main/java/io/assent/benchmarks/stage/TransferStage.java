@@ -86,6 +86,10 @@ public final class TransferStage {
         return approaches;
     }
 
+    private String stage() {
+        return comparison.name().toLowerCase(Locale.ROOT);
+    }
+
     private Approach seata() {
         return comparison == Comparison.ALTERNATIVES ? Approach.SEATA_AT : Approach.SEATA_XA;
     }
@@ -104,7 +108,7 @@ public final class TransferStage {
         Path folder = Files.createDirectories(directory.resolve(engine.name()));
         makeTraversable(folder);
         Set<Approach> approaches = approaches(engine);
-        String stage = comparison.name().toLowerCase(Locale.ROOT);
+        String stage = stage();
         try (DelayedNetwork network = comparison == Comparison.PRODUCTION ? new DelayedNetwork(pinning, folder) : null;
                 CoordinatorCluster cluster =
                         CoordinatorCluster.start(settings.cluster(pinning), new Control(), folder);
@@ -190,6 +194,9 @@ public final class TransferStage {
         }
         report.paragraph("Each product warmed up for " + settings.warmUp().toSeconds() + " s. "
                 + figures.describeCores("The JIT compilers still", TransferSlice::compilers));
+        if (settings.baseline() != null) {
+            figures.reportTargetsOfBaseline(stage(), report);
+        }
         if (withSeata) {
             switch (comparison) {
                 case TRANSFERS -> figures.reportTargetsOnOneHost(report);
