@@ -10,7 +10,7 @@ package io.assent.participant;
 public enum AnswerPath {
     /** The caller reported nothing. It does not support path reporting and may never see a response's branches. */
     UNTOLD,
-    /** The request has the header. Any proof in it is examined with the response, when the route is known. */
+    /** The request has the header, whatever its value. */
     UNPROVEN,
     /** Not used by the SDK. It remains for programs of earlier releases. */
     PROVEN

@@ -57,11 +57,10 @@ public final class BranchField {
      *
      * @param members the listed members, possibly none
      * @param ended whether the list has the end marker. A service adds it only for a caller that sent
-     *     {@code Assent-Path}. It then includes the header in every response, and enlists the branches of a response
-     *     that may be lost
+     *     {@code Assent-Path}. It then includes the header in every response
      * @param refusal the reason why a member voted NO, or null
      * @param transaction the transaction that the header is about, or null if it names none
-     * @param proof the sender of the response, or null if the header names none
+     *
      * @param optional what the service has done with the work of a failed optional call, or null if it does not say
      */
     public record Answer(
@@ -69,15 +68,14 @@ public final class BranchField {
             boolean ended,
             @Nullable AbortReason refusal,
             @Nullable String transaction,
-            @Nullable PathProof proof,
             OptionalWork.@Nullable Result optional) {
         public Answer {
             members = List.copyOf(members);
         }
 
-        /** Creates a header that names neither its transaction nor its sender. */
+        /** Creates a header that does not name its transaction. */
         public Answer(List<BranchMember> members, boolean ended, @Nullable AbortReason refusal) {
-            this(members, ended, refusal, null, null, null);
+            this(members, ended, refusal, null, null);
         }
     }
 
@@ -86,9 +84,9 @@ public final class BranchField {
         return value.isEmpty() ? END : value + ", " + END;
     }
 
-    /** Adds the transaction, and any proof, to the last item of a header value that is not empty. */
-    public static String withSubject(String value, TransactionId transaction, @Nullable PathProof proof) {
-        return value + ";transaction=\"" + transaction + "\"" + (proof == null ? "" : proof.toParameters());
+    /** Adds the transaction to the last item of a header value that is not empty. */
+    public static String withSubject(String value, TransactionId transaction) {
+        return value + ";transaction=\"" + transaction + "\"";
     }
 
     /** Returns the value of {@code Assent-Branch} for the given members, or an empty string if there are none. */
@@ -182,7 +180,7 @@ public final class BranchField {
         boolean ended = false;
         AbortReason refusal = null;
         String transaction = null;
-        PathProof proof = null;
+
         OptionalWork.Result optional = null;
         for (ListElement<?> element : elements(lines)) {
             String named = string(element.getParams(), "transaction");
@@ -193,7 +191,7 @@ public final class BranchField {
             optional = optionalResult(element.getParams()); // Only that of the last item counts.
             if (element instanceof TokenItem token && token.get().equals(END)) {
                 ended = true;
-                proof = PathProof.of(token.getParams());
+
             } else {
                 StringItem name = participant(element);
                 members.add(member(name.get(), name.getParams()));
@@ -205,7 +203,7 @@ public final class BranchField {
                 }
             }
         }
-        return new Answer(members, ended, refusal, transaction, proof, optional);
+        return new Answer(members, ended, refusal, transaction, optional);
     }
 
     /** Adds the result of a failed optional call to the last item of a header value that is not empty. */

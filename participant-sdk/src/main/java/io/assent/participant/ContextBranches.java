@@ -3,10 +3,13 @@ package io.assent.participant;
 import io.assent.protocol.AbortReason;
 import io.assent.protocol.Member;
 import io.assent.protocol.Vote;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * Tracks the branches known to one transaction context: this service's own, and those reported in the responses to its
@@ -16,6 +19,11 @@ final class ContextBranches {
 
     private final SeenBranches seen = new SeenBranches();
     private final Map<String, BranchMember> own = new TreeMap<>();
+
+    /** The own branches in which the context has worked or read, and those of them that had changes at the time. */
+    private final Set<String> used = new HashSet<>();
+
+    private final Map<String, Member> changed = new TreeMap<>();
     private final Map<String, Map<String, LiveMember>> liveByHost = new TreeMap<>();
 
     /**
@@ -67,6 +75,21 @@ final class ContextBranches {
 
     synchronized void addOwn(BranchMember member) {
         own.put(member.participant(), member);
+    }
+
+    synchronized void addUse(Member branch, boolean hasChanges) {
+        used.add(branch.participant());
+        if (hasChanges) {
+            changed.put(branch.participant(), branch);
+        }
+    }
+
+    /** Returns all branches that are known here, except own ones without changes. A reported branch may have changes. */
+    synchronized List<Member> withChanges() {
+        Map<String, Member> all = new TreeMap<>(changed);
+        Stream.concat(own.values().stream().filter(branch -> !used.contains(branch.participant())), seen.all().stream())
+                .forEach(branch -> all.putIfAbsent(branch.participant(), branch.member()));
+        return List.copyOf(all.values());
     }
 
     synchronized List<BranchMember> own() {

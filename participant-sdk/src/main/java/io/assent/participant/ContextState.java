@@ -52,6 +52,7 @@ public final class ContextState {
     private final Queue<Thread> joinedThreads = new ConcurrentLinkedQueue<>();
     private final Queue<Consumer<String>> writingCallListeners = new ConcurrentLinkedQueue<>();
     private final Thread creator = Thread.currentThread();
+    private volatile @Nullable Consumer<Member> changesListener;
     private volatile @Nullable OptionalWork optionalWork;
     private int callsInFlight;
     private volatile @Nullable String lostCall;
@@ -305,6 +306,34 @@ public final class ContextState {
      */
     public void reportOwn(BranchMember member) {
         branches.addOwn(member);
+    }
+
+    /** Records that the current request works or reads in one of this service's own branches. */
+    public void used(Member branch, boolean hasChanges) {
+        branches.addUse(branch, hasChanges);
+        Consumer<Member> listener = changesListener;
+        if (hasChanges && listener != null) {
+            listener.accept(branch);
+        }
+    }
+
+    /**
+     * Records that the transaction cannot commit without the response to the current request.
+     *
+     * @param listener called for each {@linkplain #used use} of a branch that has changes
+     */
+    public void markRequired(Consumer<Member> listener) {
+        changesListener = listener;
+    }
+
+    /** Returns whether this service is the initiator, or its request is {@linkplain #markRequired required}. */
+    public boolean isRequired() {
+        return isInitiated() || changesListener != null;
+    }
+
+    /** Returns the branches whose changes the response to the current request may depend on (L9). */
+    public List<Member> branchesWithChanges() {
+        return branches.withChanges();
     }
 
     /**

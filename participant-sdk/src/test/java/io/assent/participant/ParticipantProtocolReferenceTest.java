@@ -36,6 +36,7 @@ class ParticipantProtocolReferenceTest {
                         Headers.WAITING,
                         Headers.OPTIONAL,
                         Headers.UNDO,
+                        Headers.REQUIRED,
                         Headers.RESEND,
                         Headers.UNPROPAGATED,
                         Headers.PATH,

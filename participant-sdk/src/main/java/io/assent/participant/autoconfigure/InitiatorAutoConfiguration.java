@@ -5,7 +5,7 @@ import io.assent.participant.LocalBranches;
 import io.assent.participant.initiator.DistributedTransactions;
 import io.assent.participant.internal.http.coordinator.LocalParticipants;
 import io.assent.participant.internal.http.coordinator.RestCoordinatorClient;
-import io.assent.participant.internal.transaction.ProofIssuer;
+import io.assent.participant.internal.transaction.ReleasedCallers;
 import io.assent.participant.internal.transaction.TransactionFilter;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -94,12 +94,12 @@ public final class InitiatorAutoConfiguration {
                 ObjectProvider<LocalBranches> local,
                 InitiatorProperties properties,
                 ObjectProvider<ParticipantProperties> participant,
-                ObjectProvider<ProofIssuer> proofs) {
+                ObjectProvider<ReleasedCallers> releasedCallers) {
             TransactionFilter filter = new TransactionFilter(
                     coordinators,
                     properties.initiator().timeout(),
                     SingletonSupplier.of(() -> local.getIfAvailable(() -> LocalBranches.NONE)));
-            proofs.ifAvailable(filter::setProofIssuer);
+            releasedCallers.ifAvailable(filter::setReleasedCallers);
             participant.ifAvailable(own -> filter.setFallbackUrl(own.fallbackUrl()));
             FilterRegistrationBean<TransactionFilter> registration = new FilterRegistrationBean<>(filter);
             registration.setName("assentTransactionFilter"); // Avoids a name clash with application filters.

@@ -6,7 +6,7 @@ import io.assent.participant.internal.http.endpoint.CoordinatorKeys;
 import io.assent.participant.internal.http.endpoint.EndpointAccess;
 import io.assent.participant.internal.saga.http.SagaEndpoint;
 import io.assent.participant.internal.transaction.BranchRejectionAdvice;
-import io.assent.participant.internal.transaction.ProofIssuer;
+import io.assent.participant.internal.transaction.ReleasedCallers;
 import io.assent.participant.internal.xa.branch.ParticipantMessages;
 import io.assent.participant.internal.xa.http.BranchEndpoint;
 import io.assent.participant.internal.xa.spring.BranchWork;
@@ -50,8 +50,8 @@ import org.springframework.web.servlet.DispatcherServlet;
 public final class ParticipantWebAutoConfiguration {
 
     @Bean
-    ProofIssuer assentProofIssuer(ParticipantProperties properties, EndpointUrl url) {
-        return new ProofIssuer(properties.id(), url::ifKnown);
+    ReleasedCallers assentReleasedCallers(ParticipantProperties properties, EndpointUrl url) {
+        return new ReleasedCallers(properties.id(), url::ifKnown);
     }
 
     /** Registers one participant's endpoint with the servlet container. */
@@ -83,8 +83,8 @@ public final class ParticipantWebAutoConfiguration {
                 .getBeanProvider(LocalParticipants.class)
                 .ifAvailable(local -> local.add(
                         own.id(), endpoint -> endpoint.equals(url.ifKnown().orElse("") + suffix), messages::answer));
-        ProofIssuer proofs = own.shared(ProofIssuer.class);
-        return new BranchEndpoint(batch -> proofs.answer(batch, messages::answer), access(own, suffix));
+
+        return new BranchEndpoint(batch -> ReleasedCallers.answer(batch, messages::answer), access(own, suffix));
     }
 
     /** Returns the authentication of requests that are signed for the participant, at the endpoint with this suffix. */

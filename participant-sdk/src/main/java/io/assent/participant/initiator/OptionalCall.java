@@ -30,8 +30,8 @@ import org.springframework.http.HttpHeaders;
  *   <li>The call may have changed data in a service of release 0.0.5 or earlier, which ignores the mark.
  * </ul>
  *
- * <p>The work of a call without a response never commits. The transaction continues, but can abort at the commit if the
- * service has executed the call.
+ * <p>The work of a call without a response never commits. The transaction continues, but aborts at the commit if the
+ * service has completed the call by then.
  */
 public final class OptionalCall {
 

@@ -70,8 +70,8 @@ public final class Headers {
     public static final String WAITING = "Assent-Waiting";
 
     /**
-     * On a business call: {@code proven}, with the instances and the routes whose recent responses on its path have
-     * delivered {@link #BRANCH} to the caller. Any other value, or a proof for other instances or routes, is unproven.
+     * On a business call: {@code unproven}, which asks for {@link #BRANCH} in every response. Callers of releases up to
+     * 0.0.6 also send other values, which mean the same.
      */
     public static final String PATH = "Assent-Path";
 
@@ -86,6 +86,9 @@ public final class Headers {
 
     /** On a business call: {@code ?1} if the caller can commit without it. */
     public static final String OPTIONAL = "Assent-Optional";
+
+    /** On a business call: {@code ?1} if the transaction cannot commit without the response. */
+    public static final String REQUIRED = "Assent-Required";
 
     /** On an optional call: {@code ?1} if an error response must leave no work, not even work that has succeeded. */
     public static final String UNDO = "Assent-Undo";

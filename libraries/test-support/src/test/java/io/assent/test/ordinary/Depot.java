@@ -100,6 +100,12 @@ class Depot {
             return add(item);
         }
 
+        @Branch(readOnly = true)
+        @GetMapping("/count")
+        long count() {
+            return jdbc.sql("select count(*) from sale").query(Long.class).single();
+        }
+
         @Transactional
         @GetMapping("/items")
         List<String> items() {
@@ -131,6 +137,21 @@ class Depot {
             return ResponseEntity.status(308)
                     .location(URI.create("/store" + path))
                     .build();
+        }
+
+        /** Sells an item unless it is sold already, so that a caller can retry. */
+        @PostMapping("/sell-once/{item}")
+        void sellOnce(@PathVariable String item) {
+            if (!sales.items().contains(item)) {
+                sales.sell(item);
+            }
+        }
+
+        /** Responds only when the third party does, after the branch's work has ended. */
+        @PostMapping("/sell-and-stall/{item}")
+        void sellAndStall(@PathVariable String item, @RequestParam String at) {
+            sales.sell(item);
+            RestClient.create().post().uri(at).retrieve().toBodilessEntity();
         }
 
         @PostMapping("/sell-and-redirect/{item}")

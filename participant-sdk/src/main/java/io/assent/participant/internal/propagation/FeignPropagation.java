@@ -115,7 +115,7 @@ public record FeignPropagation(Propagator propagator) implements Capability, Ord
     /** Returns the response for the application, or null to send the request again. */
     private static @Nullable Response receive(OutgoingCall call, Response response) throws IOException {
         boolean isProblem = call.onResponse(response.status(), headersOf(response.headers()));
-        call.remainingCheck().ifPresent(Runnable::run);
+
         Response.Body body = response.body();
         if (body != null && isProblem) {
             InputStream content = body.asInputStream();

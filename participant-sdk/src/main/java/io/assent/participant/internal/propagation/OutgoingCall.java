@@ -5,7 +5,6 @@ import io.assent.protocol.api.ProblemType;
 import java.net.URI;
 import java.time.Duration;
 import java.util.Map;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -62,11 +61,6 @@ sealed class OutgoingCall implements AutoCloseable permits TransactionCall, Saga
      */
     boolean onResponse(int status, HttpHeaders headers) {
         return status == HttpStatus.PRECONDITION_REQUIRED.value() && ReceivedProblem.isProblem(headers);
-    }
-
-    /** Returns a blocking check that must run before the application receives the recorded response, a success. */
-    Optional<Runnable> remainingCheck() {
-        return Optional.empty();
     }
 
     /**

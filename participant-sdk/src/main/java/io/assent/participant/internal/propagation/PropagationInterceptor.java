@@ -35,9 +35,9 @@ public final class PropagationInterceptor implements ClientHttpRequestIntercepto
 
     private final Propagator propagator;
 
-    /** Creates an interceptor for a program whose calls all take part, and whose paths each lead to one service. */
+    /** Creates an interceptor for a program whose calls all take part. */
     public PropagationInterceptor(List<URI> coordinators, BooleanSupplier acceptsVotes) {
-        this(new Propagator(coordinators, new ProofRevoker(null), acceptsVotes, null, () -> true));
+        this(new Propagator(coordinators, acceptsVotes, null, () -> true));
     }
 
     /** Creates the interceptor. */
@@ -133,7 +133,7 @@ public final class PropagationInterceptor implements ClientHttpRequestIntercepto
             request.getAttributes().put(ReadFailureObserver.CALL, saga.call());
         }
         boolean isProblem = call.onResponse(response.getStatusCode().value(), response.getHeaders());
-        call.remainingCheck().ifPresent(Runnable::run);
+
         if (!isProblem) {
             Runnable onFailure = call.bodyFailureHandler();
             return onFailure == null

@@ -33,8 +33,7 @@ public final class Propagator {
     private final BooleanSupplier acceptsVotes;
     private final @Nullable Predicate<URI> listed;
     private final SagaHeaderOwnership ownership;
-    private final ProofRevoker revoker;
-    private final ProvenPaths paths = new ProvenPaths(Duration.ofMinutes(10));
+    private final ParticipantPaths paths = new ParticipantPaths(Duration.ofMinutes(10));
 
     /**
      * Creates the propagator.
@@ -47,17 +46,16 @@ public final class Propagator {
             BooleanSupplier acceptsVotes,
             @Nullable Predicate<URI> listed,
             SagaHeaderOwnership ownership) {
-        this(coordinators.coordinators(), new ProofRevoker(coordinators), acceptsVotes, listed, ownership);
+        this(coordinators.coordinators(), acceptsVotes, listed, ownership);
     }
 
     Propagator(
             List<URI> coordinators,
-            ProofRevoker revoker,
             BooleanSupplier acceptsVotes,
             @Nullable Predicate<URI> listed,
             SagaHeaderOwnership ownership) {
         this.coordinators = coordinators.stream().map(URI::toString).collect(Collectors.joining(", "));
-        this.revoker = revoker;
+
         this.acceptsVotes = acceptsVotes;
         this.listed = listed;
         this.ownership = ownership;
@@ -137,11 +135,7 @@ public final class Propagator {
         return acceptsVotes.getAsBoolean();
     }
 
-    ProofRevoker revoker() {
-        return revoker;
-    }
-
-    ProvenPaths paths() {
+    ParticipantPaths paths() {
         return paths;
     }
 }

@@ -65,7 +65,7 @@ final class TransactionCall extends OutgoingCall {
     private volatile boolean reportedWork;
     private volatile URI uri;
     private volatile String path = "";
-    private volatile @Nullable ResponseCheck check;
+    private volatile boolean expectsHeader;
     private volatile boolean countedWrite;
     private volatile String resendHeader = "";
     private volatile boolean awaitingResponse;
@@ -112,10 +112,15 @@ final class TransactionCall extends OutgoingCall {
         // With the first header alone, a program commits the work of a failed call, such as a recorded decline.
         optional = "?1".equals(headers.getFirst(Headers.OPTIONAL)) && "?1".equals(headers.getFirst(Headers.UNDO));
         path = CallPath.of(method, uri, template);
-        ResponseCheck next = new ResponseCheck(propagator.paths(), path, context, mayWrite());
-        check = next;
-        headers.set(Headers.PATH, next.pathHeader());
+        expectsHeader = propagator.paths().contains(path);
+        headers.set(Headers.PATH, "unproven");
+        setOrRemove(headers, Headers.REQUIRED, needsResponse() && state.isRequired() ? "?1" : "");
         awaitingResponse = true;
+    }
+
+    /** Returns whether this service's work cannot commit without the response to this call. */
+    private boolean needsResponse() {
+        return mayWrite() && carried == null && !optional && !state.repeatableCalls();
     }
 
     /** Sends the request to the fallback of an instance that turned it away and has now exited. */
@@ -132,7 +137,7 @@ final class TransactionCall extends OutgoingCall {
         } else if (countedWrite) {
             onBodyFailure();
         }
-        if (awaitingResponse && mayWrite() && carried == null && !optional && !state.repeatableCalls()) {
+        if (awaitingResponse && needsResponse()) {
             state.abort("A " + method + " request to " + host + " ended without a response (" + failure + "). Retry the"
                     + " whole transaction, or leave a host that takes no part out of assent.propagation.hosts");
         }
@@ -161,8 +166,7 @@ final class TransactionCall extends OutgoingCall {
         boolean success = status >= 200 && status < 300;
         List<String> lines = headers.getOrEmpty(Headers.BRANCH);
         Optional<BranchField.Answer> reported = lines.isEmpty() ? Optional.empty() : readBranches(lines);
-        ResponseCheck checked = Objects.requireNonNull(check);
-        if (reported.isPresent() && checked.rejectsAsForeign(reported.get())) {
+        if (reported.isPresent() && rejectsAsForeign(reported.get())) {
             return false;
         }
         reportedWork = reported.filter(header -> !header.members().isEmpty()).isPresent();
@@ -173,14 +177,14 @@ final class TransactionCall extends OutgoingCall {
         }
         reported.ifPresent(header -> {
             recordBranches(header, HttpStatusCode.valueOf(status).isError());
-            checked.onHeader(header, success);
+            rememberPath(header);
         });
         countedWrite = wrote;
         if (wrote) {
             state.wroteRemotely(host);
         }
         if (lines.isEmpty() && success) {
-            checked.onMissingHeader(headers);
+            onMissingHeader();
         } else if (lines.isEmpty()
                 && (status == HttpStatus.BAD_GATEWAY.value() || status == HttpStatus.GATEWAY_TIMEOUT.value())) {
             state.lostResponse(path);
@@ -191,9 +195,43 @@ final class TransactionCall extends OutgoingCall {
         return (status == HttpStatus.CONFLICT.value() || shuttingDown) && ReceivedProblem.isProblem(headers);
     }
 
-    @Override
-    Optional<Runnable> remainingCheck() {
-        return Objects.requireNonNull(check).revocation(propagator.revoker());
+    /** Returns whether the response belongs to another transaction, so that its branches must be ignored. */
+    private boolean rejectsAsForeign(BranchField.Answer header) {
+        String named = header.transaction();
+        if (named == null || named.equals(context.idIfBegun().orElseThrow().toString())) {
+            return false;
+        }
+        if (mayWrite() && (!header.members().isEmpty() || expectsHeader)) {
+            abort(
+                    AbortReason.Code.BRANCH_MISMATCH,
+                    "The response to " + path
+                            + " belongs to another transaction, so a cache or a gateway has replayed it."
+                            + " Let every request with the header " + Headers.TRANSACTION
+                            + " reach its service, or use a new idempotency key in each transaction");
+        }
+        return true;
+    }
+
+    /** Only a service that sends the end marker also responds with the header if a call uses no branch. */
+    private void rememberPath(BranchField.Answer header) {
+        if (!header.ended()) {
+            propagator.paths().remove(path);
+        } else if (mayWrite() && reportedWork) {
+            propagator.paths().add(path);
+        }
+    }
+
+    private void onMissingHeader() {
+        if (expectsHeader) {
+            propagator.paths().remove(path);
+            abort(
+                    AbortReason.Code.BRANCH_MISMATCH,
+                    "The response to " + path + " lacks the header " + Headers.BRANCH
+                            + ", which earlier responses had. A proxy now removes headers, or a cache or another service"
+                            + " responded. If the request lost its headers, the called service may have committed its work"
+                            + " alone, so check that before you retry. Configure gateways to forward request and response"
+                            + " headers that begin with Assent-");
+        }
     }
 
     /** If the branch with the earlier work is gone, the transaction must not commit, whatever the application does (L8). */

@@ -105,13 +105,7 @@ public final class WebClientPropagation implements ExchangeFilterFunction, AutoC
             OutgoingCall call, ClientRequest request, ClientResponse response) {
         if (!call.onResponse(response.statusCode().value(), response.headers().asHttpHeaders())) {
             Runnable onFailure = call.bodyFailureHandler();
-            Mono<Optional<ClientResponse>> result =
-                    Mono.just(Optional.of(onFailure == null ? response : observeBody(response, onFailure)));
-            return call.remainingCheck()
-                    .map(check -> Mono.fromRunnable(check)
-                            .subscribeOn(Schedulers.boundedElastic())
-                            .then(result))
-                    .orElse(result);
+            return Mono.just(Optional.of(onFailure == null ? response : observeBody(response, onFailure)));
         }
         return response.bodyToMono(byte[].class)
                 .defaultIfEmpty(new byte[0])

@@ -27,10 +27,8 @@
  * <h2>Headers in transit</h2>
  *
  * <p>Gateways, caches and applications drop, copy and replay headers. A response therefore names its transaction or
- * saga, and a called service registers its work at the coordinators, which reject a commit that omits it. A transaction
- * saves that request on {@code ProvenPaths}: the caller presents a proof that names the service, and
- * {@code ResponseCheck} aborts unless the header of that service arrives (L9). If another service responds, such as a
- * second shard, {@code ProofRevoker} first finds out whether the named one has executed the call.
+ * saga, and a called service registers its work at the coordinators, which reject a commit that omits it (L9).
+ * A service that has not received the request's headers registers nothing, which only {@code ParticipantPaths} reveals.
  */
 @NullMarked
 package io.assent.participant.internal.propagation;

@@ -5,7 +5,6 @@ import io.assent.participant.BranchMember;
 import io.assent.participant.ContextState;
 import io.assent.participant.LocalBranches;
 import io.assent.participant.OptionalWork;
-import io.assent.participant.PathProof;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.http.InterceptedResponse;
 import io.assent.participant.internal.http.ProblemResponse;
@@ -16,6 +15,7 @@ import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
@@ -42,13 +42,13 @@ final class BranchReportingResponse extends InterceptedResponse {
     private final TransactionId transaction;
     private final LocalBranches local;
     private final Enlistment enlistment;
-    private final @Nullable ProofIssuer proofs;
-    private final @Nullable String pathHeader;
+    private final @Nullable ReleasedCallers releasedCallers;
+    private final boolean expectsEndMarker;
     private final ReentrantLock lock = new ReentrantLock();
     private @Nullable String reportedValue;
-    private @Nullable PathProof issued;
+    private @Nullable String endParameters;
     private OptionalWork.@Nullable Result optionalResult;
-    private boolean proven;
+
     private boolean replaced;
 
     BranchReportingResponse(
@@ -57,15 +57,15 @@ final class BranchReportingResponse extends InterceptedResponse {
             TransactionContext context,
             LocalBranches local,
             Enlistment enlistment,
-            @Nullable ProofIssuer proofs) {
+            @Nullable ReleasedCallers releasedCallers) {
         super(response);
         this.request = request;
         this.context = context;
         this.transaction = context.id();
         this.local = local;
         this.enlistment = enlistment;
-        this.proofs = proofs;
-        this.pathHeader = request.getHeader(Headers.PATH);
+        this.releasedCallers = releasedCallers;
+        this.expectsEndMarker = request.getHeader(Headers.PATH) != null;
     }
 
     @Override
@@ -107,19 +107,19 @@ final class BranchReportingResponse extends InterceptedResponse {
         }
         ContextState.of(context).optionalWork().ifPresent(work -> settle(work, status));
         ContextState.of(context).prepareAnswer();
-        if (issued == null && proofs != null && pathHeader != null) {
-            issued = proofs.issue(request);
+        if (endParameters == null) {
+            endParameters = releasedCallers == null ? "" : releasedCallers.parametersFor(request);
         }
         List<BranchMember> members = members();
         if (isCommitted()) {
-            if (!headerValue(members).equals(reportedValue)) {
+            if (!headerValue(members).equals(reportedValue)
+                    || enlistOrAbort(members).isPresent()) {
                 ContextState.of(context).abort("the response was committed before the request's work had finished");
                 enlistment.abort();
             }
             return;
         }
-        Optional<ProblemResponse> problem =
-                enlistment.enlistOrAbort(!members.isEmpty() && reliesOnProof(status), members);
+        Optional<ProblemResponse> problem = enlistOrAbort(members);
         if (problem.isPresent()) {
             rollBackAndReject(status, problem.get());
         } else {
@@ -127,13 +127,13 @@ final class BranchReportingResponse extends InterceptedResponse {
         }
     }
 
-    /** Only a success can rely on a proof, because the caller accepts any other response without the header. */
-    private boolean reliesOnProof(int status) {
-        if (status < SC_OK || status >= SC_MULTIPLE_CHOICES || proofs == null || pathHeader == null || issued == null) {
-            return false;
+    private Optional<ProblemResponse> enlistOrAbort(List<BranchMember> members) {
+        if (context.isRollbackOnly()
+                || members.stream().anyMatch(branch -> branch.member().vote() == Vote.NO)) {
+            return enlistment.abort();
         }
-        proven = proven || proofs.accept(pathHeader, issued.route());
-        return proven;
+        // A call that is undone has left no work that a commit could miss.
+        return optionalResult == OptionalWork.Result.UNDONE ? Optional.empty() : enlistment.complete();
     }
 
     /** The status that the caller sees decides, even if the request fails after sending it. */
@@ -195,10 +195,10 @@ final class BranchReportingResponse extends InterceptedResponse {
 
     private String headerValue(List<BranchMember> members) {
         String value = BranchField.write(members, context.rollbackOnlyReason().orElse(null));
-        String list = pathHeader != null ? BranchField.ended(value) : value;
+        String list = expectsEndMarker ? BranchField.ended(value) : value;
         if (optionalResult != null && !members.isEmpty() && !context.isRollbackOnly()) {
             list = BranchField.withResult(list, optionalResult);
         }
-        return list.isEmpty() ? list : BranchField.withSubject(list, transaction, issued);
+        return list.isEmpty() ? list : BranchField.withSubject(list, transaction) + Objects.toString(endParameters, "");
     }
 }

@@ -1,5 +1,6 @@
 package io.assent.participant.internal.transaction;
 
+import io.assent.participant.internal.concurrent.BackgroundThreads;
 import io.assent.participant.BranchMember;
 import io.assent.participant.ContextState;
 import io.assent.participant.CoordinatorClient;
@@ -12,28 +13,39 @@ import io.assent.protocol.AbortReason;
 import io.assent.protocol.Member;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.TransactionId;
-import io.assent.protocol.Vote;
+import io.assent.protocol.api.BranchView;
 import io.assent.protocol.api.ProblemType;
 import java.time.Duration;
-import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Prevents a transaction from committing without the branches of a response that may be lost or stripped of its branch
- * header.
+ * Prevents a transaction from committing without the work of one received call, whose response may be lost or stripped
+ * of its branch header (rule L9).
  *
  * <p>It enlists the branches before the response is sent, or aborts the transaction if one of them has rolled back.
- * This class is not thread-safe.
+ * Only {@link #start} may be called concurrently with the other methods.
  */
 final class Enlistment {
 
     /** Long enough for an election and the start of a response, but short enough that the caller keeps waiting. */
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(5);
+
+    /** Beyond this, a request enlists on its own thread. */
+    private static final int MAX_THREADS = 64;
 
     private static final Logger LOG = LoggerFactory.getLogger(Enlistment.class);
 
@@ -41,12 +53,14 @@ final class Enlistment {
     private final TransactionContext context;
     private final TransactionId transaction;
     private final ReceivedCall call;
-    private final Set<String> enlisted = new HashSet<>();
+    private final Executor threads;
+    private final Map<String, FutureTask<BranchView>> requests = new ConcurrentHashMap<>();
     private boolean aborted;
 
     /** Creates an instance for the response to the request with which the context was received. */
-    Enlistment(CoordinatorClient coordinators, TransactionContext context) {
+    Enlistment(CoordinatorClient coordinators, TransactionContext context, Executor threads) {
         this.coordinators = coordinators;
+        this.threads = threads;
         this.context = context;
         this.transaction = context.id();
         this.call = ContextState.of(context)
@@ -55,57 +69,89 @@ final class Enlistment {
     }
 
     /**
-     * Enlists the members or aborts the transaction, as required before a response is sent.
-     *
-     * @param proven whether the caller would detect the loss of a header that lists the members
-     * @return a problem if the response must not indicate success, because there is no guarantee that a commit would
-     *     include the request's work
+     * Creates the executor for {@link #start}, which discards a task unless a thread is free. It has platform threads,
+     * because requests that pin their carriers could starve a virtual one.
      */
-    Optional<ProblemResponse> enlistOrAbort(boolean proven, List<BranchMember> members) {
-        if (proven) {
-            return Optional.empty();
+    static ExecutorService newExecutor() {
+        return new ThreadPoolExecutor(
+                0,
+                MAX_THREADS,
+                10,
+                TimeUnit.SECONDS,
+                new SynchronousQueue<>(),
+                BackgroundThreads.platform("assent-enlistment-"),
+                new ThreadPoolExecutor.DiscardPolicy());
+    }
+
+    /** Starts to enlist a branch without waiting, so that the round trip overlaps the work of the call. */
+    void start(Member branch) {
+        if (!isKnownToCaller(branch) && !requests.containsKey(branch.participant())) {
+            threads.execute(requestFor(branch));
         }
-        boolean rejected = members.stream().anyMatch(member -> member.member().vote() == Vote.NO);
-        if (rejected || context.isRollbackOnly()) {
-            return abort();
+    }
+
+    /**
+     * Enlists every branch whose changes the response may depend on, and waits for that.
+     *
+     * @return a problem if the response must not indicate success, because a commit could miss those changes
+     */
+    Optional<ProblemResponse> complete() {
+        List<Member> branches = ContextState.of(context).branchesWithChanges().stream()
+                .filter(branch -> !isKnownToCaller(branch))
+                .toList();
+        // The coordinators may have returned since an earlier request failed.
+        requests.values().removeIf(request -> request.state() == Future.State.FAILED);
+        branches.stream().skip(1).forEach(this::start);
+        for (Member branch : branches) {
+            Throwable failure = await(requestFor(branch));
+            if (failure != null) {
+                LOG.warn(
+                        "Failed to enlist a branch, which will be rolled back: transaction={} branch={}: {}",
+                        transaction,
+                        branch.participant(),
+                        failure.getMessage());
+                return Optional.of(enlistmentFailure(branch.participant(), failure));
+            }
         }
-        return members.stream()
-                .filter(member -> !isKnownToCaller(member) && !enlisted.contains(member.participant()))
-                .flatMap(member -> enlist(member).stream())
-                .findFirst();
+        return Optional.empty();
     }
 
     /**
      * Returns whether the caller already knows the branch. Enlisting is then unnecessary, because the initiator's count
      * of responses must match the branch's count of calls (L8).
      */
-    private boolean isKnownToCaller(BranchMember member) {
-        return call.live(member.participant())
-                .filter(known -> known.token().equals(member.member().token()))
+    private boolean isKnownToCaller(Member branch) {
+        return call.live(branch.participant())
+                .filter(known -> known.token().equals(branch.token()))
                 .isPresent();
     }
 
     /**
-     * Enlists a branch with a call count of zero, since the initiator is not known to have seen a response from it. The
-     * count in the commit request takes precedence, and the branch rejects a commit that provides none (L8).
+     * The request has a call count of zero, since the initiator is not known to have seen a response from the branch.
+     * The count in the commit request takes precedence, and the branch rejects a commit that provides none (L8).
      */
-    private Optional<ProblemResponse> enlist(BranchMember branch) {
-        Member member = branch.member();
+    private FutureTask<BranchView> requestFor(Member branch) {
+        Member unseen = branch.withWork(branch.token(), 0).withVote(null);
+        return requests.computeIfAbsent(
+                branch.participant(),
+                participant -> new FutureTask<>(() -> coordinators.enlist(transaction, unseen, requestDeadline())));
+    }
+
+    /** Runs the request unless another thread has started it, and returns its failure. Its own deadline limits the wait. */
+    private static @Nullable Throwable await(FutureTask<BranchView> request) {
         try {
-            coordinators.enlist(transaction, member.withWork(member.token(), 0).withVote(null), requestDeadline());
-            enlisted.add(branch.participant());
-            return Optional.empty();
-        } catch (RuntimeException e) {
-            LOG.warn(
-                    "Failed to enlist a branch, which will be rolled back: transaction={} branch={}: {}",
-                    transaction,
-                    member.participant(),
-                    e.getMessage());
-            return Optional.of(enlistmentFailure(member.participant(), e));
+            request.run();
+            request.get();
+            return null;
+        } catch (ExecutionException e) {
+            return e.getCause();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return new InterruptedException("the thread was interrupted");
         }
     }
 
-    private ProblemResponse enlistmentFailure(String participant, RuntimeException failure) {
+    private ProblemResponse enlistmentFailure(String participant, Throwable failure) {
         ProblemType type = failure instanceof CoordinatorRefusedException rejected
                 ? rejected.type().orElse(ProblemType.NOT_READY)
                 : ProblemType.NOT_READY;

@@ -32,6 +32,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ExecutorService;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -53,8 +54,9 @@ public final class TransactionFilter extends OncePerRequestFilter {
     private final CoordinatorClient coordinators;
     private final Duration defaultTimeout;
     private final Supplier<LocalBranches> local;
+    private final ExecutorService enlistmentThreads = Enlistment.newExecutor();
     private @Nullable URI fallback;
-    private @Nullable ProofIssuer proofs;
+    private @Nullable ReleasedCallers releasedCallers;
 
     /**
      * Creates the filter.
@@ -136,17 +138,27 @@ public final class TransactionFilter extends OncePerRequestFilter {
         fallback = url == null ? null : URI.create(url.getScheme() + "://" + url.getRawAuthority());
     }
 
-    /** Sets the issuer of this service's proofs. A service that is no participant has none, and always enlists. */
-    public void setProofIssuer(ProofIssuer proofs) {
-        this.proofs = proofs;
+    /** Sets the support for callers of an earlier release, which only a participant needs. */
+    public void setReleasedCallers(ReleasedCallers releasedCallers) {
+        this.releasedCallers = releasedCallers;
+    }
+
+    @Override
+    public void destroy() {
+        enlistmentThreads.shutdown();
     }
 
     private void serve(
             TransactionContext context, HttpServletRequest request, HttpServletResponse response, FilterChain chain)
             throws ServletException, IOException {
         LocalBranches branches = local.get();
-        BranchReportingResponse reporting = new BranchReportingResponse(
-                request, response, context, branches, new Enlistment(coordinators, context), proofs);
+        Enlistment enlistment = new Enlistment(coordinators, context, enlistmentThreads);
+        if ("?1".equals(request.getHeader(Headers.REQUIRED))) {
+            // Otherwise the caller may commit while this call is still running, which an enlistment would prevent.
+            ContextState.of(context).markRequired(enlistment::start);
+        }
+        BranchReportingResponse reporting =
+                new BranchReportingResponse(request, response, context, branches, enlistment, releasedCallers);
         WebAsyncUtils.getAsyncManager(request)
                 .registerCallableInterceptor(
                         CallablePropagation.class, new CallablePropagation(() -> context.bind()::close));

@@ -3,35 +3,26 @@ package io.assent.participant.internal.propagation;
 import static io.assent.participant.internal.http.StubCoordinator.TRANSACTION;
 import static io.assent.participant.internal.http.StubCoordinator.problem;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.github.tomakehurst.wiremock.client.WireMock;
 import com.github.tomakehurst.wiremock.http.Fault;
 import io.assent.participant.BranchField;
-import io.assent.participant.BranchMember;
 import io.assent.participant.ContextState;
-import io.assent.participant.internal.http.PathHeader;
-import io.assent.participant.internal.http.RevocationToken;
-import io.assent.participant.internal.transaction.ProofIssuer;
 import io.assent.protocol.AbortReason;
 import io.assent.protocol.Vote;
 import io.assent.protocol.api.ProblemType;
-import io.assent.protocol.message.MessageBatch;
-import io.assent.protocol.message.MessageForm;
-import io.assent.protocol.message.ReplyBatch;
-import io.assent.protocol.message.ReplyForm;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.http.HttpResponse;
+import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
-import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.http.HttpStatus;
 import org.springframework.web.server.ResponseStatusException;
 import tools.jackson.databind.JsonNode;
@@ -44,22 +35,22 @@ class EnlistBeforeResponseTest extends MiddleServiceFixture {
 
     private static final String SUBJECT = ";transaction=\"" + TRANSACTION + "\"";
 
-    @Autowired
-    private ProofIssuer proofs;
+    private static final String PROOF = "proven;route=\"5f3a\";instance=\"k2x9\";call=730418265";
 
-    /** Obtains the value of {@code Assent-Path} from a first response of the route. */
-    private String proofOf(String route) throws Exception {
-        Consumer<HttpServletResponse> work = behaviour.work;
-        behaviour.work = response -> {};
-        String header = branchHeader(inTransaction(route, "Assent-Path", "unproven"));
-        behaviour.work = work;
-        COORDINATOR.server().resetRequests();
-        return "proven" + header.substring(header.indexOf(";route="), header.indexOf(";at=")) + ";call="
-                + PathHeader.newCall();
+    private HttpResponse<String> withProof(String route) throws Exception {
+        return inTransaction(route, "Assent-Path", PROOF);
     }
 
-    private HttpResponse<String> onProvenPath(String route) throws Exception {
-        return inTransaction(route, "Assent-Path", proofOf(route));
+    /** Records a unit of work, as the participant does. */
+    private static void work(boolean hasChanges) {
+        ContextState.of(current()).reportOwn(LOCAL_BRANCH);
+        ContextState.of(current()).used(LOCAL_BRANCH.member(), hasChanges);
+    }
+
+    private static void awaitEnlistments(int count) {
+        await().pollInterval(Duration.ofMillis(5))
+                .atMost(Duration.ofMinutes(1))
+                .until(() -> enlisted().size() == count);
     }
 
     private static List<String> enlisted() {
@@ -78,7 +69,7 @@ class EnlistBeforeResponseTest extends MiddleServiceFixture {
     }
 
     @Test
-    void enlistsLocalAndDownstreamBranchesUnlessTheCallerMarksThePathProven() throws Exception {
+    void enlistsLocalAndDownstreamBranches() throws Exception {
         behaviour.work = response -> ContextState.of(current()).reportOwn(LOCAL_BRANCH);
 
         HttpResponse<String> answer = inTransaction("/behind");
@@ -97,14 +88,16 @@ class EnlistBeforeResponseTest extends MiddleServiceFixture {
     }
 
     @Test
-    void successResponseOnAProvenPathSendsNoCoordinatorRequest() throws Exception {
-        behaviour.work = response -> ContextState.of(current()).reportOwn(LOCAL_BRANCH);
+    void ignoresTheProofOfAReleasedCallerButNamesItselfAsThatCallerExpects_L9() throws Exception {
+        behaviour.work = response -> work(true);
 
-        HttpResponse<String> answer = onProvenPath("/behind");
+        HttpResponse<String> answer = withProof("/behind");
 
-        assertThat(coordinatorRequests()).isEmpty();
-        assertThat(members(answer)).extracting(BranchMember::participant).containsExactlyInAnyOrder("bank-b", "middle");
-        assertThat(branchHeader(answer)).contains(", end" + SUBJECT + ";by=\"middle\"");
+        assertThat(enlisted()).containsExactly("bank-b", "middle");
+        assertThat(branchHeader(answer))
+                .endsWith(", end" + SUBJECT
+                        + ";by=\"middle\";route=\"%x\";instance=\"0\";at=\"http://127.0.0.1:1/m\""
+                                .formatted("POST /behind".hashCode()));
     }
 
     @ParameterizedTest
@@ -118,102 +111,100 @@ class EnlistBeforeResponseTest extends MiddleServiceFixture {
 
     @ParameterizedTest
     @ValueSource(ints = {303, 422, 503})
-    void non2xxResponseEnlistsTheBranchEvenOnAProvenPath(int status) throws Exception {
+    void non2xxResponseEnlistsTheBranch(int status) throws Exception {
         behaviour.work = response -> {
             ContextState.of(current()).reportOwn(LOCAL_BRANCH);
             setStatus(response, status);
         };
 
-        HttpResponse<String> answer = onProvenPath("/work");
+        HttpResponse<String> answer = withProof("/work");
 
         assertThat(answer.statusCode()).isEqualTo(status);
         assertThat(enlisted()).containsExactly("middle");
     }
 
-    @Test
-    void enlistsUnlessTheProofNamesThisInstanceAndRoute_L9() throws Exception {
-        behaviour.work = response -> ContextState.of(current()).reportOwn(LOCAL_BRANCH);
+    @ParameterizedTest
+    @ValueSource(strings = {"unproven", "proven", ""})
+    void enlistsAndGivesNoProofWhateverThePathHeaderIs_L9(String path) throws Exception {
+        behaviour.work = response -> work(true);
 
-        for (String proof : List.of(
-                proofOf("/work").replace("instance=\"", "instance=\"x"),
-                proofOf("/other"),
-                "proven",
-                "proven;by=(",
-                "")) {
-            COORDINATOR.server().resetRequests();
-            inTransaction("/work", "Assent-Path", proof);
-
-            assertThat(enlisted()).as(proof).containsExactly("middle");
-        }
+        assertThat(branchHeader(inTransaction("/work", "Assent-Path", path))).endsWith(", end" + SUBJECT);
+        assertThat(enlisted()).containsExactly("middle");
     }
 
     @Test
-    void lateCallEnlistsIfItsProofIsRevoked_L9() throws Exception {
-        behaviour.work = response -> ContextState.of(current()).reportOwn(LOCAL_BRANCH);
-        String proof = proofOf("/work");
+    void requiredCallEnlistsOnceWhileItsWorkIsRunning() throws Exception {
+        behaviour.work = response -> {
+            work(true);
+            awaitEnlistments(1);
+            work(true);
+        };
 
-        assertThat(revoke(proof).vote()).isEqualTo("READ_ONLY");
-        inTransaction("/work", "Assent-Path", proof);
+        assertThat(inTransaction("/work", "Assent-Required", "?1").statusCode()).isEqualTo(200);
+        assertThat(enlisted()).containsExactly("middle");
+    }
+
+    @Test
+    void requiredCallFailsIfItsEnlistmentDoes_L9() throws Exception {
+        COORDINATOR.onEnlist(problem(ProblemType.NOT_ACTIVE));
+        behaviour.work = response -> work(true);
+
+        assertThat(inTransaction("/work", "Assent-Required", "?1").statusCode()).isEqualTo(409);
+        assertThat(rolledBack.contexts).hasSize(1);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"?1, true", "?0, false"})
+    void downstreamCallIsRequiredOnlyIfTheReceivedCallIs(String received, boolean required) throws Exception {
+        behaviour.work = response -> {};
+
+        inTransaction("/behind", "Assent-Required", received);
+
+        assertThat(DOWNSTREAM.calls().getLast().containsHeader("Assent-Required"))
+                .isEqualTo(required);
+    }
+
+    @Test
+    void branchWithoutChangesIsReportedButNotEnlisted() throws Exception {
+        behaviour.work = response -> work(false);
+
+        assertThat(members(inTransaction("/work", "Assent-Required", "?1"))).containsExactly(LOCAL_BRANCH);
+        assertThat(coordinatorRequests()).isEmpty();
+    }
+
+    @Test
+    void branchWithoutChangesIsEnlistedIfACircularCallHasUsedIt_L9() throws Exception {
+        behaviour.work = response -> {
+            work(false);
+            ContextState.of(current()).answered("http://behind", List.of(LOCAL_BRANCH));
+        };
+
+        inTransaction("/work");
 
         assertThat(enlisted()).containsExactly("middle");
     }
 
-    @ParameterizedTest
-    @CsvSource({"200, NO", "307, READ_ONLY"})
-    void proofCanBeRevokedAfterACallOnlyIfTheBranchHasEnlisted_L9(int status, String vote) throws Exception {
-        behaviour.work = response -> {
-            ContextState.of(current()).reportOwn(LOCAL_BRANCH);
-            setStatus(response, status);
-        };
-        String proof = proofOf("/work");
-
-        inTransaction("/work", "Assent-Path", proof);
-
-        assertThat(revoke(proof).vote()).isEqualTo(vote);
-    }
-
     @Test
-    void proofOfAnEarlierProcessCannotBeRevoked_L9() {
-        ReplyForm reply = revoke(new PathHeader(List.of("1"), List.of("earlier"), 1).format());
+    void callThatReadsTheChangesOfAnotherCallEnlistsTheBranchWithoutReportingIt_L9() throws Exception {
+        behaviour.work = response -> ContextState.of(current()).used(LOCAL_BRANCH.member(), true);
 
-        assertThat(reply.vote()).isEqualTo("NO");
-        assertThat(reply.reason()).contains("restarted");
-    }
-
-    private ReplyForm revoke(String proof) {
-        PathHeader presented = Objects.requireNonNull(PathHeader.parse(proof));
-        String token = new RevocationToken(presented.instances().getFirst(), presented.call(), 60).format();
-        MessageForm prepare = new MessageForm(
-                TRANSACTION.toString(),
-                "middle",
-                "PREPARE",
-                "TWO_PHASE",
-                1L,
-                List.of(),
-                "PT10S",
-                token,
-                1,
-                null,
-                null,
-                null,
-                null);
-        ReplyBatch replies = proofs.answer(new MessageBatch(List.of(prepare), null), rest -> new ReplyBatch(List.of()));
-        return Objects.requireNonNull(replies.replies()).getFirst();
+        assertThat(branchHeader(inTransaction("/work"))).isEmpty();
+        assertThat(enlisted()).containsExactly("middle");
     }
 
     @Test
     void onlyAResponseWithABranchForbidsCaching() throws Exception {
         behaviour.work = response -> response.setHeader("Cache-Control", "public, max-age=60");
 
-        assertThat(onProvenPath("/work").headers().allValues("Cache-Control")).containsExactly("public, max-age=60");
-        assertThat(onProvenPath("/behind").headers().allValues("Cache-Control")).containsExactly("no-store");
+        assertThat(withProof("/work").headers().allValues("Cache-Control")).containsExactly("public, max-age=60");
+        assertThat(withProof("/behind").headers().allValues("Cache-Control")).containsExactly("no-store");
     }
 
     @Test
     void status429WithoutABranchHasTheBareEndMarkerThatEarlierReleasesRetry() throws Exception {
         behaviour.work = response -> setStatus(response, 429);
 
-        assertThat(branchHeader(onProvenPath("/work"))).isEqualTo("end");
+        assertThat(branchHeader(withProof("/work"))).isEqualTo("end");
     }
 
     @Test
@@ -227,7 +218,7 @@ class EnlistBeforeResponseTest extends MiddleServiceFixture {
             }
         };
 
-        HttpResponse<String> answer = onProvenPath("/work");
+        HttpResponse<String> answer = withProof("/work");
 
         assertThat(answer.statusCode()).isEqualTo(302);
         assertThat(members(answer)).containsExactly(LOCAL_BRANCH);
@@ -254,7 +245,7 @@ class EnlistBeforeResponseTest extends MiddleServiceFixture {
             throw new ResponseStatusException(HttpStatus.UNPROCESSABLE_CONTENT);
         };
 
-        HttpResponse<String> answer = onProvenPath("/work");
+        HttpResponse<String> answer = withProof("/work");
 
         assertThat(answer.statusCode()).isEqualTo(422);
         assertThat(coordinatorRequests()).containsExactly("abort");

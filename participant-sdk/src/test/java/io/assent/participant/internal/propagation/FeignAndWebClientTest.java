@@ -215,22 +215,6 @@ class FeignAndWebClientTest extends InitiatorFixture {
                 .hasMessageContaining("branch bank-a, duplicate key");
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"feign", "reactor"})
-    void responseOfAnotherServiceRevokesTheProofBeforeTheCallReturns_L9(String client) {
-        bankA.respondWithBranches(ProvenPathTest.ENDED, B);
-
-        withAuthorizedCall(client, bankA.url(), call -> {
-            template().execute(transaction -> call.get());
-            coordinator.server().resetRequests();
-            template().executeWithoutResult(transaction -> {
-                assertThat(call.get()).isNotNull();
-                assertThat(coordinator.commitBody().at("/branches/0/token").asString())
-                        .startsWith("revoke:i1:");
-            });
-        });
-    }
-
     /** A route whose response has a body. */
     interface Receipts {
         @RequestLine("POST /take")

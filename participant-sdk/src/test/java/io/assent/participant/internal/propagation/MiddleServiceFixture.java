@@ -10,7 +10,7 @@ import io.assent.participant.internal.http.StubCoordinator;
 import io.assent.participant.internal.http.StubService;
 import io.assent.participant.internal.http.coordinator.InitiatorFixture;
 import io.assent.participant.internal.http.coordinator.RestCoordinatorClient;
-import io.assent.participant.internal.transaction.ProofIssuer;
+import io.assent.participant.internal.transaction.ReleasedCallers;
 import io.assent.protocol.Member;
 import jakarta.servlet.http.HttpServletResponse;
 import java.net.URI;
@@ -128,8 +128,8 @@ abstract class MiddleServiceFixture {
         }
 
         @Bean
-        ProofIssuer proofs() {
-            return new ProofIssuer(
+        ReleasedCallers releasedCallers() {
+            return new ReleasedCallers(
                     "middle", () -> Optional.of(LOCAL_BRANCH.member().endpoint()));
         }
 

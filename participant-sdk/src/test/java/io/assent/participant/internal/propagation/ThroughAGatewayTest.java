@@ -15,6 +15,7 @@ import io.assent.participant.LocalBranches;
 import io.assent.participant.TransactionAbortedException;
 import io.assent.participant.initiator.DistributedTransactionTemplate;
 import io.assent.participant.initiator.DistributedTransactions;
+import io.assent.participant.initiator.OptionalCall;
 import io.assent.participant.internal.http.Gateway;
 import io.assent.participant.internal.http.coordinator.InitiatorFixture;
 import io.assent.participant.internal.http.coordinator.RestCoordinatorClient;
@@ -79,24 +80,16 @@ class ThroughAGatewayTest extends MiddleServiceFixture {
         COORDINATOR.server().resetRequests();
     }
 
-    private static void rejectRevocation() {
-        COORDINATOR.onCommit(problem(ProblemType.TRANSACTION_ABORTED, new ReasonView("VOTE_NO", "middle", null), null));
-    }
-
     private String call() {
         return http.post().uri(gateway.url() + "/work").retrieve().body(String.class);
     }
 
     @Test
-    void onlyTheFirstCallEnlistsIfTheGatewayForwardsTheBranchHeader() {
-        transfer();
-        assertThat(coordinatorRequests()).containsExactly("begin", "branches", "commit");
-        COORDINATOR.server().resetRequests();
-
+    void everyTransactionEnlistsItsBranch_L9() {
         transfer();
         transfer();
 
-        assertThat(coordinatorRequests()).containsExactly("begin", "commit", "begin", "commit");
+        assertThat(coordinatorRequests()).containsExactly("begin", "branches", "commit", "begin", "branches", "commit");
         assertThat(COORDINATOR.commitBody().path("branches")).hasSize(1);
     }
 
@@ -120,7 +113,7 @@ class ThroughAGatewayTest extends MiddleServiceFixture {
     }
 
     @Test
-    void newlyDroppedBranchHeaderAbortsAndMakesLaterCallsEnlist() {
+    void newlyDroppedBranchHeaderAborts() {
         transfer();
         gateway.dropsAssentHeaders = true;
         COORDINATOR.server().resetRequests();
@@ -128,13 +121,8 @@ class ThroughAGatewayTest extends MiddleServiceFixture {
         assertThatThrownBy(this::transfer)
                 .isInstanceOf(TransactionAbortedException.class)
                 .hasMessageContaining("lacks the header Assent-Branch");
-        assertThat(coordinatorRequests()).containsExactly("begin", "abort");
 
-        gateway.dropsAssentHeaders = false;
-        COORDINATOR.server().resetRequests();
-        transfer();
-        transfer();
-        assertThat(coordinatorRequests()).containsExactly("begin", "branches", "commit", "begin", "branches", "commit");
+        assertThat(coordinatorRequests()).containsExactly("begin", "branches", "abort");
     }
 
     @Test
@@ -151,43 +139,24 @@ class ThroughAGatewayTest extends MiddleServiceFixture {
             return "went on";
         });
 
-        assertThat(coordinatorRequests()).containsExactly("begin", "commit");
-    }
-
-    @Test
-    void responseOfAnotherServiceAbortsIfTheProofWasUsedAndMakesLaterCallsEnlist_L9() {
-        transfer();
-        DOWNSTREAM.respondWithBranches("end;transaction=\"" + TRANSACTION + "\"");
-        gateway.continuesAt = DOWNSTREAM.url();
-        rejectRevocation();
-
-        assertThatThrownBy(this::transfer)
-                .isInstanceOf(TransactionAbortedException.class)
-                .hasMessageContaining("may hide work of middle");
-
-        gateway.continuesAt = null;
-        COORDINATOR.resetToSucceed();
-        transfer();
-        COORDINATOR.server().resetRequests();
-        transfer();
         assertThat(coordinatorRequests()).containsExactly("begin", "branches", "commit");
     }
 
     @Test
-    void responseOfAnotherRouteWithoutTheBranchAborts_L9() {
+    void branchThatTheResponseOfAnotherServiceHidesIsEnlisted_L9() {
         transfer();
-        behaviour.work = response -> {
-            ContextState.of(current()).reportOwn(LOCAL_BRANCH);
-            behaviour.work = next -> {};
-        };
-        gateway.continuesAt = "http://127.0.0.1:" + port() + "/other";
-        rejectRevocation();
+        DOWNSTREAM.respondWithBranches("end;transaction=\"" + TRANSACTION + "\"");
+        gateway.continuesAt = DOWNSTREAM.url();
+        COORDINATOR.server().resetRequests();
 
-        assertThatThrownBy(this::transfer).hasMessageContaining("may hide work of middle");
+        transfer();
+
+        assertThat(coordinatorRequests()).containsExactly("begin", "branches", "commit");
+        assertThat(COORDINATOR.commitBody().path("branches")).isEmpty();
     }
 
     @Test
-    void routeThatReceivesTheCopiedHeadersOfAProvenCallEnlists_L9() {
+    void routeThatReceivesCopiedHeadersEnlists_L9() {
         transfer();
         COORDINATOR.server().resetRequests();
         behaviour.work = response -> {
@@ -209,18 +178,20 @@ class ThroughAGatewayTest extends MiddleServiceFixture {
     }
 
     @Test
-    void oneUriTemplateProvesSeveralRoutes() {
-        Runnable both = () -> template.executeWithoutResult(transaction -> List.of("work", "other")
-                .forEach(route -> http.post()
-                        .uri(gateway.url() + "/{route}", route)
-                        .retrieve()
-                        .toBodilessEntity()));
-        both.run();
-        COORDINATOR.server().resetRequests();
+    void callIsRequiredOnlyIfItsLossWouldAbortTheTransaction() {
+        RestClient.RequestBodySpec write = http.post().uri(DOWNSTREAM.url());
+        DOWNSTREAM.respond(WireMock.ok());
 
-        both.run();
+        template.execute(transaction -> write.retrieve().toBodilessEntity());
+        template.withRepeatableCalls().execute(transaction -> write.retrieve().toBodilessEntity());
+        template.execute(
+                transaction -> write.headers(OptionalCall::mark).retrieve().toBodilessEntity());
+        template.execute(
+                transaction -> http.get().uri(DOWNSTREAM.url()).retrieve().toBodilessEntity());
 
-        assertThat(coordinatorRequests()).containsExactly("begin", "commit");
+        assertThat(DOWNSTREAM.calls())
+                .extracting(call -> call.containsHeader("Assent-Required"))
+                .containsExactly(true, false, false, false);
     }
 
     @Test

@@ -66,6 +66,7 @@ public final class LiveBranch {
     private volatile boolean knownToInitiator;
     private volatile boolean votedEarly;
     private volatile boolean hasRunUnit;
+    private volatile boolean mayHaveChanges;
     private final AtomicInteger completedUnits = new AtomicInteger();
 
     /** Whether the branch was found prepared without its work, so that its changes are unknown. */
@@ -169,6 +170,11 @@ public final class LiveBranch {
         return hasRunUnit;
     }
 
+    /** Returns whether a unit that is not declared read-only has begun. */
+    public boolean mayHaveChanges() {
+        return mayHaveChanges;
+    }
+
     /** Returns the number of units whose work is in the branch. Only a running unit or a lease may change it. */
     public AtomicInteger completedUnits() {
         return completedUnits;
@@ -218,6 +224,7 @@ public final class LiveBranch {
             if (response instanceof BranchAction.RefuseWork rejection) {
                 throw Rejections.of(rejection.reason(), transaction, deadline.isOver());
             }
+            mayHaveChanges = mayHaveChanges || request.writing();
             U begun = start.apply(this, resource);
             unit = begun;
             return begun;

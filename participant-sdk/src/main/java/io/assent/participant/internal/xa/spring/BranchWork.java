@@ -99,7 +99,15 @@ public final class BranchWork {
             rejectIfHeldElsewhere(context, transaction);
             return Optional.empty();
         }
-        return BeanCreation.isInProgress() ? Optional.empty() : branch.beginRead(context.deadline());
+        Optional<BranchReadLease> lease =
+                BeanCreation.isInProgress() ? Optional.empty() : branch.beginRead(context.deadline());
+        // A retry may succeed because it finds the row of a call whose response is lost.
+        lease.flatMap(read -> branch.work()).ifPresent(work -> recordUse(context, branch, work));
+        return lease;
+    }
+
+    private void recordUse(TransactionContext context, LiveBranch branch, Work work) {
+        ContextState.of(context).used(identity.member(work, 1, null).member(), branch.mayHaveChanges());
     }
 
     private boolean isCallerWaitingInBranch(TransactionContext context) {
@@ -275,6 +283,7 @@ public final class BranchWork {
                 .orElseThrow(() -> new IllegalStateException("A branch with a running unit of work must be open"));
         int seen = context.isInitiated() ? previous.map(BranchMember::seen).orElse(0) + 1 : 1;
         ContextState.of(context).reportOwn(identity.member(work, seen, null));
+        recordUse(context, unit.branch(), work);
         boolean prepareNow = context.protocol().allowsShortcuts()
                 && ContextState.of(context)
                         .receivedCall()

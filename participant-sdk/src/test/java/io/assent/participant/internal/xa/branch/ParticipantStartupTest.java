@@ -1,12 +1,12 @@
 package io.assent.participant.internal.xa.branch;
 
-import static io.assent.participant.internal.xa.branch.FakeCoordinator.prepare;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.assent.participant.StartupRefusedException;
 import io.assent.protocol.SystemTest;
 import io.assent.protocol.TransactionId;
+import io.assent.protocol.Vote;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -77,28 +77,16 @@ class ParticipantStartupTest {
     }
 
     @Test
-    void localTransactionsAndBranchesWorkWhileCoordinatorsAreUnreachable() throws Exception {
+    void onlyLocalTransactionsWorkWhileCoordinatorsAreUnreachable() throws Exception {
         try (Bank bank = Bank.start(coordinator, folder, "assent.coordinators=http://127.0.0.1:1")) {
             bank.work().required(() -> bank.accounts().insert("local"));
             assertThat(bank.committed("local")).isTrue();
             TransactionId transaction = coordinator.transaction();
-            String first = bank.call(transaction, () -> "", "Assent-Path", "unproven")
-                    .http()
-                    .headers()
-                    .firstValue("Assent-Branch")
-                    .orElseThrow();
             Bank.Response response = bank.call(
-                    transaction,
-                    () -> bank.work().branch(() -> bank.accounts().insert("branch")),
-                    "Assent-Path",
-                    "proven;call=1" + first.substring(first.indexOf(";by=")));
-            assertThat(response.status()).isEqualTo(200);
-            assertThat(coordinator
-                            .send(bank.endpoint(), prepare(transaction, response.member()))
-                            .orElseThrow()
-                            .vote())
-                    .isEqualTo("YES");
-            bank.branches().abort(transaction);
+                    transaction, () -> bank.work().branch(() -> bank.accounts().insert("branch")));
+            assertThat(response.status()).isEqualTo(503);
+            assertThat(response.member().vote()).isEqualTo(Vote.NO);
+            assertThat(bank.committed("branch")).isFalse();
         }
     }
 
