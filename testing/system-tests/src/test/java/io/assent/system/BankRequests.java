@@ -29,8 +29,13 @@ public final class BankRequests {
      * @throws RestClientException unless the transfer commits
      */
     public static void transfer(Account from, Account to, String amount, Protocol protocol) {
+        transfer(from.bank(), from, to, amount, protocol);
+    }
+
+    /** Has the given bank initiate a transfer. */
+    public static void transfer(Server initiator, Account from, Account to, String amount, Protocol protocol) {
         HTTP.post()
-                .uri(from.bank().url() + "/transfers")
+                .uri(initiator.url() + "/transfers")
                 .contentType(MediaType.APPLICATION_JSON)
                 .body(Map.of("from", from.toJson(), "to", to.toJson(), "amount", amount, "protocol", protocol))
                 .retrieve()

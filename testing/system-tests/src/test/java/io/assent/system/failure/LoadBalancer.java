@@ -70,6 +70,11 @@ public final class LoadBalancer implements AutoCloseable {
         instances.add(instance);
     }
 
+    /** Stops routing to an instance at the next check, and lets its requests finish. */
+    public void remove(Server instance) {
+        instances.remove(instance);
+    }
+
     /** Returns whether the instance currently receives requests. */
     public boolean routesTo(Server instance) {
         return ready.contains(instance);
