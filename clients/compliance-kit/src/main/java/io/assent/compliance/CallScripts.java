@@ -106,11 +106,8 @@ final class CallScripts {
     }
 
     static void copiedProof(Trial trial) {
-        for (String proof : List.of("proven", "proven;route=\"1\";instance=\"another\";call=1")) {
-            if (trial.open("TWO_PHASE", transaction -> transaction.callUnseenOnPath(proof))
-                    .tryCommit()) {
-                throw new Violation("The transaction committed without the branch after Assent-Path: " + proof + ".");
-            }
+        if (trial.open("TWO_PHASE", Transaction::callUnseenWithProof).tryCommit()) {
+            throw new Violation("The transaction committed without the branch after a call with Assent-Path.");
         }
     }
 

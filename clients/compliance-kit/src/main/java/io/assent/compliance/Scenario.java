@@ -128,8 +128,8 @@ public enum Scenario {
     COPIED_PROOF(
             Stage.CONCURRENT,
             CallScripts::copiedProof,
-            "A branch enlists although its request has the Assent-Path of a call to another service.",
-            "Enlist the branch unless Assent-Path names your instance and the route."),
+            "A branch enlists even if a caller of an earlier release sends a proof in Assent-Path.",
+            "Enlist the branch whatever the value of Assent-Path."),
     CACHED_RESPONSE(
             Stage.CONCURRENT,
             CallScripts::cachedResponse,

@@ -70,9 +70,10 @@ final class Transaction {
         return send(Map.of(), Map.of("amount", AMOUNT));
     }
 
-    /** Like {@link #callUnseen}, with this value of {@code Assent-Path}. */
-    Response callUnseenOnPath(String path) {
-        return send(Map.of("Assent-Path", path), Map.of("amount", AMOUNT));
+    /** Like {@link #callUnseen}, with a value of {@code Assent-Path} that callers of earlier releases send. */
+    Response callUnseenWithProof() {
+        String proof = "proven;route=\"1\";instance=\"another\";call=1";
+        return send(Map.of("Assent-Path", proof), Map.of("amount", AMOUNT));
     }
 
     private Response send(Map<String, String> furtherHeaders, Map<String, Object> body) {

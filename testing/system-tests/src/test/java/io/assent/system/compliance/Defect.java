@@ -152,7 +152,7 @@ record Defect(Scenario scenario, String description, String observation, boolean
                     new Edit("if not self.enlist(transaction):", "if False:")),
             fails(
                     Scenario.COPIED_PROOF,
-                    "relies on any proof",
+                    "does not enlist after a proof",
                     "committed without the branch",
                     new Edit(
                             "db = participant.store.db",
