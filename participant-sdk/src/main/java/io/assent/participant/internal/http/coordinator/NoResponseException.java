@@ -1,8 +1,10 @@
 package io.assent.participant.internal.http.coordinator;
 
 import io.assent.participant.internal.http.ConnectFailures;
+import java.io.IOException;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
+import org.springframework.web.util.DisconnectedClientHelper;
 
 /** Signals that a coordinator did not respond or returned a transient error. Retry at the same or another node. */
 final class NoResponseException extends RuntimeException {
@@ -28,9 +30,22 @@ final class NoResponseException extends RuntimeException {
     }
 
     private NoResponseException(String message, Duration retryAfter, @Nullable Throwable cause, Kind kind) {
-        super(message, cause);
+        super(message, unmistakable(cause));
         this.retryAfter = retryAfter;
         this.kind = kind;
+    }
+
+    /**
+     * Spring would take the coordinator's closed connection for that of the application's own client, and respond with
+     * status 200. It examines the causes and the innermost message, but no suppressed exception.
+     */
+    private static @Nullable Throwable unmistakable(@Nullable Throwable cause) {
+        if (cause == null || !DisconnectedClientHelper.isClientDisconnectedException(cause)) {
+            return cause;
+        }
+        IOException replacement = new IOException("The connection to the coordinator was lost");
+        replacement.addSuppressed(cause);
+        return replacement;
     }
 
     /** Creates an exception for a request that the coordinator is still processing. */

@@ -4,8 +4,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.github.tomakehurst.wiremock.client.WireMock;
+import com.github.tomakehurst.wiremock.http.Fault;
+import io.assent.participant.Deadline;
+import io.assent.participant.OutcomeUnknownException;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.http.ClientSecurity;
+import io.assent.participant.internal.http.StubCoordinator;
 import io.assent.protocol.SystemTest;
 import io.assent.protocol.api.ClusterView;
 import java.net.InetAddress;
@@ -13,12 +18,16 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URI;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.http.HttpMethod;
+import org.springframework.web.util.DisconnectedClientHelper;
 
 /** Tests how a single request to a coordinator waits for its response. */
 @SystemTest
@@ -43,6 +52,16 @@ class CoordinatorHttpTest extends InitiatorFixture {
         }
 
         assertThat(coordinator.requests()).containsExactly("begin", "commit");
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"EMPTY_RESPONSE", "CONNECTION_RESET_BY_PEER", "MALFORMED_RESPONSE_CHUNK"})
+    void brokenConnectionIsNotMistakenForADisconnectedClient(Fault fault) {
+        coordinator.onAnything(WireMock.aResponse().withFault(fault));
+
+        assertThatThrownBy(() -> client.commit(StubCoordinator.TRANSACTION, List.of(), Deadline.in(Duration.ZERO)))
+                .isInstanceOf(OutcomeUnknownException.class)
+                .matches(failure -> !DisconnectedClientHelper.isClientDisconnectedException(failure));
     }
 
     @Test
