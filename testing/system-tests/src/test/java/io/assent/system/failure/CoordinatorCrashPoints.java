@@ -37,6 +37,7 @@ final class CoordinatorCrashPoints {
 
     private static final List<List<String>> STEPS = List.of(
             durable("enrolled"),
+            durable("enlisted"),
             durable("decided"),
             durable("acknowledged"),
             durable("aborted"),
