@@ -29,6 +29,7 @@ public record BatchAnswer(
     public static final int INTERIM = 102;
 
     /** Creates a line without a branch. */
+    // Justification for ParameterNumber: this was the canonical constructor in release 0.0.6.
     public BatchAnswer(
             int request,
             int status,

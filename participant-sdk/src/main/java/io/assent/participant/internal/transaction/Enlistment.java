@@ -1,6 +1,5 @@
 package io.assent.participant.internal.transaction;
 
-import io.assent.participant.internal.concurrent.BackgroundThreads;
 import io.assent.participant.BranchMember;
 import io.assent.participant.ContextState;
 import io.assent.participant.CoordinatorClient;
@@ -8,6 +7,7 @@ import io.assent.participant.CoordinatorRefusedException;
 import io.assent.participant.Deadline;
 import io.assent.participant.ReceivedCall;
 import io.assent.participant.TransactionContext;
+import io.assent.participant.internal.concurrent.BackgroundThreads;
 import io.assent.participant.internal.http.ProblemResponse;
 import io.assent.protocol.AbortReason;
 import io.assent.protocol.Member;
