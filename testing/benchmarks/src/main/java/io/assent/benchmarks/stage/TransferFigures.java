@@ -123,6 +123,13 @@ final class TransferFigures {
         for (Approach assent : ASSENT_VARIANTS) {
             report.target(
                     "transfers",
+                    assent.title() + ": HTTP exchanges with the coordinator per transfer, " + usual.title(),
+                    Limit.atMost(1.8, ""),
+                    of(usual)
+                            .getOrDefault(assent, new Rounds<>())
+                            .median(slice -> slice.exchanges().total()));
+            report.target(
+                    "transfers",
                     assent.title() + ": CPU time of the databases relative to Seata XA, " + usual.title(),
                     Limit.atMost(1.2, " x"),
                     ratio(usual, assent, Approach.SEATA_XA, TransferSlice::databases));

@@ -50,6 +50,18 @@ class StageFiguresTest {
                         "| 0.95 x | Yes");
     }
 
+    @Test
+    void comparesTheOrdinaryCallWithTheBaseline() {
+        TransferFigures figures = new TransferFigures();
+        figures.add(TransferLoad.USUAL, Approach.ASSENT, transfers(90, 0, HttpExchanges.NONE));
+        figures.add(TransferLoad.USUAL, Approach.BASELINE, transfers(100, 0, HttpExchanges.NONE));
+
+        figures.reportTargetsOfBaseline("transfers", report);
+        report.printTargets();
+
+        assertThat(output.toString(StandardCharsets.UTF_8)).contains("At least 0.95 x | 0.90 x | **No**");
+    }
+
     private static TransferSlice transfers(double rate, double databases, HttpExchanges exchanges) {
         return new TransferSlice(rate, 0, 0, 0, databases, 0, 0, 0, exchanges);
     }
