@@ -60,7 +60,6 @@ public final class BranchField {
      *     {@code Assent-Path}. It then includes the header in every response
      * @param refusal the reason why a member voted NO, or null
      * @param transaction the transaction that the header is about, or null if it names none
-     *
      * @param optional what the service has done with the work of a failed optional call, or null if it does not say
      */
     public record Answer(
@@ -180,7 +179,6 @@ public final class BranchField {
         boolean ended = false;
         AbortReason refusal = null;
         String transaction = null;
-
         OptionalWork.Result optional = null;
         for (ListElement<?> element : elements(lines)) {
             String named = string(element.getParams(), "transaction");
@@ -191,7 +189,6 @@ public final class BranchField {
             optional = optionalResult(element.getParams()); // Only that of the last item counts.
             if (element instanceof TokenItem token && token.get().equals(END)) {
                 ended = true;
-
             } else {
                 StringItem name = participant(element);
                 members.add(member(name.get(), name.getParams()));

@@ -55,7 +55,6 @@ public final class Propagator {
             @Nullable Predicate<URI> listed,
             SagaHeaderOwnership ownership) {
         this.coordinators = coordinators.stream().map(URI::toString).collect(Collectors.joining(", "));
-
         this.acceptsVotes = acceptsVotes;
         this.listed = listed;
         this.ownership = ownership;

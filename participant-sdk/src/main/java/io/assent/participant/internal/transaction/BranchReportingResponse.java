@@ -48,7 +48,6 @@ final class BranchReportingResponse extends InterceptedResponse {
     private @Nullable String reportedValue;
     private @Nullable String endParameters;
     private OptionalWork.@Nullable Result optionalResult;
-
     private boolean replaced;
 
     BranchReportingResponse(

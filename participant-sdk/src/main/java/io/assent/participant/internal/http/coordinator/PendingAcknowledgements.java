@@ -22,7 +22,6 @@ final class PendingAcknowledgements {
     private static final int CAPACITY = 4_096;
 
     private final LongSupplier nanos;
-
     private final Deque<Acknowledgement> waiting = new ArrayDeque<>();
     private long oldestSince;
     private boolean watched;
