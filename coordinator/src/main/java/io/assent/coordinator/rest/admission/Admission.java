@@ -36,6 +36,10 @@ final class Admission implements OverloadGuard, WebServerFactoryCustomizer<Confi
     private final LoadShedder shedder;
     private final LongSupplier nanos;
     private final AtomicInteger inProgress = new AtomicInteger();
+
+    /** The requests in progress that have left the queue. */
+    private final AtomicInteger started = new AtomicInteger();
+
     private final Counter rejections;
 
     @SuppressWarnings("ThreadLocalUsage") // A JVM can run several nodes, and the value is removed after each request.
@@ -97,11 +101,13 @@ final class Admission implements OverloadGuard, WebServerFactoryCustomizer<Confi
         long queued = nanos.getAsLong() - arrived;
         shedder.recordQueueTime(queued);
         HeapPermits.Grant grant = permits.acquire();
+        started.incrementAndGet();
         try {
             tickets.set(new Ticket(grant, LoadShedder.drawExpendable(queued)));
             request.run();
         } finally {
             tickets.remove();
+            started.decrementAndGet();
             permits.release(grant);
             inProgress.decrementAndGet();
         }
@@ -126,7 +132,7 @@ final class Admission implements OverloadGuard, WebServerFactoryCustomizer<Confi
     Problem tryAdmit() {
         int requests = inProgress.get();
         boolean shortOfHeap = permits.areShortFor(requests);
-        if (!shortOfHeap && !shedder.shouldReject(requests, isExpendable())) {
+        if (!shortOfHeap && !shedder.shouldReject(requests, started.get(), isExpendable())) {
             return null;
         }
         rejections.increment();

@@ -10,6 +10,9 @@ import java.util.function.LongSupplier;
  *
  * <p>Many concurrent requests are not an overload by themselves, since a commit that waits for a slow participant uses
  * no CPU. The node is short of CPU time only if requests also queue for a thread.
+ *
+ * <p>Transactions share log entries and messages, so each costs more if few run together. The node therefore has a
+ * floor: it rejects nothing while it works on no more than half of the soft limit, however long the queue is.
  */
 final class LoadShedder {
 
@@ -47,7 +50,10 @@ final class LoadShedder {
     }
 
     /** Returns whether to reject a begin request, which may be {@linkplain #drawExpendable expendable}. */
-    boolean shouldReject(int requestsInProgress, boolean expendable) {
+    boolean shouldReject(int requestsInProgress, int requestsStarted, boolean expendable) {
+        if (requestsStarted <= softLimit / 2) {
+            return false;
+        }
         if (requestsInProgress > softLimit) {
             return hasStandingQueue();
         }

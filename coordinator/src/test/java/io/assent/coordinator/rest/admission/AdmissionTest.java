@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Test;
 class AdmissionTest {
 
     private static final int SOFT_LIMIT = 40;
+    private static final int FLOOR = 20;
     private static final int PERMITS = 128;
     private static final long HEAP = 64 << 20;
 
@@ -47,11 +48,16 @@ class AdmissionTest {
         await().atMost(Duration.ofMinutes(1)).until(() -> started.get() == expected);
     }
 
-    private void hundredRequestsQueueFor(Duration time) {
+    private List<Runnable> enqueue(int count) {
         List<Runnable> queued = new ArrayList<>();
-        for (int i = 0; i < 100; i++) {
+        for (int i = 0; i < count; i++) {
             admission.instrument(queued::add).execute(() -> {});
         }
+        return queued;
+    }
+
+    private void hundredRequestsQueueFor(Duration time) {
+        List<Runnable> queued = enqueue(100);
         nanos.addAndGet(time.toNanos());
         queued.forEach(Runnable::run);
     }
@@ -108,11 +114,11 @@ class AdmissionTest {
 
     @Test
     void rejectsInProportionToTheQueueTimeWhileRejectedCallersAreWaiting() {
-        startBlockedRequests(SOFT_LIMIT + 1);
+        startBlockedRequests(FLOOR);
+        List<Runnable> queued = enqueue(SOFT_LIMIT);
         hundredRequestsQueueFor(Duration.ofSeconds(1));
         assertThat(rejectedAfterQueueing(2 * SOFT_LIMIT, Duration.ZERO)).isEqualTo(2 * SOFT_LIMIT);
-        unblockRequests();
-        await().atMost(Duration.ofMinutes(1)).until(() -> inProgress() == 0);
+        queued.forEach(Runnable::run);
 
         assertThat(rejectedAfterQueueing(1_000, Duration.ZERO)).isZero();
         assertThat(rejectedAfterQueueing(1_000, Duration.ofMillis(20))).isBetween(250, 550);
@@ -120,6 +126,17 @@ class AdmissionTest {
 
         nanos.addAndGet(Duration.ofSeconds(5).toNanos());
         assertThat(rejectedAfterQueueing(1_000, Duration.ofMillis(100))).isZero();
+    }
+
+    @Test
+    void admitsUpToTheFloorDespiteALongQueue() {
+        startBlockedRequests(FLOOR - 1);
+        enqueue(SOFT_LIMIT);
+        hundredRequestsQueueFor(Duration.ofSeconds(1));
+        assertThat(rejectedAfterQueueing(100, Duration.ofSeconds(1))).isZero();
+
+        startBlockedRequests(1);
+        assertThat(rejectedAfterQueueing(100, Duration.ofSeconds(1))).isEqualTo(100);
     }
 
     @Test
