@@ -30,6 +30,7 @@ import io.assent.coordinator.raft.RaftNode;
 import io.assent.coordinator.raft.RaftNodeProperties;
 import io.assent.coordinator.raft.ReplicaFootprint;
 import io.assent.coordinator.raft.Topology;
+import io.assent.coordinator.routing.BoundedWait;
 import io.assent.coordinator.routing.ClusterLayout;
 import io.assent.coordinator.routing.ClusterProperties;
 import io.assent.coordinator.routing.HostedGroups;
@@ -61,12 +62,19 @@ class EngineConfiguration {
     private final TransactionLogProperties properties;
     private final LiveEvents live;
     private final Capacity capacity;
+    private final BoundedWait heldRequests;
 
-    EngineConfiguration(ClusterLayout layout, TransactionLogProperties properties, LiveEvents live, Capacity capacity) {
+    EngineConfiguration(
+            ClusterLayout layout,
+            TransactionLogProperties properties,
+            LiveEvents live,
+            Capacity capacity,
+            BoundedWait heldRequests) {
         this.layout = layout;
         this.properties = properties;
         this.live = live;
         this.capacity = capacity;
+        this.heldRequests = heldRequests;
     }
 
     @Bean
@@ -85,7 +93,10 @@ class EngineConfiguration {
             Credentials credentials) {
         String name = properties.sslBundle();
         Tls tls = name == null ? null : Tls.of("assent.raft.ssl-bundle", name, bundles);
-        return new RaftNode(topology, properties, end, meters, new PeerCredentials(tls, credentials::nodeSecrets));
+        RaftNode node =
+                new RaftNode(topology, properties, end, meters, new PeerCredentials(tls, credentials::nodeSecrets));
+        node.onNewLeader(heldRequests::wakeAll);
+        return node;
     }
 
     /** Determines the groups of this node, for which it may have to ask other nodes. */

@@ -387,6 +387,7 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
         if (current != null) {
             notifier.verify(current);
         }
+        node.reportNewLeader();
     }
 
     @Override
@@ -398,6 +399,7 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
     public void onOtherLeader() {
         onNotLeader();
         node.failIfStandalone();
+        node.reportNewLeader();
     }
 
     @Override

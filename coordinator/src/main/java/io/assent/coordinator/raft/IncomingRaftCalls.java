@@ -11,6 +11,7 @@ import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.apache.ratis.server.protocol.TermIndex;
@@ -39,15 +40,22 @@ final class IncomingRaftCalls implements ServerInterceptor {
     private final RaftNode node;
     private final Map<Integer, GroupLog> groups;
     private final PeerCredentials credentials;
+    private final LeaderCrashDetector crashDetector;
     private final EarlierReleaseProbe earlierReleases;
     private final Map<Integer, Object> installLocks = new ConcurrentHashMap<>();
     private final Counter rejections;
     private volatile long nextLogAt = System.nanoTime();
 
-    IncomingRaftCalls(RaftNode node, Map<Integer, GroupLog> groups, PeerCredentials credentials, MeterRegistry meters) {
+    IncomingRaftCalls(
+            RaftNode node,
+            Map<Integer, GroupLog> groups,
+            PeerCredentials credentials,
+            LeaderCrashDetector crashDetector,
+            MeterRegistry meters) {
         this.node = node;
         this.groups = groups;
         this.credentials = credentials;
+        this.crashDetector = crashDetector;
         this.earlierReleases = new EarlierReleaseProbe(node::topology, credentials);
         this.rejections = Counter.builder("assent.raft.rejections")
                 .description("Raft requests that were rejected because of their secret, cluster or addressee")
@@ -82,6 +90,9 @@ final class IncomingRaftCalls implements ServerInterceptor {
         private final @Nullable PeerTokens senderTokens;
         private boolean authenticated;
         private boolean rejected;
+
+        /** The group for which this call has delivered entries or heartbeats. */
+        private @Nullable GroupLog replicated;
 
         CheckingListener(ServerCall<Q, ?> call, @Nullable String header, ServerCall.Listener<Q> ratis) {
             super(ratis);
@@ -120,6 +131,10 @@ final class IncomingRaftCalls implements ServerInterceptor {
                 return;
             }
             log.progress().leaderHasCommitted(message.commitIndex());
+            if (request instanceof AppendEntriesRequestProto) {
+                replicated = log;
+                crashDetector.onAppend(log.group().number());
+            }
             if (request instanceof InstallSnapshotRequestProto) {
                 installChunk(request, log);
             } else {
@@ -206,6 +221,24 @@ final class IncomingRaftCalls implements ServerInterceptor {
         public void onHalfClose() {
             if (!rejected) {
                 super.onHalfClose();
+            }
+        }
+
+        @Override
+        public void onCancel() {
+            reportEnd();
+            super.onCancel();
+        }
+
+        @Override
+        public void onComplete() {
+            reportEnd();
+            super.onComplete();
+        }
+
+        private void reportEnd() {
+            if (replicated != null) {
+                crashDetector.onStreamEnd(replicated.group().number());
             }
         }
     }

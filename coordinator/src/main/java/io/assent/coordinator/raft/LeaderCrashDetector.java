@@ -6,11 +6,13 @@ import java.net.ConnectException;
 import java.net.InetSocketAddress;
 import java.net.Proxy;
 import java.net.Socket;
-import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
@@ -25,35 +27,59 @@ import org.slf4j.LoggerFactory;
 /**
  * Starts an election without waiting for the election timeout when a leader's process has ended.
  *
- * <p>The evidence is a missed heartbeat together with a refused connection. The host of a slow or paused leader still
- * accepts connections, so load causes no additional elections. A lost host refuses nothing, and the election timeout
- * detects it. A false alarm costs one change of leader, because Raft's safety does not depend on when elections start.
- *
- * <p>This class is not thread-safe.
+ * <p>A follower suspects its leader when the stream of log entries ends or a heartbeat is missing. It starts an election
+ * only if the leader's port then refuses a connection. A leader that is slow or paused, or has lost one connection,
+ * still accepts new ones. A lost host refuses nothing, and the election timeout detects it. A false alarm costs one
+ * change of leader, because Raft's safety does not depend on when elections start.
  */
 final class LeaderCrashDetector {
 
-    static final Duration CHECK_INTERVAL = Duration.ofMillis(50);
-
     private static final Logger LOG = LoggerFactory.getLogger(LeaderCrashDetector.class);
+    private static final int CHECK_INTERVAL_MILLIS = 50;
     private static final int CONNECT_TIMEOUT_MILLIS = 100;
 
-    /** Ratis sends a heartbeat after half of the minimum election timeout. */
-    private static final double MISSED_HEARTBEAT = 0.6;
-
-    /** The delay of each further follower, as a share of that timeout. Simultaneous elections would split the votes. */
-    private static final double STAGGER = 0.5;
-
     private final Supplier<Topology> topology;
-    private final long electionTimeoutMillis;
+    private final long missedHeartbeatMillis;
+
+    /** The delay of each further follower. Simultaneous elections would split the votes. */
+    private final long staggerMillis;
+
+    /** When each group's stream ended, by {@link System#nanoTime}, unless a leader has sent a request since. */
+    private final Map<Integer, Long> streamEnds = new ConcurrentHashMap<>();
+
+    private final Semaphore wakeUps = new Semaphore(0);
 
     LeaderCrashDetector(Supplier<Topology> topology, RaftNodeProperties.Election election) {
         this.topology = topology;
-        this.electionTimeoutMillis = election.timeoutMin().toMillis();
+        this.missedHeartbeatMillis = RatisSettings.missedHeartbeat(election).toMillis();
+        this.staggerMillis = election.timeoutMin().toMillis() / 2;
     }
 
-    /** Checks the leaders of the given groups, with at most one connection attempt for each node. */
-    void check(Collection<GroupLog> groups) {
+    /** Notes that entries or a heartbeat have arrived for a group. */
+    void onAppend(int group) {
+        streamEnds.remove(group);
+    }
+
+    /** Notes that a stream of entries or heartbeats has ended, and triggers a check. */
+    void onStreamEnd(int group) {
+        streamEnds.putIfAbsent(group, System.nanoTime());
+        wakeUps.release();
+    }
+
+    /** Waits until a stream ends or the next periodic check is due, and then checks the leaders of the groups. */
+    void checkWhenDue(Collection<GroupLog> groups) {
+        try {
+            if (wakeUps.tryAcquire(CHECK_INTERVAL_MILLIS, TimeUnit.MILLISECONDS)) {
+                wakeUps.drainPermits();
+            }
+            check(groups);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /** Makes at most one connection attempt for each node. */
+    private void check(Collection<GroupLog> groups) {
         Topology current = topology.get();
         Map<Topology.Peer, Boolean> crashed = new HashMap<>();
         for (GroupLog log : groups) {
@@ -78,8 +104,8 @@ final class LeaderCrashDetector {
         if (!division.getInfo().isFollower()) {
             return false;
         }
-        long silence = silenceMillis(division);
-        if (silence < MISSED_HEARTBEAT * electionTimeoutMillis) {
+        long suspected = suspectedMillis(division, group);
+        if (suspected < 0) {
             return false;
         }
         List<String> candidates = division.getRaftConf().getCurrentPeers().stream()
@@ -92,9 +118,15 @@ final class LeaderCrashDetector {
         // In a group of two, the remaining replica has no majority. The group number spreads the new leaders.
         return position >= 0
                 && candidates.size() > 1
-                && silence
-                        >= (MISSED_HEARTBEAT + STAGGER * ((position + group) % candidates.size()))
-                                * electionTimeoutMillis;
+                && suspected >= staggerMillis * ((position + group) % candidates.size());
+    }
+
+    /** Returns for how long the leader has been suspected, or a negative number if it is not. */
+    private long suspectedMillis(RaftServer.Division division, int group) {
+        Long ended = streamEnds.get(group);
+        return Math.max(
+                silenceMillis(division) - missedHeartbeatMillis,
+                ended == null ? -1 : TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - ended));
     }
 
     private static long silenceMillis(RaftServer.Division division) {

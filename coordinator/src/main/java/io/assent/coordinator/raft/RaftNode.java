@@ -48,6 +48,7 @@ public final class RaftNode implements Logs, Backups, ReplicaSets, AutoCloseable
     private final RaftNodeProperties properties;
     private final ProcessEnd processEnd;
     private final PeerCredentials credentials;
+    private final LeaderCrashDetector crashDetector;
     private final IncomingRaftCalls incoming;
     private final StoreSettings storeSettings;
     private final NavigableMap<Integer, GroupLog> groups = new ConcurrentSkipListMap<>();
@@ -63,6 +64,7 @@ public final class RaftNode implements Logs, Backups, ReplicaSets, AutoCloseable
     private final AtomicBoolean closing = new AtomicBoolean();
     private @Nullable DataDirectory directory;
     private volatile @Nullable RaftServer server;
+    private volatile Runnable newLeaderListener = () -> {};
 
     // The reaction to low disk space, with times from System.nanoTime. Used only by checkNode.
     private boolean wasLow;
@@ -79,7 +81,8 @@ public final class RaftNode implements Logs, Backups, ReplicaSets, AutoCloseable
         this.properties = properties;
         this.processEnd = processEnd;
         this.credentials = credentials;
-        this.incoming = new IncomingRaftCalls(this, groups, credentials, meters);
+        this.crashDetector = new LeaderCrashDetector(this::topology, properties.election());
+        this.incoming = new IncomingRaftCalls(this, groups, credentials, crashDetector, meters);
         this.storeSettings = StoreSettings.of(topology, properties, groups::size);
         this.localReplica = LocalReplica.of(topology, properties.marker());
         this.membership = new Membership(this::topology, properties);
@@ -105,6 +108,15 @@ public final class RaftNode implements Logs, Backups, ReplicaSets, AutoCloseable
     /** Returns the id of this node's replicas. */
     public String replica() {
         return localReplica.id();
+    }
+
+    /** Sets a task that runs when a group's new leader is known, or is ready if it is this node. It must not block. */
+    public void onNewLeader(Runnable listener) {
+        newLeaderListener = listener;
+    }
+
+    void reportNewLeader() {
+        newLeaderListener.run();
     }
 
     StoreSettings storeSettings() {
@@ -173,8 +185,7 @@ public final class RaftNode implements Logs, Backups, ReplicaSets, AutoCloseable
             schedule(this::checkGroups, Duration.ofMillis(CHECK_INTERVAL_MILLIS));
             schedule(this::checkNode, properties.space().checkInterval());
             schedule(() -> groups.values().forEach(GroupLog::syncCommitRecord), Duration.ofSeconds(1));
-            LeaderCrashDetector detector = new LeaderCrashDetector(this::topology, properties.election());
-            schedule(() -> detector.check(groups.values()), LeaderCrashDetector.CHECK_INTERVAL);
+            schedule(() -> crashDetector.checkWhenDue(groups.values()), Duration.ofMillis(1));
             started = true;
         } finally {
             if (!started) {

@@ -73,6 +73,13 @@ final class RatisSettings {
         RaftServerConfigKeys.Rpc.setTimeoutMax(settings, toTimeDuration(election.timeoutMax()));
         RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(
                 settings, toTimeDuration(election.stepDownWait()));
+        // The sender to a stopped follower loops without waiting until that follower counts as slow.
+        RaftServerConfigKeys.Rpc.setSlownessTimeout(settings, toTimeDuration(missedHeartbeat(election)));
+    }
+
+    /** Returns the silence that shows a missed heartbeat. Ratis sends one after half of the minimum election timeout. */
+    static Duration missedHeartbeat(RaftNodeProperties.Election election) {
+        return election.timeoutMin().multipliedBy(6).dividedBy(10);
     }
 
     /** Sets the timeout of a replica's first election. Ratis reads it when the replica opens. */

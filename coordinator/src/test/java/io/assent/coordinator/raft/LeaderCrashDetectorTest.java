@@ -9,7 +9,9 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -33,6 +35,51 @@ class LeaderCrashDetectorTest {
                             .allSatisfy(node ->
                                     assertThat(node.log(0).leadership().term()).isGreaterThan(term)));
         }
+    }
+
+    @Test
+    @SystemTest
+    void theEndOfACrashedLeadersStreamStartsAnElectionBeforeAHeartbeatIsDue(@TempDir Path directory) {
+        try (LogCluster cluster = new LogCluster(directory, 3, 1, Map.of())) {
+            startWithPatientFollowers(cluster);
+            AtomicInteger announcements = new AtomicInteger();
+            cluster.node(2).raft().onNewLeader(announcements::incrementAndGet);
+            cluster.node(3).raft().onNewLeader(announcements::incrementAndGet);
+
+            cluster.kill(1);
+
+            assertThat(cluster.awaitLeader(0)).isEqualTo(2);
+            LogCluster.eventually()
+                    .untilAsserted(() -> assertThat(announcements).hasValue(2));
+        }
+    }
+
+    @Test
+    @SystemTest
+    void theEndOfARunningLeadersStreamStartsNoElection(@TempDir Path directory) {
+        try (LogCluster cluster = new LogCluster(directory, 3, 1, Map.of())) {
+            startWithPatientFollowers(cluster);
+            GroupLog follower = cluster.node(2).log(0);
+            var before = follower.leadership();
+            var detector = new LeaderCrashDetector(
+                    cluster.node(2).raft()::topology,
+                    LogCluster.properties(Map.of()).election());
+
+            detector.onStreamEnd(0);
+            detector.checkWhenDue(List.of(follower));
+
+            assertThat(follower.leadership()).isEqualTo(before);
+        }
+    }
+
+    /** Makes node 1 the leader. The others expect its heartbeats too rarely to miss one during a test. */
+    private static void startWithPatientFollowers(LogCluster cluster) {
+        Map<String, String> patient = Map.of("election.timeout-min", "30m", "election.timeout-max", "1h");
+        cluster.start(2, patient);
+        cluster.start(3, patient);
+        cluster.start(1);
+        assertThat(cluster.pinLeader(0)).isEqualTo(1);
+        cluster.awaitSameState(0, cluster.commit(0, Records.founded()).index());
     }
 
     @Test

@@ -7,12 +7,14 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.conf.RaftProperties;
+import org.apache.ratis.server.RaftServerConfigKeys.Rpc;
 import org.apache.ratis.server.RaftServerConfigKeys.ThreadPool;
 import org.apache.ratis.util.ConcurrentUtils;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests the thread pools that Ratis creates from Assent's settings. */
+/** Tests the thread pools and timeouts that Ratis derives from Assent's settings. */
 class RatisSettingsTest {
 
     private static final int BURST = 100;
@@ -28,6 +30,14 @@ class RatisSettingsTest {
                                 ThreadPool.serverCached(settings), ThreadPool.serverSize(settings), name)
                         : ConcurrentUtils.newThreadPoolWithMax(
                                 ThreadPool.clientCached(settings), ThreadPool.clientSize(settings), name));
+    }
+
+    @Test
+    void aFollowerCountsAsSlowAfterOneMissedHeartbeat() {
+        long heartbeat = Rpc.timeoutMin(settings).toLong(TimeUnit.MILLISECONDS) / 2;
+
+        assertThat(Rpc.slownessTimeout(settings).toLong(TimeUnit.MILLISECONDS))
+                .isStrictlyBetween(heartbeat, 2 * heartbeat);
     }
 
     /** With a single thread, a leadership transfer would block all tasks. A thread per task would be unbounded. */
