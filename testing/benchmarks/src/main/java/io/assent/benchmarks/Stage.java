@@ -94,7 +94,7 @@ enum Stage {
                 Map.of("callers", "1,16", "warm-up", "350s", "ramp", "2s", "window", "3s", "rounds", "5");
             case CLIENTS -> Map.of("nodes", "1", "warm-up", "60s", "ramp", "1s", "window", "6s");
             case CONTENTION -> Map.of("nodes", "1", "jvm", "-XX:TieredStopAtLevel=1", "window", "30s");
-            case OVERLOAD -> Map.of("warm-up", "60s", "ramp", "2s", "window", "6s");
+            case OVERLOAD -> Map.of("warm-up", "300s", "ramp", "2s", "window", "6s", "rounds", "5");
             case FAILOVER -> Map.of("warm-up", "20s", "rounds", "5");
             // The optimizing compilers of four new JVMs would saturate a small machine.
             case SCALING ->

@@ -18,6 +18,11 @@ public record ClusterSettings(Path jar, int nodes, List<String> jvm, List<String
         arguments = List.copyOf(arguments);
     }
 
+    /** Returns a copy that starts another build of the coordinator. */
+    public ClusterSettings withJar(Path other) {
+        return new ClusterSettings(other, nodes, jvm, arguments, pinning);
+    }
+
     /** Returns a copy with one more argument. */
     public ClusterSettings and(String argument) {
         List<String> all = new ArrayList<>(arguments);

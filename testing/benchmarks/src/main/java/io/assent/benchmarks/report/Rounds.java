@@ -32,6 +32,11 @@ public final class Rounds<T> {
         return median(results.stream().mapToDouble(figure));
     }
 
+    /** Returns the minimum of a figure, or NaN if there are no rounds. */
+    public double min(ToDoubleFunction<T> figure) {
+        return results.stream().mapToDouble(figure).min().orElse(Double.NaN);
+    }
+
     /** Returns the maximum of a figure, or NaN if there are no rounds. */
     public double max(ToDoubleFunction<T> figure) {
         return results.stream().mapToDouble(figure).max().orElse(Double.NaN);

@@ -10,8 +10,10 @@ public enum Target {
     THROUGHPUT_OF_256("peers", "SDK throughput relative to Narayana, 256 callers"),
     SAGA_THROUGHPUT("sagas", "Saga throughput of three nodes relative to Narayana, 64 callers"),
     GOODPUT("overload", "Goodput with plain REST at twice the best rate"),
+    LOWEST_GOODPUT("overload", "Goodput with plain REST in the worst round"),
     REJECTION("overload", "p99 latency of a rejection at twice the best rate"),
     FAILOVER("failover", "Median time without commits after `kill -9` of the leader"),
+    RELATIVE_FAILOVER("failover", "The same, relative to release 0.0.6 as the baseline"),
     STARTUP("startup", "Time from start to ready");
 
     private final String stage;
@@ -40,8 +42,10 @@ public enum Target {
             case THROUGHPUT_OF_256 -> Limit.atLeast(8, " x");
             case SAGA_THROUGHPUT -> Limit.atLeast(1, " x");
             case GOODPUT -> Limit.atLeast(80, "%");
+            case LOWEST_GOODPUT -> Limit.atLeast(70, "%");
             case REJECTION -> Limit.atMost(100, " ms");
             case FAILOVER -> Limit.atMost(1, " s");
+            case RELATIVE_FAILOVER -> Limit.atMost(0.6, " x");
             case STARTUP -> Limit.atMost(4, " s");
         };
     }

@@ -50,13 +50,13 @@ final class ReplicaMoves {
         report.progress("placing " + GROUPS + " groups on up to " + Catalog.MAX_NODES + " nodes");
         Join plain = worstJoin(REPLICAS, Catalog.MAX_NODES, false);
         Join zoned = worstJoin(REPLICAS, Catalog.MAX_NODES, true);
-        Table table = new Table("placement", "worst at node", "replicas moved", "fair share", "ratio");
-        addRow(table, "grown from three nodes, no zones", plain);
-        addRow(table, "grown from three nodes, three zones", zoned);
-        String created = "first join after creation with " + CREATED_WITH + " nodes, ";
+        Table table = new Table("Placement", "Worst at node", "Replicas moved", "Fair share", "Ratio");
+        addRow(table, "Grown from three nodes, no zones", plain);
+        addRow(table, "Grown from three nodes, three zones", zoned);
+        String created = "First join after creation with " + CREATED_WITH + " nodes, ";
         addRow(table, created + "no zones", worstJoin(CREATED_WITH, CREATED_WITH + 1, false));
         addRow(table, created + "three zones", worstJoin(CREATED_WITH, CREATED_WITH + 1, true));
-        addRow(table, "plain rendezvous hashing", worstRendezvousJoin(Catalog.MAX_NODES));
+        addRow(table, "Plain rendezvous hashing", worstRendezvousJoin(Catalog.MAX_NODES));
         report.section("Replicas moved when a node joins, of " + GROUPS + " groups", table);
         report.target(
                 "scaling",

@@ -126,13 +126,13 @@ public final class ScalingStage {
 
     private void reportPeriods(List<Period> periods, MixedLoad load, Report report) {
         Table table = new Table(
-                "period",
-                "duration, s",
-                "longest time without a commit, by group, s",
-                "slowest transaction, s",
-                "transactions",
-                "aborted: 2PC / 3PC / Paxos Commit",
-                "cores used by coordinators");
+                "Period",
+                "Duration, s",
+                "Longest time without a commit, by group, s",
+                "Slowest transaction, s",
+                "Transactions",
+                "Aborted: 2PC / 3PC / Paxos Commit",
+                "Cores used by coordinators");
         for (Period period : periods) {
             List<Double> pauses = pauses(load.commits().values().stream(), period);
             List<Result> results = load.results().stream()

@@ -56,7 +56,7 @@ public final class ContentionStage {
     private final HttpCalls http;
     private final List<URI> banks;
     private final Report report;
-    private final Table table = new Table("workload", "commits per second", "slowest transfer, s", "not committed");
+    private final Table table = new Table("Workload", "Commits per second", "Slowest transfer, s", "Not committed");
 
     private ContentionStage(Settings settings, HttpCalls http, List<URI> banks, Report report) {
         this.settings = settings;
@@ -134,6 +134,10 @@ public final class ContentionStage {
             withoutOneVictim += victims.get() == 1 ? 0 : 1;
         }
         Arrays.sort(seconds);
+        report.paragraph("In " + DEADLOCKS
+                + " deadlocks between the banks, the median time until both callers had their responses was "
+                + Table.number(seconds[DEADLOCKS / 2]) + " s. Deadlocks without exactly one victim: " + withoutOneVictim
+                + ".");
         report.target(STAGE, "median time from a deadlock to its end", Limit.atMost(1, " s"), seconds[DEADLOCKS / 2]);
         report.requireZero(STAGE, "deadlocks without exactly one victim", withoutOneVictim);
     }

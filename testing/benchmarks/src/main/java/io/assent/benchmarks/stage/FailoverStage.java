@@ -20,6 +20,7 @@ import io.assent.benchmarks.report.Table;
 import io.assent.benchmarks.report.Target;
 import io.assent.launcher.Polling;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -88,10 +89,26 @@ public final class FailoverStage {
 
     /** Runs the measurements and adds them to the report. */
     public void run(Report report) throws IOException {
+        double pause = measure(settings.jar(), "This build", report);
+        report.target(Target.FAILOVER, pause);
+        Path baseline = settings.baseline();
+        if (baseline != null) {
+            // The builds run in turn, because a second cluster would delay the elections of the first.
+            double baselinePause = new FailoverStage(
+                            settings, pinning, Files.createDirectory(directory.resolve("baseline")))
+                    .measure(baseline, "The baseline build", report);
+            report.paragraph("The median time without commits is " + Table.number(pause / baselinePause)
+                    + " times that of the baseline.");
+            report.target(Target.RELATIVE_FAILOVER, pause / baselinePause);
+        }
+    }
+
+    /** Adds a section on one build to the report, and returns its median time without commits. */
+    private double measure(Path jar, String title, Report report) throws IOException {
         report.progress("starting " + settings.nodes() + " coordinators");
         try (InProcessParticipants server = new InProcessParticipants();
                 CoordinatorCluster cluster = CoordinatorCluster.start(
-                        settings.cluster(pinning).and(Elections.LOGGING), control, directory)) {
+                        settings.cluster(pinning).withJar(jar).and(Elections.LOGGING), control, directory)) {
             List<Participant> participants = server.two();
             Workload transactions = new SdkTransaction(cluster.urls(), participants);
             Instant began = Instant.now();
@@ -102,14 +119,14 @@ public final class FailoverStage {
             String branch = participants.getFirst().id();
             long lost = check.otherThan("COMMITTED", committed, branch) + check.otherThan("ABORTED", aborted, branch);
             report.section(
-                    "Failover",
+                    title,
                     table(failovers),
                     "The leader was killed " + settings.rounds() + " times. Leader changes that no kill caused: "
                             + unprovoked + ". Commits acknowledged: " + Table.number(committed.size())
                             + ". Other results: " + tally.describeFailures() + ". Outcomes lost or reversed: " + lost
                             + ".");
-            report.target(Target.FAILOVER, failovers.median(Failover::withoutCommits));
-            report.requireZero("failover", "Outcomes lost or reversed", lost);
+            report.requireZero("failover", title + ": outcomes lost or reversed", lost);
+            return failovers.median(Failover::withoutCommits);
         }
     }
 

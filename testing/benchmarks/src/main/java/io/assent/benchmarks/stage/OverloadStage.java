@@ -7,6 +7,7 @@ import io.assent.benchmarks.load.Probe;
 import io.assent.benchmarks.load.Tally;
 import io.assent.benchmarks.load.Workload;
 import io.assent.benchmarks.peer.SdkTransaction;
+import io.assent.benchmarks.process.CompilerThreads;
 import io.assent.benchmarks.process.Elections;
 import io.assent.benchmarks.process.Pinning;
 import io.assent.benchmarks.report.Report;
@@ -28,7 +29,13 @@ import java.util.stream.Stream;
 /** Offers a cluster twice its best rate, and measures goodput, rejections, health probes and leader changes. */
 public final class OverloadStage {
 
-    private static final int WARM_UP_CALLERS = 256;
+    /** The numbers of callers of which one reaches the best rate. */
+    private static final int FEW_CALLERS = 64;
+
+    private static final int MANY_CALLERS = 256;
+
+    /** The warm-up ends when the JIT compilers use less than this number of cores. */
+    private static final double QUIET_COMPILERS = 0.15;
 
     private final Settings settings;
     private final Pinning pinning;
@@ -72,52 +79,68 @@ public final class OverloadStage {
         try (BenchmarkFixture fixture =
                 BenchmarkFixture.start(settings, settings.cluster(pinning), directory, report)) {
             for (Client client : settings.clients()) {
-                // The second client finds most of the coordinators' code compiled.
-                Duration warmUp = settings.warmUp().dividedBy(results.isEmpty() ? 1 : 3);
-                results.put(client, measure(fixture, client, warmUp, report));
+                results.put(client, measure(fixture, client, report));
             }
         }
         report.section("Overload", table(results));
         Rounds<Round> rest = results.get(Client.REST);
         if (rest != null) {
             report.target(Target.GOODPUT, rest.median(Round::percent));
+            report.target(Target.LOWEST_GOODPUT, rest.min(Round::percent));
             report.target(Target.REJECTION, rest.median(round -> round.rejection(Latency::p99)));
         }
     }
 
-    private Rounds<Round> measure(BenchmarkFixture fixture, Client client, Duration warmUp, Report report)
-            throws IOException {
+    private Rounds<Round> measure(BenchmarkFixture fixture, Client client, Report report) throws IOException {
         Workload workload = client == Client.REST
                 ? fixture.transactions()
                 : new SdkTransaction(fixture.cluster().urls(), fixture.participants());
-        report.progress(client.title + ", warm-up, " + warmUp.toSeconds() + " s");
         fixture.cluster().moveTo(pinning.all());
-        Duration quarter = warmUp.dividedBy(4);
-        double rate = ClosedLoop.run(workload, WARM_UP_CALLERS, quarter.multipliedBy(2), quarter, Probe.NONE)
-                .rate();
-        // The last quarter warms up the code that rejects requests, and the health endpoints.
-        var unused = overload(fixture, workload, rate, Duration.ZERO, quarter);
+        warmUp(fixture, workload, client, report);
         // The generator needs a dedicated core to sustain a fixed arrival rate.
         fixture.cluster().moveTo(pinning.others());
+        double few = rate(workload, FEW_CALLERS);
+        double many = rate(workload, MANY_CALLERS);
+        // The best rate is the median of all windows so far, so that one slow window cannot make a round easier.
+        Rounds<Double> rates = new Rounds<>();
+        rates.add(Math.max(few, many));
         Rounds<Round> rounds = new Rounds<>();
         for (int number = 1; number <= settings.rounds(); number++) {
-            double best = BestRate.measure(fixture, workload, report);
-            Round round = overload(fixture, workload, best, settings.ramp(), settings.window());
+            rates.add(rate(workload, few > many ? FEW_CALLERS : MANY_CALLERS));
+            Round round = overload(fixture, workload, rates.median(Double::doubleValue));
             rounds.add(round);
             report.progress(client.title + ", round " + number + ": " + Table.number(round.goodput()) + " of "
-                    + Table.number(best) + " tx/s, not committed: "
+                    + Table.number(round.best()) + " tx/s, not committed: "
                     + round.tally().describeFailures());
         }
         return rounds;
     }
 
-    private Round overload(BenchmarkFixture fixture, Workload workload, double best, Duration ramp, Duration window)
-            throws IOException {
+    /** Alternates between both loads until the code is compiled, or the time for the warm-up has passed. */
+    private void warmUp(BenchmarkFixture fixture, Workload workload, Client client, Report report) throws IOException {
+        long end = System.nanoTime() + settings.warmUp().toNanos();
+        double cores;
+        do {
+            CompilerThreads compilers = CompilerThreads.ofChildren();
+            Duration cpuBefore = compilers.cpu();
+            long start = System.nanoTime();
+            var unused = overload(fixture, workload, rate(workload, MANY_CALLERS));
+            cores = (double) compilers.cpu().minus(cpuBefore).toNanos() / (System.nanoTime() - start);
+            report.progress(client.title + ", warm-up: the JIT compilers use " + Table.number(cores) + " cores");
+        } while (cores > QUIET_COMPILERS && System.nanoTime() - end < 0);
+    }
+
+    private double rate(Workload workload, int callers) {
+        return ClosedLoop.run(workload, callers, settings.ramp(), settings.window(), Probe.NONE)
+                .rate();
+    }
+
+    private Round overload(BenchmarkFixture fixture, Workload workload, double best) throws IOException {
         Instant began = Instant.now();
         HealthProbes probes = new HealthProbes(fixture.cluster().leader().url());
         OpenLoop.Result result;
         try (probes) {
-            result = new OpenLoop(workload, 2 * best, settings.maxInFlight()).run(ramp, window);
+            result = new OpenLoop(workload, 2 * best, settings.maxInFlight()).run(settings.ramp(), settings.window());
         }
         var unused = fixture.cluster().leader(); // Waits for an election in progress.
         return new Round(

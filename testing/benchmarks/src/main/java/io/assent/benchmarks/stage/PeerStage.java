@@ -2,7 +2,6 @@ package io.assent.benchmarks.stage;
 
 import io.assent.benchmarks.load.Measured;
 import io.assent.benchmarks.peer.NarayanaServer;
-import io.assent.benchmarks.process.ClusterSettings;
 import io.assent.benchmarks.process.Control;
 import io.assent.benchmarks.process.CoordinatorCluster;
 import io.assent.benchmarks.process.PeerProgram;
@@ -106,7 +105,7 @@ public final class PeerStage {
         return jar == null
                 ? null
                 : CoordinatorCluster.start(
-                        new ClusterSettings(jar, settings.nodes(), settings.jvm(), settings.argument(), pinning),
+                        settings.cluster(pinning).withJar(jar),
                         new Control(),
                         Files.createDirectory(directory.resolve("baseline")));
     }

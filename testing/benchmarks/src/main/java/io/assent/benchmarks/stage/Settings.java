@@ -18,14 +18,14 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param jar the executable coordinator; by default the one that testing/benchmarks/run unpacks
  * @param bankJar the executable sample bank
  * @param baseline another build that is measured in alternating windows: of the sample bank in the stages with transfers,
- *     and of the coordinator in the comparison with peers
+ *     and of the coordinator in the stages "peers" and "failover"
  * @param bankLibrary the jar that adds the benchmark endpoints to the bank
  * @param engines the database engines to measure
  * @param clients the clients that overload the cluster
  * @param peers the directory in which testing/benchmarks/run builds the other coordinators
  * @param nodes the number of coordinators
  * @param callers the caller counts of the comparisons with Seata and Narayana
- * @param warmUp the duration of the initial unmeasured load
+ * @param warmUp the duration of the initial unmeasured load; the stage "overload" ends it once the code is compiled
  * @param ramp how long each load runs before its window
  * @param window the duration of each measurement window
  * @param rounds how often each measurement is repeated; the median is reported
