@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
-import type { ServerResponse } from "node:http";
+import { ServerResponse } from "node:http";
 import { after, describe, it } from "node:test";
 import { Assent, TransactionAbortedError, type Transaction } from "@assent/client";
 import { branch as expressBranch } from "@assent/client/express";
@@ -197,6 +197,15 @@ for (const [name, url, site, other, service] of [
                     assert.equal((await tx.fetch(`${url}/do/${mode}`, POST)).status, mode === "status" ? 422 : 500);
                 }));
         }
+
+        it("does not start a second response after the handler has started one", async (t) => {
+            const { mock } = t.mock.method(ServerResponse.prototype, "writeHead");
+            await assertAborts(TransactionAbortedError, (tx) => tx.fetch(`${url}/do/stream`, POST));
+            assert.deepEqual(
+                mock.calls.map(({ error }) => error),
+                [undefined],
+            );
+        });
 
         for (const protocol of ["TWO_PHASE", "PAXOS_COMMIT"] as const) {
             it(`commits a chain of services with ${protocol}`, async () => {

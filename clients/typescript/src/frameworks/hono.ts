@@ -41,10 +41,10 @@ export function branch<Db, Ctx extends Context = Context>(
             return respond(c, await assent.branch(incoming, outgoing, serve, options));
         } catch (error) {
             if (outgoing.headersSent) {
-                // Hono cannot send an error response now. The header keeps its server from trying.
+                // Hono cannot send an error response now.
                 warn(messageOf(error));
                 outgoing.end();
-                return respond(c, new Response(null, { status: 500, headers: { "x-hono-already-sent": "true" } }));
+                return respond(c, alreadySent());
             }
             if (!(error instanceof BranchRejectedError)) throw error;
             return reject(c, error);
@@ -79,6 +79,12 @@ export function endpoints(...instances: Assent<unknown>[]): (c: Context, next: (
 
 /** The earlier name of {@link endpoints}. */
 export const sagas = endpoints;
+
+/** Returns a response that Hono's server does not write. */
+function alreadySent(): Response {
+    // The server replaces the global Response with a class whose header it would ignore. A clone is a standard Response.
+    return new Response(null, { status: 500, headers: { "x-hono-already-sent": "true" } }).clone();
+}
 
 function reject(c: Context, error: BranchRejectedError): Response {
     return respond(

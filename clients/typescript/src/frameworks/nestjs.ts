@@ -88,7 +88,11 @@ async function serve(
         return result;
     } catch (error) {
         release();
-        if (response.headersSent) throw error;
+        if (response.headersSent) {
+            // Fastify would try to send an error response as long as this one is open.
+            response.end();
+            throw error;
+        }
         resetHeaders();
         if (!(error instanceof BranchRejectedError)) throw error;
         // The release has restored the method that sends.
