@@ -39,6 +39,13 @@ final class BatchCodec {
             .changeDefaultPropertyInclusion(inclusion -> inclusion.withValueInclusion(JsonInclude.Include.NON_NULL))
             .build();
 
+    BatchCodec() {
+        // Jackson introspects a type at its first use, which on a follower would prolong a failover.
+        json.writerFor(MessageBatch.class);
+        json.writerFor(MessageForm.class);
+        json.readerFor(ReplyBatch.class);
+    }
+
     /**
      * Encodes the body of a request.
      *

@@ -3,13 +3,18 @@ package io.assent.coordinator.rest;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.assent.protocol.api.AttentionView;
 import io.assent.protocol.api.BatchAnswer;
+import io.assent.protocol.api.BatchRequest;
 import io.assent.protocol.api.BeginRequest;
+import io.assent.protocol.api.BranchView;
+import io.assent.protocol.api.CommitRequest;
 import io.assent.protocol.api.EventView;
 import io.assent.protocol.api.HeuristicView;
 import io.assent.protocol.api.LiveEventView;
 import io.assent.protocol.api.ProblemView;
 import io.assent.protocol.api.ReasonView;
+import io.assent.protocol.api.TransactionView;
 import io.assent.protocol.message.VotesAnswerForm;
+import java.util.List;
 import java.util.Map;
 import org.springframework.boot.http.converter.autoconfigure.ServerHttpMessageConvertersCustomizer;
 import org.springframework.context.annotation.Bean;
@@ -59,6 +64,21 @@ class RestJson {
 
     /** The strict mapper. It is not a bean, so that it is not injected anywhere else. */
     static final JsonMapper STRICT = strictMapper();
+
+    static {
+        // Jackson introspects a type at its first use, which on a follower would prolong a failover.
+        for (Class<?> type : List.of(
+                BatchRequest.class,
+                BatchAnswer.class,
+                BeginRequest.class,
+                CommitRequest.class,
+                TransactionView.class,
+                BranchView.class,
+                ProblemView.class)) {
+            STRICT.readerFor(type);
+            STRICT.writerFor(type);
+        }
+    }
 
     private static JsonMapper strictMapper() {
         return JsonMapper.builder(JsonFactory.builder()

@@ -52,6 +52,10 @@ public final class TrainingWorkload {
 
             String aborted = idOf(sendInBatch("{\"begin\": " + begin + "}").required("transaction"));
             send(post(Urls.expand(ApiPaths.TRANSACTION_ABORT, aborted), "{}"));
+            // The first requests to a new leader are commits of transactions that the failover has aborted.
+            send(post(
+                    ApiPaths.BATCH,
+                    "{\"requests\": [{\"transaction\": \"" + aborted + "\", \"commit\": " + commit + "}]}"));
         }
         send(post(
                 ApiPaths.LEASES_RELEASE,
