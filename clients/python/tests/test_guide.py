@@ -20,6 +20,7 @@ from support import ALPHA, PROJECT, listen
 from assent import Assent
 
 ROOT = PROJECT.parents[1]
+EXAMPLES = ROOT / "docs/examples/python"
 SERVER = ALPHA.partition("@")[2].partition("/")[0]
 DJANGO_FILES = {
     "accounts/models.py": """
@@ -45,7 +46,7 @@ urlpatterns = [path("accounts/<id>/credit", credit)]
 }
 
 
-def blocks(page: str, language: str = r"\w*") -> list[str]:
+def blocks(page: str, language: str = r"(?!mermaid)\w*") -> list[str]:
     return re.findall(rf"^ *```{language}\n(.*?)^ *```$", (ROOT / page).read_text(), re.DOTALL | re.MULTILINE)
 
 
@@ -72,13 +73,22 @@ class Guide:
     def block(self, start: str) -> str:
         [code] = [block for block in self._blocks if block.startswith(start)]
         self.unused.discard(code)
+        return self._localize(code)
+
+    def example(self, name: str) -> str:
+        """Returns a file of the directory of examples, which the guide shows in one or more blocks."""
+        code = (EXAMPLES / name).read_text()
+        self.unused -= {block for block in self._blocks if block in code}
+        return self._localize(code)
+
+    def _localize(self, code: str) -> str:
         code = re.sub(r"\b(wallet|shop|demo)\b", r"py_\1", code)
         for old, new in self.replacements.items():
             code = code.replace(old, new)
         return code
 
     def write(self, name: str) -> None:
-        code = self.block(f"# {name}\n")
+        code = self.example(name) if (EXAMPLES / name).exists() else self.block(f"# {name}\n")
         (self.directory / code.split()[1]).write_text(code)
 
     def run(self, script: str) -> str:
@@ -109,9 +119,7 @@ class Guide:
         """Runs a uvicorn command as the wallet that later blocks call."""
         listener, url = listen()
         self.replacements["http://127.0.0.1:8000"] = url
-        (self.directory / "py_wallet.py").write_text(
-            "".join(map(self.block, ["# wallet.py", "@assent.step", '@app.post("/accounts")']))
-        )
+        self.write("wallet.py")
         with ExitStack() as cleanup:
             with listener:
                 options = f"--fd {listener.fileno()} --log-level warning"
@@ -148,7 +156,7 @@ def guide(tmp_path: Path, databases: list[psycopg.Connection[Any]]) -> Iterator[
 def test_every_code_block_runs_and_commits(guide: Guide) -> None:
     # The wheel of a checkout has a development version.
     guide.run(re.sub(r"/path/to/release/\S+\.whl", str(guide.wheel), guide.block("python3 -m venv")))
-    guide.run(f"psql -qX -v ON_ERROR_STOP=1 {ALPHA} <<'END'\n{guide.block('alter system')}END")
+    guide.run(f"psql -qX -v ON_ERROR_STOP=1 {ALPHA} <<'END'\n{guide.example('setup.sql')}END")
     run_unit_test(guide)
     with start_assent(guide):
         commit_first_transaction(guide)

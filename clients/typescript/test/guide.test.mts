@@ -29,7 +29,7 @@ const blocksOf = (page: string, language: string) =>
         .filter(([, name = ""]) => name.match(language))
         .map(([, , code = ""]) => code);
 const blocks = [
-    ...blocksOf("docs/developing/typescript.md", ""),
+    ...blocksOf("docs/developing/typescript.md", "^(?!mermaid)"),
     ...blocksOf("docs/reference/typescript.md", ""),
     ...blocksOf("README.md", "^[jt]s$"),
 ];
@@ -47,8 +47,15 @@ const replacements = new Map([
 function block(pattern: RegExp): string {
     const [found, ...others] = blocks.filter((code) => pattern.test(code));
     assert.ok(found && others.length === 0, `Exactly one block must match ${pattern}`);
-    unused.delete(found);
-    const renamed = found.replace(/\b(wallet|shop)\b(?!\.)/g, "ts_$1");
+    return localize(found);
+}
+
+/** Returns a file of the guide's directory of examples, with this run's values. */
+const example = (name: string) => localize(readFileSync(join(checkout, "docs/examples/typescript", name), "utf8"));
+
+function localize(original: string): string {
+    unused.delete(original);
+    const renamed = original.replace(/\b(wallet|shop)\b(?!\.)/g, "ts_$1");
     return [...replacements].reduce((code, [from, to]) => code.replaceAll(from, to), renamed);
 }
 
@@ -135,7 +142,7 @@ const assertBalance = (database: string, id: string, balance: number) =>
             `${balance}\n`,
         ),
     );
-const walletCode = () => block(/export const server/);
+const walletCode = () => example("wallet.mjs");
 const initiator = () => new Assent({ coordinators: replacements.get("http://127.0.0.1:8080")! });
 const CREDIT = { ...POST, headers: { "content-type": "application/json" }, body: '{"amount": 1}' };
 
@@ -168,7 +175,7 @@ it("installs from a release", SLOW, () => install(join(temporary, "released"), b
 it("installs from a Git URL", SLOW, () => install(join(temporary, "cloned"), block(/export-git/)));
 
 it("commits between the guide's two services, and aborts without the wallet", SLOW, async () => {
-    const shopCode = block(/Committed:/);
+    const shopCode = example("shop.mjs");
     for (const code of [walletCode(), shopCode]) assert.ok(code.trim().split("\n").length <= 20);
     const { url, stop } = await startService(block(/node wallet\.mjs/));
     writeFileSync(join(project, "shop.mjs"), shopCode.replace("http://127.0.0.1:3000", url));
@@ -196,7 +203,7 @@ const walletWith = (code: string) =>
     walletCode()
         .replace(/const app = .*/s, "")
         .replace(/.*express.*/g, "") + code;
-const withExpress = (routes: string) => walletCode().replace(/app\.post.*\}\)\);/s, () => routes);
+const withExpress = (routes: string) => walletCode().replace(/const credit = .*, credit\);/s, () => routes);
 const LISTEN = 'listen(0, "127.0.0.1")';
 
 it("runs the README's route", SLOW, async (t) => {
@@ -255,20 +262,20 @@ it("refunds the first charge of the guide's saga", SLOW, async () => {
     const free = await serve(ignore);
     free.close();
     const withPort = (code: string) => code.replace(/\b3001\b/g, new URL(free.url).port);
-    writeFileSync(join(project, "payments.mjs"), withPort(block(/assent\.step/)));
-    const trip = withPort(block(/assent\.saga/));
+    writeFileSync(join(project, "payments.mjs"), withPort(example("payments.mjs")));
+    const trip = withPort(example("trip.mjs"));
     await start(block(/node payments\.mjs/), /Listening/);
     writeFileSync(join(project, "trip.mjs"), trip);
     await assert.rejects(run("node trip.mjs"), /SagaCancelledError/);
     await assertBalance("wallet", "ann", 112);
-    writeFileSync(join(project, "trip.mjs"), trip.replace("500]", "50]"));
+    writeFileSync(join(project, "trip.mjs"), trip.replace("flight: 500", "flight: 50"));
     await run("node trip.mjs");
     await assertBalance("wallet", "ann", 32);
 });
 
 it("runs the guide's unit test after the servers have stopped", SLOW, async () => {
     await Promise.all([...running].map((stop) => stop()));
-    writeFileSync(join(project, "wallet.test.mjs"), block(/useLocalTransactions/));
+    writeFileSync(join(project, "wallet.test.mjs"), example("wallet.test.mjs"));
     await run(block(/node --test/));
     await assertBalance("wallet", "ann", 37);
 });
