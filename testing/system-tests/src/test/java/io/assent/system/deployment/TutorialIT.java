@@ -20,14 +20,17 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Tests that the tutorial works as written. The test builds and tests the two projects of the {@link Tutorial}, starts
- * them and runs the tutorial's curl commands. Only the ports differ from the page.
+ * them and runs the tutorial's curl commands. Only the ports differ from the page. It also runs them on the
+ * {@link SecuredClusterPage}'s cluster. {@code -Dassent.pictures=<directory>} saves the tutorial's screenshot.
  *
  * <p>The projects declare only Spring Boot's starters, H2, the SDK and its test support. Maven builds them offline. It
  * can resolve only the artifacts that this project's build has downloaded and those that {@code mvn install} would add.
@@ -37,25 +40,28 @@ import org.junit.jupiter.api.io.TempDir;
 class TutorialIT {
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
-    private Path directory;
+    private static Path directory;
+
+    private static final URI COORDINATOR_URL = Ports.freeUrl();
+    private static final URI STOCK_URL = Ports.freeUrl();
+    private static final URI SHOP_URL = Ports.freeUrl();
+    private static final Tutorial TUTORIAL =
+            new Tutorial(Map.of(8080, COORDINATOR_URL.getPort(), 8081, STOCK_URL.getPort(), 8082, SHOP_URL.getPort()));
+
+    private static Path stockJar;
+    private static Path shopJar;
 
     @AutoClose
-    private ServerGroup servers;
+    private final ServerGroup servers = new ServerGroup(directory);
 
-    @Test
-    void projectsCompileStartCommitOneOrderAndAbortAnother() throws IOException {
-        servers = new ServerGroup(directory);
+    @BeforeAll
+    static void buildAndTestTheProjects() throws IOException {
         new RequiredProgram("curl", "curl").assumeInstalled();
-        Server coordinator = startDev(Ports.freeUrl());
-        URI stockUrl = Ports.freeUrl();
-        URI shopUrl = Ports.freeUrl();
-        Tutorial tutorial = Tutorial.withPorts(
-                Map.of(8080, coordinator.url().getPort(), 8081, stockUrl.getPort(), 8082, shopUrl.getPort()));
-        tutorial.writeFiles(directory);
+        TUTORIAL.writeFiles(directory);
         writeTestOfAForgottenRelease();
 
         ExternalBuild build = ExternalBuild.in(directory);
-        Path stockJar = build.buildJar(directory.resolve("stock"));
+        stockJar = build.buildJar(directory.resolve("stock"));
         assertTestsPassed(
                 directory.resolve("stock"),
                 "StockTest",
@@ -64,23 +70,70 @@ class TutorialIT {
                 "ForgottenReleaseTest",
                 "TwoStocksTest",
                 "StockLogicTest");
-        Path shopJar = build.buildJar(directory.resolve("shop"));
-        Server stock = start("stock", stockUrl, stockJar);
-        Server shop = start("shop", shopUrl, shopJar);
+        shopJar = build.buildJar(directory.resolve("shop"));
+    }
+
+    @Test
+    void servicesCommitOnTheSecuredClusterAlsoAfterANodeHasStopped() throws IOException {
+        new RequiredProgram("openssl", "openssl").assumeInstalled();
+
+        assertThat(SecuredClusterPage.rehearse(TUTORIAL, directory))
+                .containsSubsequence(
+                        "The cluster is healthy.",
+                        "Without a secret: 401",
+                        "As the shop: 403",
+                        "Ordered [tea, cup]",
+                        "Ordered [tea]",
+                        "{\"name\":\"tea\",\"quantity\":8}");
+    }
+
+    @Test
+    void servicesCommitOneOrderAndAbortAnother() throws IOException {
+        Server coordinator = startDev(COORDINATOR_URL);
+        Server stock = start("stock", STOCK_URL, stockJar);
+        Server shop = start("shop", SHOP_URL, shopJar);
         coordinator.awaitReady(ClusterClient.STARTUP_TIMEOUT, coordinator::reportsReady);
         awaitResponse(stock, "/items");
         awaitResponse(shop, "/orders");
 
-        assertThat(tutorial.requests().stream().map(TutorialIT::send).toList())
+        assertThat(TUTORIAL.requests().stream().map(TutorialIT::send).toList())
                 .satisfiesExactly(
                         committed -> assertThat(committed).endsWith("\n200\n"),
                         TutorialIT::assertOneOrderWasTaken,
                         aborted -> assertThat(aborted).endsWith("\n409\n"),
                         TutorialIT::assertOneOrderWasTaken);
+        String pictures = System.getProperty("assent.pictures");
+        if (pictures != null) {
+            saveScreenshotOfTheAbort(Files.createDirectories(Path.of(pictures)).resolve("tutorial-abort.png"));
+        }
+    }
+
+    private static void saveScreenshotOfTheAbort(Path file) throws IOException {
+        String found = PlainHttp.get(COORDINATOR_URL + "/v1/transactions?outcome=ABORTED")
+                .body();
+        String id = JsonMapper.shared()
+                .readTree(found)
+                .requiredAt("/transactions/0/id")
+                .asString();
+        Command.of(
+                        "chromium",
+                        "--headless",
+                        // The browser loads only our page, and the sandbox does not work as root.
+                        "--no-sandbox",
+                        "--disable-gpu",
+                        "--hide-scrollbars",
+                        "--disable-background-networking",
+                        "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
+                        "--user-data-dir=" + directory.resolve("browser"),
+                        "--window-size=800,650",
+                        "--virtual-time-budget=1500",
+                        "--screenshot=" + file,
+                        COORDINATOR_URL + "/console/#/transactions/" + id)
+                .output();
     }
 
     /** Copies the page's test with a handler that releases nothing, and expects its last assertion to fail. */
-    private void writeTestOfAForgottenRelease() throws IOException {
+    private static void writeTestOfAForgottenRelease() throws IOException {
         Path original = directory.resolve("stock/src/test/java/com/example/stock/ReservationTest.java");
         String release = "slots.remove(id);";
         String check = "assertThat(courier.slots).isEmpty()";

@@ -1,0 +1,56 @@
+package io.assent.system.documentation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.assent.protocol.FullTierPart;
+import io.assent.protocol.Repository;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests that the pages show exactly the files in {@code docs/examples}, which the tests of the guides run. */
+@Tag(FullTierPart.PAGES)
+class ExampleFilesTest {
+
+    /** A line with a path in code style and a colon, followed by a fenced block with the file's content. */
+    private static final Pattern FILE = Pattern.compile("(?ms)^`([\\w./-]+)`:\n\n```\\w+\n(.*?)^```$");
+
+    @Test
+    void tutorialAndTestingPageShowEveryFileOfTheProjects() throws IOException {
+        String pages = Files.readString(Repository.path("docs/getting-started/tutorial.md"))
+                + Files.readString(Repository.path("docs/developing/testing.md"));
+        Map<String, String> shown =
+                FILE.matcher(pages).results().collect(Collectors.toMap(file -> file.group(1), file -> file.group(2)));
+
+        assertThat(ExampleFiles.of("tutorial"))
+                .containsOnlyKeys(shown.keySet())
+                .isNotEmpty()
+                .allSatisfy(
+                        (name, content) -> assertThat(shown.get(name)).as(name).isEqualTo(content));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"typescript", "python"})
+    void guideShowsEachFileInOneOrMoreWholeBlocks(String client) throws IOException {
+        List<String> blocks = CodeBlocks.of("docs/developing/" + client + ".md");
+
+        assertThat(ExampleFiles.of(client)).isNotEmpty().allSatisfy((name, content) -> {
+            String rest = content;
+            for (String block : blocks) {
+                if (rest.startsWith(block + "\n")) {
+                    rest = rest.substring(block.length()).stripLeading();
+                }
+            }
+            assertThat(rest)
+                    .as("The part of %s that the guide does not show", name)
+                    .isEmpty();
+        });
+    }
+}
