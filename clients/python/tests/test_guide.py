@@ -47,7 +47,8 @@ urlpatterns = [path("accounts/<id>/credit", credit)]
 
 
 def blocks(page: str, language: str = r"(?!mermaid)\w*") -> list[str]:
-    return re.findall(rf"^ *```{language}\n(.*?)^ *```$", (ROOT / page).read_text(), re.DOTALL | re.MULTILINE)
+    found = re.findall(r"^ *```(\w*)\n(.*?)^ *```$", (ROOT / page).read_text(), re.DOTALL | re.MULTILINE)
+    return [code for name, code in found if re.fullmatch(language, name)]
 
 
 class Guide:
