@@ -26,7 +26,7 @@ final class PostgresClientDialect implements ClientDialect {
         if (Sql.number(connection, "SHOW max_prepared_transactions") == 0) {
             throw new StartupRefusedException(
                     "PostgreSQL has prepared transactions disabled: max_prepared_transactions is 0.",
-                    "Run ALTER SYSTEM SET max_prepared_transactions = 100, and restart the server. Do that on any"
+                    "Run ALTER SYSTEM SET max_prepared_transactions = 64, and restart the server. Do that on any"
                             + " standbys first, because a standby with a lower value than its primary stops"
                             + " replaying. On a managed service, use the provider's parameter settings.");
         }

@@ -110,7 +110,7 @@ class DevCommandIT {
         assertThat(tool.awaitExit(Timeouts.CONDITION)).isTrue();
         assertThat(tool.exitStatus()).isOne();
         assertThat(output())
-                .contains("ALTER SYSTEM SET max_prepared_transactions = 100, and restart the server")
+                .contains("ALTER SYSTEM SET max_prepared_transactions = 64, and restart the server")
                 .doesNotContain("Ready.", "Exception");
     }
 
