@@ -543,6 +543,11 @@
                     <version>${spotless-maven-plugin.version}</version>
                     <configuration>
                         <java>
+                            <includes>
+                                <include>src/main/java/**/*.java</include>
+                                <include>src/test/java/**/*.java</include>
+                                <include>docs/examples/tutorial/*/src/**/*.java</include>
+                            </includes>
                             <palantirJavaFormat>
                                 <version>${palantir-java-format.version}</version>
                             </palantirJavaFormat>
@@ -947,6 +952,53 @@
                                 </configuration>
                             </execution>
                         </executions>
+                    </plugin>
+                </plugins>
+            </build>
+        </profile>
+        <profile>
+            <!-- For deploy/site/build: one Javadoc of the packages for applications. -->
+            <id>site</id>
+            <build>
+                <plugins>
+                    <plugin>
+                        <groupId>org.apache.maven.plugins</groupId>
+                        <artifactId>maven-javadoc-plugin</artifactId>
+                        <inherited>false</inherited>
+                        <executions>
+                            <execution>
+                                <id>javadoc-for-the-site</id>
+                                <!-- Javadoc reads the sources of all modules, so none needs to be compiled. -->
+                                <phase>validate</phase>
+                                <goals>
+                                    <goal>aggregate-no-fork</goal>
+                                </goals>
+                            </execution>
+                        </executions>
+                        <configuration>
+                            <sourceFileIncludes>
+                                <sourceFileInclude>io/assent/participant/*.java</sourceFileInclude>
+                                <sourceFileInclude>io/assent/participant/action/*.java</sourceFileInclude>
+                                <sourceFileInclude>io/assent/participant/facts/*.java</sourceFileInclude>
+                                <sourceFileInclude>io/assent/participant/file/*.java</sourceFileInclude>
+                                <sourceFileInclude>io/assent/participant/initiator/*.java</sourceFileInclude>
+                                <sourceFileInclude>io/assent/participant/saga/*.java</sourceFileInclude>
+                                <sourceFileInclude>io/assent/protocol/*.java</sourceFileInclude>
+                                <sourceFileInclude>io/assent/protocol/api/*.java</sourceFileInclude>
+                                <sourceFileInclude>io/assent/test/*.java</sourceFileInclude>
+                            </sourceFileIncludes>
+                            <outputDirectory>${project.build.directory}/site-javadoc</outputDirectory>
+                            <staleDataPath>${project.build.directory}/site-javadoc/inputs.txt</staleDataPath>
+                            <header><![CDATA[<a href="{@docRoot}/../docs/index.html" style="color: inherit">Manual</a>]]></header>
+                            <bottom>Assent is licensed under the Apache License, Version 2.0.</bottom>
+                            <nodeprecatedlist>true</nodeprecatedlist>
+                            <use>false</use>
+                            <doclint>reference</doclint>
+                            <!-- Resolving links to other projects would need the network. -->
+                            <detectJavaApiLink>false</detectJavaApiLink>
+                            <detectOfflineLinks>false</detectOfflineLinks>
+                            <additionalJOption>-J-XX:TieredStopAtLevel=1</additionalJOption>
+                        </configuration>
                     </plugin>
                 </plugins>
             </build>
