@@ -175,10 +175,48 @@ class ReleaseIT {
                 "docs/getting-started/tutorial.md",
                 "docs/developing/spring-boot.md",
                 "docs/developing/testing.md",
+                "docs/examples/tutorial/shop/pom.xml",
+                "docs/examples/tutorial/stock/pom.xml",
+                "site/docs/examples/tutorial/index.html",
+                "site/docs/getting-started/tutorial.html",
+                "site/javadoc/index.html",
                 "deploy/helm/assent/Chart.yaml"
             })
     void guidesAndChartInTheArchiveHaveTheVersionOfTheRelease(String file) {
         assertThat(home.resolve(file)).content().contains(VERSION).doesNotContain("SNAPSHOT");
+    }
+
+    @Test
+    void commandInTheReadmeServesTheSiteWithItsJavadoc() throws IOException {
+        String arguments = find("(?m)^jwebserver (.+)$", Files.readString(home.resolve("README.md")));
+        URI url = Ports.freeUrl();
+        String script = "cd \"$1\" && exec \"$0\" " + arguments + " -p " + url.getPort();
+        List<String> command = List.of("sh", "-c", script, Jvm.tool("jwebserver"), home.toString());
+        try (ServerGroup servers = new ServerGroup(directory)) {
+            servers.start(new Server("site", url, command, directory))
+                    .awaitReady(Timeouts.CONDITION, () -> PlainHttp.status(url + "/") == 200);
+
+            assertThat(PlainHttp.get(url + "/docs/").body()).contains("Assent manual");
+            assertThat(PlainHttp.status(url + "/javadoc/io/assent/test/AssentTest.html"))
+                    .isEqualTo(200);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"tutorial", "typescript", "python", "seata"})
+    void siteOffersTheSameExampleAsTheArchive(String example, @TempDir Path downloads) {
+        run(downloads, "tar", "-xzf", home + "/site/downloads/docs/examples/" + example + ".tar.gz");
+
+        assertThat(downloads.resolve(example)).isNotEmptyDirectory();
+        run(downloads, "diff", "-r", example, home + "/docs/examples/" + example);
+    }
+
+    @Test
+    void projectOfTheTutorialPassesItsTestWithTheInstalledRelease() throws IOException {
+        Path stock = directory.resolve("stock");
+        FileSystemUtils.copyRecursively(home.resolve("docs/examples/tutorial/stock"), stock);
+
+        build(stock, directory.resolve(".m2"), "-Dtest=StockTest", "package");
     }
 
     private static String artifact(String name, String ending) {
@@ -193,6 +231,8 @@ class ReleaseIT {
                 .contains("org.rocksdb:rocksdbjni");
         assertThat(home.resolve("licenses/assent-resolver"))
                 .isDirectoryRecursivelyContaining("glob:**/mysql-connector-j-*/LICENSE");
+        assertThat(home.resolve("licenses/site/THIRD-PARTY.txt")).content().contains("Name: vitepress");
+        assertThat(home.resolve("licenses/site/javadoc/jquery.md")).isNotEmptyFile();
         assertThat(home.resolve("sources"))
                 .isDirectoryContaining("glob:**/mysql-connector-j-*-sources.jar")
                 .isDirectoryContaining("glob:**/mariadb-java-client-*-sources.jar")
