@@ -96,9 +96,11 @@ public final class OverloadStage {
                 ? fixture.transactions()
                 : new SdkTransaction(fixture.cluster().urls(), fixture.participants());
         fixture.cluster().moveTo(pinning.all());
-        warmUp(fixture, workload, client, report);
+        warmUp(fixture, workload, 1, report);
         // The generator needs a dedicated core to sustain a fixed arrival rate.
         fixture.cluster().moveTo(pinning.others());
+        // The compilers can pause for one cycle, and only now is the overload as heavy as in the rounds.
+        warmUp(fixture, workload, 3, report);
         double few = rate(workload, FEW_CALLERS);
         double many = rate(workload, MANY_CALLERS);
         // The best rate is the median of all windows so far, so that one slow window cannot make a round easier.
@@ -116,18 +118,20 @@ public final class OverloadStage {
         return rounds;
     }
 
-    /** Alternates between both loads until the code is compiled, or the time for the warm-up has passed. */
-    private void warmUp(BenchmarkFixture fixture, Workload workload, Client client, Report report) throws IOException {
-        long end = System.nanoTime() + settings.warmUp().toNanos();
-        double cores;
+    /** Alternates between both loads until the compilers are quiet for some cycles in a row, or the time is up. */
+    private void warmUp(BenchmarkFixture fixture, Workload workload, int quietCycles, Report report)
+            throws IOException {
+        long end = System.nanoTime() + settings.warmUp().dividedBy(2).toNanos();
+        int quiet = 0;
         do {
             CompilerThreads compilers = CompilerThreads.ofChildren();
             Duration cpuBefore = compilers.cpu();
             long start = System.nanoTime();
             var unused = overload(fixture, workload, rate(workload, MANY_CALLERS));
-            cores = (double) compilers.cpu().minus(cpuBefore).toNanos() / (System.nanoTime() - start);
-            report.progress(client.title + ", warm-up: the JIT compilers use " + Table.number(cores) + " cores");
-        } while (cores > QUIET_COMPILERS && System.nanoTime() - end < 0);
+            double cores = (double) compilers.cpu().minus(cpuBefore).toNanos() / (System.nanoTime() - start);
+            quiet = cores < QUIET_COMPILERS ? quiet + 1 : 0;
+            report.progress("warm-up: the JIT compilers use " + Table.number(cores) + " cores");
+        } while (quiet < quietCycles && System.nanoTime() - end < 0);
     }
 
     private double rate(Workload workload, int callers) {
