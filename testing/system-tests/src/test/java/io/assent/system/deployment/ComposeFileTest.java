@@ -101,7 +101,7 @@ class ComposeFileTest {
     }
 
     /**
-     * Without this parameter, PostgreSQL rejects every transfer of its bank. No test runs the containers, so this one
+     * Without this parameter, PostgreSQL rejects every transfer of its bank. CI runs no containers, so this test
      * checks the file.
      */
     @Test
