@@ -12,7 +12,8 @@ import java.util.function.LongSupplier;
  * no CPU. The node is short of CPU time only if requests also queue for a thread.
  *
  * <p>Transactions share log entries and messages, so each costs more if few run together. The node therefore has a
- * floor: it rejects nothing while it works on no more than half of the soft limit, however long the queue is.
+ * floor: it rejects nothing while it works on no more than a quarter of the soft limit, however long the queue is.
+ * A higher floor would lengthen the queue, in which rejections and health probes wait too.
  */
 final class LoadShedder {
 
@@ -51,7 +52,7 @@ final class LoadShedder {
 
     /** Returns whether to reject a begin request, which may be {@linkplain #drawExpendable expendable}. */
     boolean shouldReject(int requestsInProgress, int requestsStarted, boolean expendable) {
-        if (requestsStarted <= softLimit / 2) {
+        if (requestsStarted <= softLimit / 4) {
             return false;
         }
         if (requestsInProgress > softLimit) {

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 class AdmissionTest {
 
     private static final int SOFT_LIMIT = 40;
-    private static final int FLOOR = 20;
+    private static final int FLOOR = 10;
     private static final int PERMITS = 128;
     private static final long HEAP = 64 << 20;
 
