@@ -19,6 +19,22 @@ import org.springframework.core.annotation.AliasFor;
  * test method, the test waits for its transactions to complete. It fails if they do not, or if a fault that it has
  * armed never fired.
  *
+ * <pre>
+ * &#64;AssentTest
+ * class OrdersTest {
+ *
+ *     &#64;Test
+ *     void keepsNoOrderIfThePrepareFails(&#64;Autowired Orders orders, AssentTestKit assent) {
+ *         assent.failOnce("orders", Point.BEFORE_PREPARE);
+ *
+ *         assertThatThrownBy(() -&gt; orders.place("tea")).isInstanceOf(TransactionAbortedException.class);
+ *
+ *         assent.assertAborted();
+ *         assertThat(orders.findAll()).isEmpty();
+ *     }
+ * }
+ * </pre>
+ *
  * @see AssentTestInitializer
  */
 @Target(ElementType.TYPE)

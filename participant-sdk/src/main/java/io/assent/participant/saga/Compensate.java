@@ -11,6 +11,18 @@ import java.lang.annotation.Target;
  * It takes any of the step's parameters, with the same names and types, optionally followed by the result. The only
  * parameter of a step is matched by its type alone. Instead of a {@code ResponseEntity}, the method may take its body.
  *
+ * <pre>
+ * &#64;SagaStep("room")
+ * public UUID reserve(String hotel, Stay stay) {
+ *     return rooms.save(new Room(hotel, stay)).getId();
+ * }
+ *
+ * &#64;Compensate("room")
+ * public void release(String hotel, Stay stay, UUID reference) {
+ *     rooms.deleteById(reference);
+ * }
+ * </pre>
+ *
  * <p>The method is called only if the step has committed. It runs in one transaction with the deletion of the step's
  * record, so its database changes take effect exactly once. After an exception, the transaction rolls back and the
  * coordinator retries. Throw {@link io.assent.participant.action.PermanentActionException} to leave the step to an
