@@ -36,10 +36,6 @@ final class Admission implements OverloadGuard, WebServerFactoryCustomizer<Confi
     private final LoadShedder shedder;
     private final LongSupplier nanos;
     private final AtomicInteger inProgress = new AtomicInteger();
-
-    /** The requests in progress that have left the queue. */
-    private final AtomicInteger started = new AtomicInteger();
-
     private final Counter rejections;
 
     @SuppressWarnings("ThreadLocalUsage") // A JVM can run several nodes, and the value is removed after each request.
@@ -101,13 +97,11 @@ final class Admission implements OverloadGuard, WebServerFactoryCustomizer<Confi
         long queued = nanos.getAsLong() - arrived;
         shedder.recordQueueTime(queued);
         HeapPermits.Grant grant = permits.acquire();
-        started.incrementAndGet();
         try {
             tickets.set(new Ticket(grant, LoadShedder.drawExpendable(queued)));
             request.run();
         } finally {
             tickets.remove();
-            started.decrementAndGet();
             permits.release(grant);
             inProgress.decrementAndGet();
         }
@@ -132,7 +126,7 @@ final class Admission implements OverloadGuard, WebServerFactoryCustomizer<Confi
     Problem tryAdmit() {
         int requests = inProgress.get();
         boolean shortOfHeap = permits.areShortFor(requests);
-        if (!shortOfHeap && !shedder.shouldReject(requests, started.get(), isExpendable())) {
+        if (!shortOfHeap && !shedder.shouldReject(requests, permits.granted(), isExpendable())) {
             return null;
         }
         rejections.increment();

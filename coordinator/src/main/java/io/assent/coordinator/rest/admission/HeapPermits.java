@@ -52,6 +52,11 @@ final class HeapPermits {
         (grant == Grant.PERMIT ? permits : reservedSlots).release();
     }
 
+    /** Returns the number of requests that hold a grant, and have therefore left the queue. */
+    int granted() {
+        return total - permits.availablePermits() + RESERVED_SLOTS - reservedSlots.availablePermits();
+    }
+
     /** Returns whether the requests need the last quarter of the permits, which is kept for commits and operators. */
     boolean areShortFor(int requestsInProgress) {
         return requestsInProgress > total / 4 * 3;
