@@ -48,14 +48,12 @@ public final class TrainingWorkload {
                     ApiPaths.OUTCOMES_LOOKUP,
                     "{\"branches\": [{\"transaction\": \"" + id + "\", \"branch\": \"training-1\"}]}"));
 
-            sendInBatch("{\"transaction\": \"" + beginWithKey(begin) + "\", \"commit\": " + commit + "}");
+            sendInBatch(commitItem(beginWithKey(begin), commit));
 
             String aborted = idOf(sendInBatch("{\"begin\": " + begin + "}").required("transaction"));
             send(post(Urls.expand(ApiPaths.TRANSACTION_ABORT, aborted), "{}"));
             // The first requests to a new leader are commits of transactions that the failover has aborted.
-            send(post(
-                    ApiPaths.BATCH,
-                    "{\"requests\": [{\"transaction\": \"" + aborted + "\", \"commit\": " + commit + "}]}"));
+            send(batchOf(commitItem(aborted, commit)));
         }
         send(post(
                 ApiPaths.LEASES_RELEASE,
@@ -106,8 +104,16 @@ public final class TrainingWorkload {
         return transaction.required("id").asString();
     }
 
+    private static String commitItem(String transaction, String commit) {
+        return "{\"transaction\": \"" + transaction + "\", \"commit\": " + commit + "}";
+    }
+
+    private HttpRequest.Builder batchOf(String item) {
+        return post(ApiPaths.BATCH, "{\"requests\": [" + item + "]}");
+    }
+
     private JsonNode sendInBatch(String item) throws IOException, InterruptedException {
-        JsonNode response = send(post(ApiPaths.BATCH, "{\"requests\": [" + item + "]}"));
+        JsonNode response = send(batchOf(item));
         if (response.has("problem")) {
             throw new IOException("A batch request of the training run failed: " + response);
         }
