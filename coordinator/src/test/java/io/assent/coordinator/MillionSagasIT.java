@@ -3,6 +3,7 @@ package io.assent.coordinator;
 import static org.awaitility.Awaitility.await;
 
 import io.assent.launcher.ChildProcess;
+import io.assent.launcher.Command;
 import io.assent.launcher.Jvm;
 import io.assent.launcher.Ports;
 import io.assent.protocol.FullTierTest;
@@ -22,6 +23,8 @@ import org.junit.jupiter.api.io.TempDir;
  *
  * <p>Half of the sagas wait for a participant that accepts requests and never responds. Each request lasts five minutes,
  * so another saga that had to queue behind them would not finish.
+ *
+ * <p>The test prints the sizes of the heap and the data directory that {@code docs/internals/performance.md} reports.
  */
 @FullTierTest
 class MillionSagasIT {
@@ -69,6 +72,19 @@ class MillionSagasIT {
             // A node that exits during a request appears only as a lost connection.
             throw new AssertionError(node.logTail(), e);
         }
+    }
+
+    /** Prints the live heap of the node, kills it, and prints the size of the data that it leaves. */
+    private void measureAndKill(ChildProcess node, String moment) {
+        String histogram = Command.of(Jvm.tool("jcmd"), Long.toString(node.pid()), "GC.class_histogram")
+                .output()
+                .strip();
+        long heapBytes = Long.parseLong(histogram.substring(histogram.lastIndexOf(' ') + 1));
+        node.kill();
+        String usage = Command.of("du", "-sm", "data").in(directory).output();
+        System.out.printf(
+                "%s: %d MB of live heap, %s MB on disk%n",
+                moment, heapBytes >> 20, usage.substring(0, usage.indexOf('\t')));
     }
 
     private long openSagas() {
@@ -121,7 +137,7 @@ class MillionSagasIT {
             awaitBacklog(node, SAGAS, 0);
             assertThatOtherSagasFinish("room");
             inherited = cancelWithRejectedCompensation("tour");
-            node.kill();
+            measureAndKill(node, "After filling");
         }
         shop.respond("/tour/compensate", 200, "");
         int earlierCalls = silent.calls().size();
@@ -134,7 +150,7 @@ class MillionSagasIT {
 
             silent.resume();
             awaitNode(node, () -> openSagas() < SAGAS - 1_000);
-            node.kill();
+            measureAndKill(node, "After the restart");
         }
     }
 }
