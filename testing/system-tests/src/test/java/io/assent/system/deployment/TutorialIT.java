@@ -82,7 +82,12 @@ class TutorialIT {
                         "The cluster is healthy.",
                         "Without a secret: 401",
                         "As the shop: 403",
+                        "Without TLS: 400",
+                        "Raft accepts n2",
+                        "Raft rejects stock",
                         "Ordered [tea, cup]",
+                        "Only coordinators may send requests here",
+                        "Unsigned: 401",
                         "Ordered [tea]",
                         "{\"name\":\"tea\",\"quantity\":8}");
     }
