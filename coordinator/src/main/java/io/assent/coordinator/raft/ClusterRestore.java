@@ -10,6 +10,7 @@ import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.LogRecord;
 import io.assent.protocol.state.SlotTable;
 import java.io.IOException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -18,7 +19,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.server.protocol.TermIndex;
@@ -42,6 +42,7 @@ import tools.jackson.databind.json.JsonMapper;
 record ClusterRestore(Topology topology, String replica, Path backups) {
 
     private static final Logger LOG = LoggerFactory.getLogger(ClusterRestore.class);
+    private static final String MANIFEST = "backup.json";
     private static final long CACHE_BYTES = 8 * 1024 * 1024;
     private static final long MAX_INCARNATION_STEP = 1L << 44;
     private static final SecureRandom RANDOM = new SecureRandom();
@@ -54,7 +55,6 @@ record ClusterRestore(Topology topology, String replica, Path backups) {
      * @throws StartupRefusedException if a backup is missing or unusable
      */
     int write(Path directory) throws IOException {
-        checkGroups();
         FileSystemUtils.deleteRecursively(directory);
         int version = ClusterVersion.ORIGINAL;
         List<SlotTable.Range> slots = new ArrayList<>();
@@ -68,18 +68,16 @@ record ClusterRestore(Topology topology, String replica, Path backups) {
         return version;
     }
 
-    private void checkGroups() throws IOException {
+    /**
+     * Checks that this node can read one backup for each group. It needs no grants, so a mistake is reported at once.
+     *
+     * @throws StartupRefusedException if it cannot, or if it does not host every group
+     */
+    void checkFiles() {
         Set<String> required = topology.groups().stream()
                 .map(group -> BackupFile.nameOf(group.number()))
                 .collect(Collectors.toCollection(TreeSet::new));
-        Set<String> present = new TreeSet<>();
-        if (Files.isDirectory(backups)) {
-            try (Stream<Path> files = Files.list(backups)) {
-                files.map(file -> String.valueOf(file.getFileName()))
-                        .filter(name -> name.matches("group-[0-9]+\\.backup"))
-                        .forEach(present::add);
-            }
-        }
+        Set<String> present = readableBackups();
         if (!present.equals(required)) {
             throw new StartupRefusedException(
                     "The directory " + backups + " contains the backups " + present + ", but the cluster needs "
@@ -93,6 +91,27 @@ record ClusterRestore(Topology topology, String replica, Path backups) {
                     "Restore on a node that hosts every group. If there is none, set assent.cluster.replicas to the"
                             + " number of nodes on every node.");
         }
+    }
+
+    private Set<String> readableBackups() {
+        Set<String> names = new TreeSet<>();
+        try (DirectoryStream<Path> files = Files.newDirectoryStream(backups)) {
+            for (Path file : files) {
+                String name = String.valueOf(file.getFileName());
+                if (name.matches("group-[0-9]+\\.backup") || name.equals(MANIFEST)) {
+                    Files.newInputStream(file).close();
+                    names.add(name);
+                }
+            }
+        } catch (IOException e) {
+            throw new StartupRefusedException(
+                    "The backups in " + backups + " cannot be read: " + e + ".",
+                    "Set assent.cluster.restore to the directory of a backup, and let the user "
+                            + System.getProperty("user.name") + " read that directory and its files.",
+                    e);
+        }
+        names.remove(MANIFEST);
+        return names;
     }
 
     /** Writes the storage of one group, adds its slots to the list, and returns its cluster version. */
@@ -163,7 +182,7 @@ record ClusterRestore(Topology topology, String replica, Path backups) {
 
     /** Rejects a file from another backup, if the command-line tool has listed the files of this one. */
     private void checkAgainstManifest(int group, TermIndex position) {
-        Path manifest = backups.resolve("backup.json");
+        Path manifest = backups.resolve(MANIFEST);
         if (!Files.exists(manifest)) {
             return;
         }
