@@ -130,7 +130,7 @@ paths:
       description: |-
         Reports the branches of one participant instance that wait or block others, and returns those that must roll back to end a deadlock. The leader of group 0 combines the reports of all instances in memory. A report replaces the instance's previous one and expires after 3 seconds. Repeat it about every 150 ms while there are such branches, and send one without branches afterwards. An absent list is empty.
 
-        A cycle counts as a deadlock once each of its waits has been reported again, and its youngest waiting branch is the victim. The coordinator aborts nothing. If the victim still waits, its participant cancels the wait and rolls the unprepared branch back. A caller with the `INITIATOR` role then aborts the transaction with `"deadlock": true`.
+        A cycle counts as a deadlock once each of its waits has been reported again, and its youngest waiting branch is the victim. The coordinator aborts nothing. If the victim still waits, its participant cancels the wait and rolls the unprepared branch back. It then aborts the transaction with `"deadlock": true`.
       operationId: reportWaits
       requestBody:
         content:
@@ -1031,10 +1031,10 @@ paths:
       tags:
       - transactions
       summary: Abort a transaction
-      description: "The body is optional. List the branches from the `Assent-Branch`\
-        \ response headers in `branches`. The coordinator sends ABORT to each immediately,\
-        \ even if it is not enlisted, so that it releases its locks. Invalid entries\
-        \ are skipped."
+      description: |-
+        The body is optional. List the branches from the `Assent-Branch` response headers in `branches`. The coordinator sends ABORT to each immediately, even if it is not enlisted, so that it releases its locks. Invalid entries are skipped.
+
+        For a caller without the role `INITIATOR`, the entries of other participants are skipped too. Its response has the outcome and the code of the reason, but no branches, name, labels or message.
       operationId: abortTransaction
       parameters:
       - name: id

@@ -99,6 +99,10 @@ POST /v1/transactions/{id}/abort:
     The body is optional. List the branches from the `Assent-Branch` response headers in `branches`. The coordinator
     sends ABORT to each immediately, even if it is not enlisted, so that it releases its locks. Invalid entries are
     skipped.
+
+
+    For a caller without the role `INITIATOR`, the entries of other participants are skipped too. Its response has the
+    outcome and the code of the reason, but no branches, name, labels or message.
   responses:
     "200":
       description: The transaction aborted, now or earlier.
@@ -508,7 +512,7 @@ POST /v1/waits:
 
     A cycle counts as a deadlock once each of its waits has been reported again, and its youngest waiting branch is the
     victim. The coordinator aborts nothing. If the victim still waits, its participant cancels the wait and rolls the
-    unprepared branch back. A caller with the `INITIATOR` role then aborts the transaction with `"deadlock": true`.
+    unprepared branch back. It then aborts the transaction with `"deadlock": true`.
   responses:
     "200":
       description: >-

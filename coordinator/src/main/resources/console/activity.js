@@ -9,7 +9,7 @@ const MAX_ABORT_REASONS = 5;
 const MIN_CHART_SECONDS = 120;
 
 const ABORT_REASONS = {
-  INITIATOR: "The initiator requested the abort",
+  INITIATOR: "The initiator or a called service requested the abort",
   VOTE_NO: "A participant voted NO",
   TIMEOUT: "No commit request before the deadline",
   UNREACHABLE: "A participant was lost, or did not vote in time",

@@ -4,9 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.coordinator.leader.LeaderResponse;
 import io.assent.coordinator.leader.Transaction;
+import io.assent.protocol.AbortReason;
+import io.assent.protocol.CommitMember;
+import io.assent.protocol.Outcome;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.ProblemType;
 import java.util.List;
+import org.assertj.core.api.InstanceOfAssertFactories;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -106,11 +110,36 @@ class ParticipantRightsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"/v1/transactions", "/v1/transactions/ID/commit", "/v1/transactions/ID/abort"})
-    void cannotBeginCommitOrAbort(String path) {
+    @ValueSource(strings = {"/v1/transactions", "/v1/transactions/ID/commit"})
+    void cannotBeginOrCommit(String path) {
         assertForbidden(
                 post(path.replace("ID", id.toString()), "{}").expect(ProblemType.FORBIDDEN), "the role INITIATOR");
         assertThat(group.requests()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void abortNamesOnlyItsOwnBranchesAndRevealsNoDetails(boolean batched) {
+        String own = "{'participant':'bank-a','endpoint':'http://127.0.0.1:1/a'}";
+        String abort = "{'branches':[" + own.replace("bank-a", "shop") + "," + own + "]}";
+        AbortReason earlier = new AbortReason(AbortReason.Code.VOTE_NO, "shop", "Ann has no credit");
+        group.respondWith(new LeaderResponse.Shown(
+                FakeGroup.transaction(
+                        id, Transaction.State.ABORTED, Outcome.ABORTED, earlier, List.of(FakeGroup.branch("shop"))),
+                false));
+
+        Api.Reply reply = batched
+                ? post("/v1/batch", "{'requests':[{'transaction':'" + id + "','abort':" + abort + "}]}")
+                : post("/v1/transactions/" + id + "/abort", abort);
+
+        assertThat(reply.expect(200).response().body().replace(id.toString(), ""))
+                .contains("\"outcome\":\"ABORTED\"", "VOTE_NO")
+                .doesNotContain("shop", "Ann", "transfer", "order");
+        assertThat(group.requests())
+                .singleElement()
+                .extracting(FakeGroup.Request::second, InstanceOfAssertFactories.list(CommitMember.class))
+                .extracting(CommitMember::participant)
+                .containsExactly("bank-a");
     }
 
     @Test

@@ -72,7 +72,7 @@ class RouteAccessTest {
             Map.entry("GET /v1/transactions/{id}/events", "INITIATOR OPERATOR VIEWER"),
             Map.entry("POST /v1/transactions/{id}/branches", "INITIATOR PARTICIPANT"),
             Map.entry("POST /v1/transactions/{id}/commit", "INITIATOR"),
-            Map.entry("POST /v1/transactions/{id}/abort", "INITIATOR"),
+            Map.entry("POST /v1/transactions/{id}/abort", "INITIATOR PARTICIPANT"),
             Map.entry("POST /v1/transactions/{id}/resolution", "OPERATOR"),
             Map.entry("GET /v1/sagas", "OPERATOR VIEWER"),
             Map.entry("GET /v1/sagas/{id}", "OPERATOR VIEWER"),
@@ -262,7 +262,9 @@ class RouteAccessTest {
             List<String> refused = new ArrayList<>(lines.lines().toList());
             refused.removeIf(line -> !line.contains(ProblemType.FORBIDDEN.urn()));
             assertThat(lines.lines()).hasSize(3);
-            assertThat(refused).as("%s", role).hasSize(role == Role.INITIATOR ? 0 : 3);
+            assertThat(refused)
+                    .as("%s", role)
+                    .hasSize(Map.of(Role.INITIATOR, 0, Role.PARTICIPANT, 2).getOrDefault(role, 3));
         }
     }
 

@@ -112,6 +112,23 @@ public record Transaction(
         static final DeliveryStatus NONE = new DeliveryStatus(0, null, false);
     }
 
+    /** Returns this view without its branches and without any text that an application has supplied. */
+    public Transaction withoutDetails() {
+        return new Transaction(
+                id,
+                state,
+                outcome,
+                reason == null ? null : new AbortReason(reason.code(), null, null),
+                List.of(),
+                List.of(),
+                Description.NONE,
+                term,
+                createdAt,
+                deadline,
+                decidedAt,
+                completedAt);
+    }
+
     /** Creates a view from the leader's in-memory state. */
     static Transaction of(
             CoordinatorRole role,

@@ -173,6 +173,6 @@ final class BatchController {
         }
         return item.commit() != null
                 ? decisions.commitCall(id, item.commit(), inlineCommits.offer(item, caller, interim), path)
-                : decisions.abortCall(id, item.abort(), path);
+                : decisions.abortCall(id, item.abort(), caller, path);
     }
 }

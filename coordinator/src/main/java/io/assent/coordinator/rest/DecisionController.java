@@ -6,6 +6,8 @@ import io.assent.coordinator.leader.Transaction;
 import io.assent.coordinator.routing.HostedGroups;
 import io.assent.coordinator.routing.IncomingRequest;
 import io.assent.coordinator.routing.LeaderRouting;
+import io.assent.coordinator.security.Caller;
+import io.assent.coordinator.security.Role;
 import io.assent.protocol.AbortReason;
 import io.assent.protocol.CommitMember;
 import io.assent.protocol.Outcome;
@@ -21,6 +23,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.ResponseEntity;
 import org.springframework.web.bind.annotation.PathVariable;
@@ -74,7 +77,7 @@ final class DecisionController {
         List<CommitMember> members = branches.readCommitBranches(body.getBranches(), errors);
         errors.throwIfAny();
         return call(
-                new Decision(transaction, Outcome.COMMITTED, members, path),
+                new Decision(transaction, Outcome.COMMITTED, members, path, UnaryOperator.identity()),
                 wait,
                 group -> group.commit(transaction, members, await == null ? Group.Await.COMPLETION : await, inline));
     }
@@ -84,11 +87,15 @@ final class DecisionController {
             @PathVariable String id,
             @RequestBody(required = false) @Nullable AbortRequest body,
             HttpServletRequest request) {
-        return abortCall(id, body, request.getRequestURI()).await(routing, IncomingRequest.of(request));
+        return abortCall(id, body, Caller.of(request), request.getRequestURI())
+                .await(routing, IncomingRequest.of(request));
     }
 
-    /** Validates an abort request and returns the call to the leader. */
-    LeaderCall abortCall(String id, @Nullable AbortRequest body, String path) {
+    /**
+     * Validates an abort request and returns the call to the leader. A caller that is only a participant can neither
+     * name an endpoint for another participant nor read the transaction through the response.
+     */
+    LeaderCall abortCall(String id, @Nullable AbortRequest body, Caller caller, String path) {
         TransactionId transaction = ids.read(id);
         boolean deadlock = body != null && Boolean.TRUE.equals(body.deadlock());
         AbortReason reason = new AbortReason(
@@ -98,18 +105,31 @@ final class DecisionController {
         FieldErrors errors = new FieldErrors();
         errors.requireLength(reason.message(), limits.message(), "message");
         errors.throwIfAny();
+        boolean initiator = caller.is(Role.INITIATOR);
         List<CommitMember> named = body == null || body.branches() == null
                 ? List.of()
-                : branches.readAbortBranches(transaction, body.branches());
+                : branches.readAbortBranches(transaction, body.branches()).stream()
+                        .filter(branch -> initiator || caller.speaksFor(branch.participant()))
+                        .toList();
+        UnaryOperator<Transaction> visible = initiator ? UnaryOperator.identity() : Transaction::withoutDetails;
         return call(
-                new Decision(transaction, Outcome.ABORTED, null, path),
+                new Decision(transaction, Outcome.ABORTED, null, path, visible),
                 limits.waitDefault(),
                 group -> group.abort(transaction, reason, named));
     }
 
-    /** A commit or abort request. {@code members} are the branches that a commit must consist of, or {@code null}. */
+    /**
+     * A commit or abort request.
+     *
+     * @param members the branches that a commit must consist of, or {@code null}
+     * @param visible returns the part of the transaction that the caller may see
+     */
     private record Decision(
-            TransactionId id, Outcome requested, @Nullable List<CommitMember> members, String path) {}
+            TransactionId id,
+            Outcome requested,
+            @Nullable List<CommitMember> members,
+            String path,
+            UnaryOperator<Transaction> visible) {}
 
     private LeaderCall call(
             Decision decision, Duration maxWait, Function<Group, CompletableFuture<LeaderResponse>> submission) {
@@ -146,8 +166,8 @@ final class DecisionController {
     }
 
     private Optional<ResponseEntity<?>> fromResult(Optional<LeaderResponse> result, Decision decision, Group group) {
-        Function<LeaderResponse.Shown, ResponseEntity<?>> outcome =
-                shown -> responses.fromOutcome(decision.requested(), shown.transaction(), group, decision.path());
+        Function<LeaderResponse.Shown, ResponseEntity<?>> outcome = shown -> responses.fromOutcome(
+                decision.requested(), decision.visible().apply(shown.transaction()), group, decision.path());
         return result.flatMap(known -> responses.fromResult(known, decision.id(), group, decision.path(), outcome));
     }
 }

@@ -39,7 +39,7 @@ public final class AccessRules {
     private static final List<Rule> RULES = List.of(
             rule(POST, ApiPaths.TRANSACTIONS, INITIATOR),
             rule(POST, ApiPaths.TRANSACTION_COMMIT, INITIATOR),
-            rule(POST, ApiPaths.TRANSACTION_ABORT, INITIATOR),
+            rule(POST, ApiPaths.TRANSACTION_ABORT, INITIATOR, PARTICIPANT),
             rule(POST, ApiPaths.LEASES, INITIATOR),
             rule(POST, ApiPaths.LEASES_RELEASE, INITIATOR),
             rule(POST, ApiPaths.BATCH, Role.values()), // Each batch item is checked against its own rule.

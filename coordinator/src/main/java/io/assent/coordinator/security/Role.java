@@ -4,7 +4,10 @@ package io.assent.coordinator.security;
 public enum Role {
     /** Begins, commits and aborts transactions. */
     INITIATOR,
-    /** Enlists, votes, reports waits and actions, and looks up outcomes, for its own participant IDs only. */
+    /**
+     * Enlists, votes, reports waits and actions, and looks up outcomes, for its own participant IDs only. It also aborts
+     * a transaction whose work it has rolled back, because the initiator may never receive its NO vote.
+     */
     PARTICIPANT,
     /** Has the permissions of a viewer, and also resolves branches, takes backups and transfers leadership. */
     OPERATOR,

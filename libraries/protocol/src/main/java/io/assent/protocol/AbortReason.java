@@ -14,7 +14,7 @@ public record AbortReason(
 
     /** The causes of an abort. The constant names are part of the wire format. */
     public enum Code {
-        /** The initiator requested the abort. */
+        /** The initiator or a called service requested the abort. */
         INITIATOR,
         /** A branch voted NO. */
         VOTE_NO,
