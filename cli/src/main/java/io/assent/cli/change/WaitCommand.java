@@ -48,7 +48,8 @@ public final class WaitCommand implements Callable<Integer> {
         }
         List<String> down = nodes.isEmpty() ? List.of() : nodesThatAreDown();
         return down.isEmpty()
-                ? new LayoutProgress(options.client()).of(layout, "The layout is settled.")
+                ? new LayoutProgress(options.client())
+                        .of(layout, "The layout is settled. No change of nodes, replicas or groups is in progress.")
                 : Progress.pending("The nodes " + down + " do not respond yet.");
     }
 

@@ -24,8 +24,8 @@ record Waiter(Printer printer, Duration timeout) {
             if (deadline.hasPassed()) {
                 throw new CommandException(
                         ExitCode.PENDING,
-                        "The change is not complete after " + Text.duration(timeout) + ", and has not been cancelled. "
-                                + progress.message() + " Check \"assent status\", or repeat the command.");
+                        "Stopped waiting after " + Text.duration(timeout) + ". " + progress.message()
+                                + " Any change in progress continues. Check \"assent status\", or repeat the command.");
             }
             if (!progress.message().equals(shown)) {
                 shown = progress.message();
