@@ -4,5 +4,9 @@ create table if not exists item (
 );
 
 insert into item
-select * from (values ('cup', 10), ('tea', 10), ('teapot', 0))
+select * from (
+    select 'cup' as name, 10 as quantity
+    union select 'tea', 10
+    union select 'teapot', 0
+) as samples
 where not exists (select * from item);
