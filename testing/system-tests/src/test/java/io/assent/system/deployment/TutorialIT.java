@@ -84,12 +84,18 @@ class TutorialIT {
                         "As the shop: 403",
                         "Without TLS: 400",
                         "Raft accepts n2",
-                        "Raft rejects stock",
+                        "\"CN=probe\" failed",
                         "Ordered [tea, cup]",
+                        "Order aborted",
                         "Only coordinators may send requests here",
                         "Unsigned: 401",
                         "Ordered [tea]",
                         "{\"name\":\"tea\",\"quantity\":8}");
+        assertThat(List.of("stock.log", "shop.log"))
+                .as("The page's roles permit every request of its services")
+                .allSatisfy(log -> assertThat(directory.resolve("secured").resolve(log))
+                        .content()
+                        .doesNotContain("is not permitted"));
     }
 
     @Test
