@@ -2,6 +2,7 @@ import { slug } from "github-slugger";
 import MarkdownIt, { type Token } from "markdown-it";
 import type { MarkdownEnv, MarkdownOptions, MarkdownRenderer } from "vitepress";
 import { type Repository, targetOf } from "./repository";
+import { labelCells } from "./tables";
 
 const parser = new MarkdownIt({ html: true });
 
@@ -34,6 +35,7 @@ export function markdownOptions(repository: Repository, diagrams: Map<string, st
                     rewriteLink(repository, (env as MarkdownEnv).relativePath, token);
                 }
             });
+            md.core.ruler.push("table_labels", ({ tokens }) => labelCells(tokens));
             decorate(md, "text", escapeBraces);
             decorate(md, "code_inline", escapeBraces);
             decorate(md, "fence", (html, { info, content }) => (info === "mermaid" && diagrams.get(content)) || html);

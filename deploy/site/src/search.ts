@@ -18,10 +18,22 @@ export const search: DefaultTheme.LocalSearchOptions = {
                 (text.replace(/&#?\w+;/g, " ").match(/\w+(?:[.-]\w+)*/g) ?? []).flatMap((name) => [
                     ...new Set([...name.matchAll(/[^._-]+/g)].flatMap((word) => [word[0], name.slice(word.index)])),
                 ]),
+            // Through their common stem, "rotate" finds "Rotating". A match of the exact word counts in addition.
+            processTerm: (term) => {
+                const word = term.toLowerCase();
+                return [...new Set([word.replace(/^([a-z]{4,})(ing|ed|e)$/, "$1"), word])];
+            },
         },
         searchOptions: {
-            // A stack trace names the package of an exception, and the manual does not.
-            tokenize: (query) => query.replace(/\b(?:[a-z]+\.){2,}(?=[A-Z])/g, "").match(/\w+(?:[.-]\w+)*/g) ?? [],
+            tokenize: (query) => {
+                // The words that only make a query a question would outweigh its subject.
+                const filler =
+                    /(?<!\S)(are|can|do|does|happens|how|i|if|is|it|my|to|what|when|why|works? with)(?=\s)/gi;
+                // A stack trace names the package of an exception, and the manual does not.
+                const packages = /\b(?:[a-z]+\.){2,}(?=[A-Z])/g;
+                const subject = query.replace(filler, "").replace(packages, "");
+                return subject.match(/\w+(?:[.-]\w+)*/g) ?? [];
+            },
             prefix: (_term, index, terms) => index === terms.length - 1,
             fuzzy: (term) => (term.length > 5 ? 1 : false),
             boostDocument: (id: string) => (/^\/(CHANGELOG|CONTRIBUTING|docs\/internals)/.test(id) ? 0.4 : 1),

@@ -66,6 +66,9 @@ for (const [query, expected] of [
     ["max_prepared_transactions", "developing/databases"],
     ["io.assent.participant.WorkOutsideBranchException", "reference/errors"],
     ["No address in assent.coordinators responds: node7:8080", "operating/runbook"],
+    ["what happens if the coordinator goes down", "concepts/transactions"],
+    ["does it work with Feign", "reference/spring-boot"],
+    ["why is my transaction aborted", "operating/runbook"],
 ] as const) {
     browse(`the first five results for "${query}" lead to ${expected}`, {}, async (page) => {
         await open(page, "/");
@@ -118,6 +121,18 @@ function measureText(images: HTMLImageElement[]): Promise<number[]> {
         }),
     );
 }
+
+browse("a table of sentences fits a phone, with the heading above each cell", { viewport: PHONE }, async (page) => {
+    for (const name of ["reference/configuration", "operating/secured-cluster", "operating/monitoring"]) {
+        await open(page, `/docs/${name}.html`);
+        const overflows = await page
+            .locator("main table")
+            .evaluateAll((tables) => tables.map((table) => table.scrollWidth - table.clientWidth));
+        assert.equal(Math.max(...overflows), 0, name);
+    }
+    const severity = page.locator("td", { hasText: /^critical$/ }).first();
+    assert.equal(await severity.evaluate((cell) => getComputedStyle(cell, "::before").content), '"Severity"');
+});
 
 browse("the menu of a phone leads to a guide, whose example can be downloaded", { viewport: PHONE }, async (page) => {
     await open(page, "/");
