@@ -64,6 +64,7 @@ final class EngineLifecycle implements SmartLifecycle, ApplicationRunner {
             joining.leave();
         } else {
             if (node.restores()) {
+                node.checkBackups();
                 awaitsGrants = !joining.beginRestore();
             } else if (!node.hasData()) {
                 joining.failIfDataIsLost();

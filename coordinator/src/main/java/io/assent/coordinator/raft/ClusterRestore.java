@@ -55,6 +55,7 @@ record ClusterRestore(Topology topology, String replica, Path backups) {
      * @throws StartupRefusedException if a backup is missing or unusable
      */
     int write(Path directory) throws IOException {
+        checkFiles();
         FileSystemUtils.deleteRecursively(directory);
         int version = ClusterVersion.ORIGINAL;
         List<SlotTable.Range> slots = new ArrayList<>();
@@ -69,7 +70,7 @@ record ClusterRestore(Topology topology, String replica, Path backups) {
     }
 
     /**
-     * Checks that this node can read one backup for each group. It needs no grants, so a mistake is reported at once.
+     * Checks that this node can read one backup for each group.
      *
      * @throws StartupRefusedException if it cannot, or if it does not host every group
      */

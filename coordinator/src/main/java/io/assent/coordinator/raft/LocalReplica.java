@@ -26,7 +26,7 @@ record LocalReplica(String id, boolean joins, boolean restores, boolean hasData)
      * Determines the identity from the marker and the data directory. A node without data gets a new replica id if it
      * is configured to join or restore.
      *
-     * @throws StartupRefusedException if the marker cannot be read, or a restore finds partial data or no backups
+     * @throws StartupRefusedException if the marker cannot be read, or a restore finds partial data
      */
     static LocalReplica of(Topology topology, @Nullable Path markerPath) {
         Path file = NodeMarker.file(topology.dataDir(), markerPath);
@@ -36,12 +36,9 @@ record LocalReplica(String id, boolean joins, boolean restores, boolean hasData)
                 return new LocalReplica(topology.self(), false, false, true); // Opening the directory will fail.
             }
             boolean hasData = hasFiles(DataDirectory.groupsDirectoryOf(topology.dataDir()));
-            Path backups = topology.backups();
-            if (backups != null) {
+            if (topology.backups() != null) {
                 if (isEmpty(topology)) {
-                    String id = ReplicaId.generate(topology.self());
-                    new ClusterRestore(topology, id, backups).checkFiles();
-                    return new LocalReplica(id, false, true, false);
+                    return new LocalReplica(ReplicaId.generate(topology.self()), false, true, false);
                 }
                 checkSkippedRestore(topology, hasData);
             }

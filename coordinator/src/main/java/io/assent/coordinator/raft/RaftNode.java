@@ -156,6 +156,12 @@ public final class RaftNode implements Logs, Backups, ReplicaSets, AutoCloseable
         return localReplica.restores();
     }
 
+    /** Rejects missing or unreadable backups, so that a node that {@link #restores} does not wait for grants in vain. */
+    public void checkBackups() {
+        Topology restored = topology();
+        new ClusterRestore(restored, localReplica.id(), Objects.requireNonNull(restored.backups())).checkFiles();
+    }
+
     /** Returns whether logs existed before {@link #start}. A node without them is new or has lost its data. */
     public boolean hasData() {
         return localReplica.hasData();

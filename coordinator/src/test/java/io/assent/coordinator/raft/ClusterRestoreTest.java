@@ -218,7 +218,7 @@ class ClusterRestoreTest {
         Files.write(fileOf(0), whole);
 
         Files.copy(fileOf(0), backups.resolve("group-2.backup"));
-        assertRefusedBeforeAnyGrant().withMessageContaining("the cluster needs [group-0.backup, group-1.backup]");
+        assertRefused(restoring(1)).withMessageContaining("the cluster needs [group-0.backup, group-1.backup]");
         Files.delete(backups.resolve("group-2.backup"));
         Files.write(fileOf(1), whole);
         assertRefused(restoring(1)).withMessageContaining("is a backup of group 0");
@@ -242,7 +242,9 @@ class ClusterRestoreTest {
         Path acceptors = Files.createDirectories(cluster.dataDir(1).resolve("acceptors"));
         Files.writeString(acceptors.resolve("segment-1"), "promises");
 
-        assertRefusedBeforeAnyGrant().withMessageContaining("is not empty");
+        assertThatExceptionOfType(StartupRefusedException.class)
+                .isThrownBy(() -> restoring(1))
+                .withMessageContaining("is not empty");
     }
 
     /** A dangling link stands in for missing permissions, which do not apply to root. */
@@ -255,12 +257,10 @@ class ClusterRestoreTest {
 
         for (Path unreadable : List.of(backups, missing, fileOf(0))) {
             backups = unreadable;
-            assertRefusedBeforeAnyGrant().withMessageContaining("The backups in " + unreadable + " cannot be read");
+            assertThatExceptionOfType(StartupRefusedException.class)
+                    .isThrownBy(restoring(1).raft()::checkBackups)
+                    .withMessageContaining("The backups in " + unreadable + " cannot be read");
         }
-    }
-
-    private ThrowableAssertAlternative<StartupRefusedException> assertRefusedBeforeAnyGrant() {
-        return assertThatExceptionOfType(StartupRefusedException.class).isThrownBy(() -> restoring(1));
     }
 
     private static ThrowableAssertAlternative<StartupRefusedException> assertRefused(Node node) {
