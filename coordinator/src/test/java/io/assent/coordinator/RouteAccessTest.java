@@ -306,7 +306,7 @@ class RouteAccessTest {
             assertThat(api.post(path + "/commit", "{'branches':[{" + branch + "}]}", initiator)
                             .expect(ProblemType.ENDPOINT_NOT_ALLOWED)
                             .text("/errors/0/message"))
-                    .contains("assent.security.participant-hosts");
+                    .contains("assent.security.participant-hosts.bank-a");
         }
     }
 }

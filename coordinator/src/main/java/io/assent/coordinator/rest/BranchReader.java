@@ -184,8 +184,7 @@ final class BranchReader {
         if (url == null || VISIBLE.matcher(url).matches()) {
             errors.requireAllowed(url, endpoints, field);
             if (participant != null && url != null && !participantHosts.permits(participant, url)) {
-                errors.addForbiddenEndpoint(
-                        field, "has a host that assent.security.participant-hosts does not allow for this participant");
+                errors.addForbiddenEndpoint(field, ParticipantHosts.rejectionOf(participant));
             }
         } else {
             errors.add(field, "must contain only visible ASCII characters; percent-encode other characters as UTF-8");

@@ -47,7 +47,7 @@ public final class TransactionIds {
         }
         if (!isOfThisCluster(id)) {
             String detail = "The transaction ID refers to a group that does not exist in this cluster, so its"
-                    + " outcome is unknown. Do not assume an outcome. Contact an operator.";
+                    + " outcome is unknown. Do not assume an outcome. Check the participants' data.";
             throw new RejectedRequestException(
                     Problem.of(ProblemType.EXPIRED, detail).about(id));
         }

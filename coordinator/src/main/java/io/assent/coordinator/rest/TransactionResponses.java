@@ -156,7 +156,7 @@ final class TransactionResponses {
         return Problem.of(
                 ProblemType.EXPIRED,
                 subject + " is older than the retention period or began before the cluster was restored, so its"
-                        + " outcome is unknown. Do not assume an outcome. Contact an operator.");
+                        + " outcome is unknown. Do not assume an outcome. Check the participants' data.");
     }
 
     private static Problem problemOf(RequestRefusal rejection, Transaction transaction) {

@@ -136,7 +136,7 @@ public final class AllowedLinks {
             return Optional.of("must have a participant ID after /assent/v1/sagas/");
         }
         if (!credentials.participantHosts().permits(service.participant(), service.endpoint())) {
-            return Optional.of("has a host that assent.security.participant-hosts does not allow for this participant");
+            return Optional.of(ParticipantHosts.rejectionOf(service.participant()));
         }
         return endpoints.findRejection(service.endpoint()).map(AllowedEndpoints.Rejection::sentence);
     }

@@ -31,6 +31,12 @@ public final class ParticipantHosts {
         return PUNCTUATION.matcher(id).replaceAll("").toLowerCase(Locale.ROOT);
     }
 
+    /** Completes the sentence about a field whose URL this class does not {@linkplain #permits permit}. */
+    public static String rejectionOf(String participant) {
+        return "has a host that is missing from " + PROPERTY + "." + participant + " on the coordinators. That list"
+                + " must include every instance, load balancer and resolver of the participant";
+    }
+
     /**
      * Returns whether the participant may be reached at the endpoint URL. An ID without an exact pin must satisfy every
      * pin that may have been meant for it, so that it cannot gain the hosts of a similarly named participant.

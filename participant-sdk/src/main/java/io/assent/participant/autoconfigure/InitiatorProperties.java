@@ -13,7 +13,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 /**
  * Configuration properties for a service's connection to the coordinators.
  *
- * @param coordinators Base URLs of the coordinators, such as http://127.0.0.1:8081. One is sufficient, but list all of
+ * @param coordinators Base URLs of the coordinators, such as http://127.0.0.1:8080. One is sufficient, but list all of
  *     them so that the service tolerates node failures.
  * @param security Authentication between the service and the coordinators.
  * @param initiator Timeouts for transactions and for requests to the coordinators.
