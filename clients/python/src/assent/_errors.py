@@ -115,5 +115,6 @@ class PermanentCompensationError(AssentError):
 def describe(failure: BaseException | None) -> str:
     """Explains a failure to other services. The application's own messages stay here, as they can contain its data."""
     if isinstance(failure, AssentError):
-        return (failure.detail if isinstance(failure, TransactionAbortedError) else str(failure))[:400]
+        text = failure.detail if isinstance(failure, TransactionAbortedError) else str(failure)
+        return text if len(text) <= 400 else text[:397] + "..."
     return f"The application raised {type(failure).__name__}."

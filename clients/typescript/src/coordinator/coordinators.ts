@@ -114,9 +114,8 @@ export class Coordinators {
             if (attempt % this.urls.length === 0) await sleep(Math.min(pause, deadline.left));
         }
         const detail = [...failures].map(([url, failure]) => ` ${url}: ${failure}.`).join("");
-        throw new CoordinatorUnavailableError(
-            `No coordinator completed the request in time. Check the cluster.${detail}`,
-        );
+        const remedy = "Check the cluster, and for https that NODE_EXTRA_CA_CERTS includes its CA.";
+        throw new CoordinatorUnavailableError(`No coordinator completed the request in time.${detail} ${remedy}`);
     }
 
     async secret(deadline: Deadline): Promise<string | undefined> {

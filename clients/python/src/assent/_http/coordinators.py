@@ -111,7 +111,8 @@ class Coordinators:
             node = self._preferred = (node + 1) % len(self.urls)
             if time.monotonic() + pause >= deadline:
                 causes = "; ".join(f"{url}: {failure}" for url, failure in failures.items())
-                raise CoordinatorUnavailableError(f"No coordinator is available ({causes}). Check `coordinators`.")
+                remedy = "Check `coordinators`, and for https that SSL_CERT_FILE includes their CA."
+                raise CoordinatorUnavailableError(f"No coordinator is available ({causes}). {remedy}")
             await self.runtime.sleep(pause)
 
     def secret(self) -> str | None:
