@@ -123,7 +123,12 @@ function measureText(images: HTMLImageElement[]): Promise<number[]> {
 }
 
 browse("a table of sentences fits a phone, with the heading above each cell", { viewport: PHONE }, async (page) => {
-    for (const name of ["reference/configuration", "operating/secured-cluster", "operating/monitoring"]) {
+    for (const name of [
+        "concepts/choosing",
+        "reference/configuration",
+        "operating/secured-cluster",
+        "operating/monitoring",
+    ]) {
         await open(page, `/docs/${name}.html`);
         const overflows = await page
             .locator("main table")
