@@ -188,7 +188,7 @@ class ReleaseIT {
 
     @Test
     void commandInTheReadmeServesTheSiteWithItsJavadoc() throws IOException {
-        String arguments = find("(?m)^jwebserver (.+)$", Files.readString(home.resolve("README.md")));
+        String arguments = find("(?m)^jwebserver -p \\d+ (.+)$", Files.readString(home.resolve("README.md")));
         URI url = Ports.freeUrl();
         String script = "cd \"$1\" && exec \"$0\" " + arguments + " -p " + url.getPort();
         List<String> command = List.of("sh", "-c", script, Jvm.tool("jwebserver"), home.toString());
