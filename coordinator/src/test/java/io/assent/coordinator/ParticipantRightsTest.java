@@ -77,7 +77,7 @@ class ParticipantRightsTest {
         assertForbidden(
                 post("/v1/transactions/" + id + "/branches", branch.replace("bank-a", "shop"))
                         .expect(ProblemType.FORBIDDEN),
-                "\"shop\"");
+                "\"shop\", which is not among its own participant IDs: it needs the role INITIATOR");
     }
 
     @Test

@@ -6,7 +6,6 @@ import io.assent.coordinator.leader.Transaction;
 import io.assent.coordinator.routing.IncomingRequest;
 import io.assent.coordinator.routing.LeaderRouting;
 import io.assent.coordinator.security.Caller;
-import io.assent.coordinator.security.Role;
 import io.assent.protocol.Member;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.BranchRequest;
@@ -55,9 +54,7 @@ final class BranchController {
     LeaderCall call(String id, @Nullable BranchRequest body, Caller caller, String path) {
         TransactionId transaction = ids.read(id);
         Member member = reader.read(body);
-        if (!caller.is(Role.INITIATOR)) {
-            caller.requireToSpeakFor(member.participant());
-        }
+        caller.requireToEnlist(member.participant());
         return LeaderCall.of(
                 transaction.group(),
                 limits.waitDefault(),

@@ -88,6 +88,18 @@ public record Caller(
         }
     }
 
+    /**
+     * Checks that this caller may enlist the participant's branch. A service also enlists those that it has called.
+     *
+     * @throws AccessRejectedException if it may not
+     */
+    public void requireToEnlist(String participant) {
+        if (!is(Role.INITIATOR) && !speaksFor(participant)) {
+            String action = "enlist \"" + participant + "\", which is not among its own participant IDs";
+            throw AccessRejectedException.ofRoles(this, action, Set.of(Role.INITIATOR));
+        }
+    }
+
     /** Returns whether the participant is one of those for which this caller may act. */
     public boolean speaksFor(String participant) {
         return participants == null || participants.contains(participant);
