@@ -162,12 +162,11 @@ class NetworkPartitionIT {
         Server follower = without(leader).getFirst();
         Server bank = cluster.bankB();
         ScriptedTransfers transfers = workload.transfersThrough(without(follower));
-        // After this transfer, the bank knows that its responses arrive, and need not enlist its branches with a
-        // coordinator.
-        transfer(transfers);
-        cut(List.of(follower, bank), without(bank, without(follower, cluster.all())));
-
-        String decidedByMajority = transfer(transfers);
+        // The partition begins after the calls, because the bank needs the majority to enlist its branch.
+        String decidedByMajority = transfers.execute(List.of(
+                transfers.debit(cluster.bankA(), "1.00", true),
+                transfers.credit(bank, "1.00", true),
+                id -> cut(List.of(follower, bank), without(bank, without(follower, cluster.all())))));
         observed.assertPending(follower, decidedByMajority);
         observed.record(follower, workload.lastTransfers());
         int before = client.lookupCount(follower);
@@ -187,10 +186,7 @@ class NetworkPartitionIT {
 
     /** Commits a transfer between the banks. Both vote before the commit is requested. */
     private String transfer(List<Server> coordinators) {
-        return transfer(workload.transfersThrough(coordinators));
-    }
-
-    private String transfer(ScriptedTransfers transfers) {
+        ScriptedTransfers transfers = workload.transfersThrough(coordinators);
         return transfers.execute(List.of(
                 transfers.debit(cluster.bankA(), "1.00", true), transfers.credit(cluster.bankB(), "1.00", true)));
     }
