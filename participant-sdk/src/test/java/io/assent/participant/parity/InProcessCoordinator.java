@@ -14,6 +14,7 @@ import io.assent.protocol.Vote;
 import io.assent.protocol.api.BeginRequest;
 import io.assent.protocol.api.BranchView;
 import io.assent.protocol.api.ClusterView;
+import io.assent.protocol.api.KeysView;
 import io.assent.protocol.api.LookupAnswer;
 import io.assent.protocol.api.LookupRequest;
 import io.assent.protocol.api.TransactionView;
@@ -32,6 +33,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
@@ -49,6 +51,7 @@ public class InProcessCoordinator implements CoordinatorClient {
     /** Shared, so that it sees the waits of several instances. */
     private static final WaitTable WAITS = new WaitTable();
 
+    private final List<KeysView.Key> keys = new CopyOnWriteArrayList<>();
     private final AtomicInteger reports = new AtomicInteger();
     private final ObjectProvider<ParticipantMessages> participant;
     private final Map<String, Outcome> outcomes = new ConcurrentHashMap<>();
@@ -210,5 +213,15 @@ public class InProcessCoordinator implements CoordinatorClient {
                     .map(deadlock -> new VictimsView.Victim(deadlock.victim().toString(), deadlock.describe()))
                     .toList());
         }
+    }
+
+    /** Adds a key with which services verify a coordinator's signature. */
+    public void publish(KeysView.Key key) {
+        keys.add(key);
+    }
+
+    @Override
+    public KeysView keys(Deadline until) {
+        return new KeysView(List.copyOf(keys), List.of());
     }
 }

@@ -7,9 +7,13 @@ import cn.dev33.satoken.filter.SaTokenContextFilterForJakartaServlet;
 import cn.dev33.satoken.spring.SaTokenContextRegister;
 import cn.dev33.satoken.stp.StpUtil;
 import io.assent.participant.internal.http.endpoint.PeerSecret;
+import io.assent.participant.parity.InProcessCoordinator;
 import io.assent.participant.saga.SagaContext;
 import io.assent.participant.sagas.FakeLraCoordinator.Lra;
 import io.assent.protocol.SystemTest;
+import io.assent.protocol.api.CoordinatorSignature;
+import io.assent.protocol.api.Headers;
+import io.assent.protocol.api.KeysView;
 import io.assent.transport.RotatingSecret;
 import jakarta.servlet.Filter;
 import jakarta.servlet.http.HttpServletRequest;
@@ -19,6 +23,11 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Base64;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Named;
@@ -27,8 +36,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.web.servlet.FilterRegistrationBean;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.core.Ordered;
+import org.springframework.core.env.MapPropertySource;
 import org.springframework.web.util.ContentCachingResponseWrapper;
 
 /** Tests the SDK's endpoints behind a filter of the application that covers all paths and has the highest precedence. */
@@ -38,6 +49,13 @@ class ApplicationFiltersTest extends HotelFixture {
     private static final String BRANCHES = "/assent/v1/branches";
     private static final Filter LOGIN =
             (request, response, chain) -> response.getWriter().write("log in first");
+    private static final Filter EXEMPTING_LOGIN = (request, response, chain) -> {
+        if (((HttpServletRequest) request).getRequestURI().startsWith("/assent/")) {
+            chain.doFilter(request, response);
+        } else {
+            LOGIN.doFilter(request, response, chain);
+        }
+    };
 
     static class Filters {
         volatile Filter current = LOGIN;
@@ -99,8 +117,12 @@ class ApplicationFiltersTest extends HotelFixture {
     }
 
     private String post(String path, Map<String, String> headers) throws Exception {
-        HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(url(path)))
-                .POST(HttpRequest.BodyPublishers.ofString("{\"messages\":[]}"));
+        return post(URI.create(url(path)), headers);
+    }
+
+    private static String post(URI url, Map<String, String> headers) throws Exception {
+        HttpRequest.Builder request =
+                HttpRequest.newBuilder(url).POST(HttpRequest.BodyPublishers.ofString("{\"messages\":[]}"));
         headers.forEach(request::header);
         try (HttpClient http = HttpClient.newHttpClient()) {
             return http.send(request.build(), HttpResponse.BodyHandlers.ofString())
@@ -159,13 +181,7 @@ class ApplicationFiltersTest extends HotelFixture {
 
     @Test
     void endpointsThatAFilterExemptsStillRequireCredentials() throws Exception {
-        Lra saga = bookBehind((request, response, chain) -> {
-            if (((HttpServletRequest) request).getRequestURI().startsWith("/assent/")) {
-                chain.doFilter(request, response);
-            } else {
-                LOGIN.doFilter(request, response, chain);
-            }
-        });
+        Lra saga = bookBehind(EXEMPTING_LOGIN);
 
         assertThat(post(BRANCHES, Map.of())).doesNotContain("replies", "log in first");
         assertThat(coordinator.send("PUT", saga.links.getFirst() + "/compensate", SagaContext.HEADER, saga.url))
@@ -192,5 +208,44 @@ class ApplicationFiltersTest extends HotelFixture {
         assertThat(guests(hotel)).containsExactly("ada");
         assertThat(coordinator.call(saga, "compensate")).isEqualTo("200 []");
         assertThat(guests(hotel)).isEmpty();
+    }
+
+    /** Follows the remedy in a coordinator's message about a login filter, in a service that has no secret. */
+    @Test
+    void exemptEndpointWithRequiredSignaturesServesOnlyCoordinators() throws Exception {
+        String keyId = "0123456789abcdef";
+        KeyPair keys =
+                KeyPairGenerator.getInstance(CoordinatorSignature.ALGORITHM).generateKeyPair();
+        KeysView.Key published = new KeysView.Key(
+                keyId,
+                "n1",
+                CoordinatorSignature.ALGORITHM,
+                Base64.getEncoder().encodeToString(keys.getPublic().getEncoded()));
+
+        try (ConfigurableApplicationContext signed = Hotel.builder(coordinator.url(), newDatabase(), newDatabase())
+                .sources(Filters.class)
+                .initializers(ApplicationFiltersTest::removeSecret)
+                .run("--assent.security.require-signature=true")) {
+            signed.getBean(Filters.class).current = EXEMPTING_LOGIN;
+            signed.getBean(InProcessCoordinator.class).publish(published);
+            URI endpoint = URI.create(
+                    "http://127.0.0.1:" + signed.getEnvironment().getProperty("local.server.port") + BRANCHES);
+            CoordinatorSignature signature = CoordinatorSignature.of(
+                    keys.getPrivate(),
+                    keyId,
+                    "hotel",
+                    endpoint.toString(),
+                    Instant.now().plus(Duration.ofHours(1)).getEpochSecond());
+
+            assertThat(post(endpoint, Map.of())).contains("Only coordinators may send requests here");
+            assertThat(post(endpoint, Map.of(Headers.ENDPOINT_SIGNATURE, signature.toString())))
+                    .contains("replies");
+        }
+    }
+
+    private static void removeSecret(ConfigurableApplicationContext context) {
+        MapPropertySource defaults = (MapPropertySource)
+                context.getEnvironment().getPropertySources().get("defaultProperties");
+        defaults.getSource().remove("assent.security.secret");
     }
 }
