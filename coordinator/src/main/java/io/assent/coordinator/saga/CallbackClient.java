@@ -124,7 +124,7 @@ final class CallbackClient implements AutoCloseable {
         String body = bodyOf(response);
         if (response.statusCode() != 200
                 || body.isEmpty()
-                || response.headers().allValues("Assent-Callback").contains("done")) {
+                || response.headers().allValues(LraHeaders.CALLBACK).contains("done")) {
             return false;
         }
         HttpRequest withoutSaga = HttpRequest.newBuilder(

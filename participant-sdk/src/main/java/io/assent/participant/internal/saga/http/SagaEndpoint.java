@@ -6,6 +6,7 @@ import io.assent.participant.internal.saga.StepCallbacks;
 import io.assent.participant.internal.saga.StepTable;
 import io.assent.participant.internal.value.JsonCodec;
 import io.assent.participant.saga.SagaContext;
+import io.assent.protocol.api.LraHeaders;
 import jakarta.servlet.http.HttpServlet;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
@@ -70,7 +71,7 @@ public final class SagaEndpoint extends HttpServlet {
         }
         if (answer.status() == HttpStatus.OK) {
             // A filter may add a body, which the coordinator would otherwise take for the error of a login.
-            response.setHeader("Assent-Callback", "done");
+            response.setHeader(LraHeaders.CALLBACK, "done");
         }
         byte[] body = answer.text().getBytes(StandardCharsets.UTF_8);
         response.setStatus(answer.status().value());
