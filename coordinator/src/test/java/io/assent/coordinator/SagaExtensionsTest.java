@@ -16,6 +16,11 @@ import org.springframework.boot.test.web.server.LocalServerPort;
 @SystemTest
 class SagaExtensionsTest extends SagaNodeFixture {
 
+    /** The initiator's token, which precedes the receipts in a step's data and in a request. */
+    private static final String TOKEN = "initiator";
+
+    private static final String RECEIPT = "room-call";
+    private static final String OTHER_RECEIPT = "other-call";
     private static final String ROW = "0f".repeat(32);
     private static final String SDK_STEP = "assent/v1/sagas/shop/room/" + ROW;
 
@@ -23,39 +28,46 @@ class SagaExtensionsTest extends SagaNodeFixture {
         super(port, meters);
     }
 
-    private String startWithStep(String data) {
+    private String startWithStep(String receipt) {
         String saga = lra.start("");
-        api.put(Lra.pathOf(saga), "", "Link", shop.links("room", "compensate"), "Narayana-LRA-Participant-Data", data)
+        api.put(
+                        Lra.pathOf(saga),
+                        "",
+                        "Link",
+                        shop.links("room", "compensate"),
+                        "Narayana-LRA-Participant-Data",
+                        TOKEN + " " + receipt)
                 .expect(200);
         return saga;
     }
 
-    private Api.Reply putWithReceipts(String saga, String action, String receipts) {
-        return api.put(Lra.pathOf(saga) + "/" + action, "", "Assent-Receipts", receipts);
+    private Api.Reply putWithReceipts(String saga, String action, String... receipts) {
+        String header = (TOKEN + " " + String.join(" ", receipts)).strip();
+        return api.put(Lra.pathOf(saga) + "/" + action, "", "Assent-Receipts", header);
     }
 
     @Test
     void closeWithoutTheReceiptOfAStepIsRejectedAndLeavesTheSagaActive() {
-        String saga = startWithStep("me a");
+        String saga = startWithStep(RECEIPT);
 
-        putWithReceipts(saga, "close", "me b").expect(409);
+        putWithReceipts(saga, "close", OTHER_RECEIPT).expect(409);
         assertThat(lra.status(saga).response().body()).isEqualTo("Active");
-        putWithReceipts(saga, "close", "me b a").expect(200);
+        putWithReceipts(saga, "close", OTHER_RECEIPT, RECEIPT).expect(200);
     }
 
     @Test
     void strictCloseNamesAParticipantWithoutTheTokenAndLeavesTheSagaActive() {
-        String saga = startWithStep("me a");
+        String saga = startWithStep(RECEIPT);
         lra.join(saga, shop.links("car", "compensate")).expect(200);
 
-        assertThat(putWithReceipts(saga, "strict-close", "me a")
+        assertThat(putWithReceipts(saga, "strict-close", RECEIPT)
                         .expect(409)
                         .response()
                         .body())
                 .isEqualTo(shop.url("/car/compensate"));
         assertThat(lra.status(saga).response().body()).isEqualTo("Active");
         lra.put(saga, "cancel").expect(200);
-        assertThat(putWithReceipts(saga, "strict-close", "me a")
+        assertThat(putWithReceipts(saga, "strict-close", RECEIPT)
                         .expect(404)
                         .response()
                         .body())
@@ -190,13 +202,13 @@ class SagaExtensionsTest extends SagaNodeFixture {
 
     @Test
     void strictCloseRequiresReceiptsAndCanBeRepeated() {
-        String saga = startWithStep("me a");
+        String saga = startWithStep(RECEIPT);
 
         lra.put(saga, "strict-close").expect(400);
-        putWithReceipts(saga, "strict-close", "me").expect(409);
-        putWithReceipts(saga, "strict-close", "me a").expect(200);
+        putWithReceipts(saga, "strict-close").expect(409);
+        putWithReceipts(saga, "strict-close", RECEIPT).expect(200);
 
-        assertThat(putWithReceipts(saga, "strict-close", "me a")
+        assertThat(putWithReceipts(saga, "strict-close", RECEIPT)
                         .expect(200)
                         .response()
                         .body())

@@ -6,11 +6,10 @@ import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpServer;
 import io.assent.benchmarks.load.HttpCalls;
 import io.assent.benchmarks.report.Report;
+import io.assent.launcher.HttpServers;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -29,7 +28,7 @@ class TransfersTest {
     private final FailedTransfers failures = new FailedTransfers();
 
     private void transfer(int count, boolean contended, HttpHandler handler) throws IOException {
-        HttpServer bank = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        HttpServer bank = HttpServers.onFreePort();
         bank.createContext("/", handler);
         bank.start();
         URI url = URI.create("http://127.0.0.1:" + bank.getAddress().getPort());

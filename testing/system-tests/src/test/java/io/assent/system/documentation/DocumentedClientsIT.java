@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.sun.net.httpserver.HttpServer;
 import io.assent.launcher.ChildProcess;
 import io.assent.launcher.Command;
+import io.assent.launcher.HttpServers;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Ports;
 import io.assent.protocol.FullTierPart;
@@ -16,8 +17,6 @@ import io.assent.system.ServerGroup;
 import io.assent.system.TestJars;
 import io.assent.system.Timeouts;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -256,7 +255,7 @@ class DocumentedClientsIT {
         String valid = "{\"outcomes\":[{\"transaction\":\"" + id + "\",\"outcome\":\"ABORTED\"}]}";
         String truncated = valid.substring(0, 20);
         Queue<String> faults = new ConcurrentLinkedQueue<>(List.of(truncated, "<html>", "{}"));
-        HttpServer gateway = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        HttpServer gateway = HttpServers.onFreePort();
         gateway.createContext("/", exchange -> {
             try (exchange) {
                 String body = faults.isEmpty() ? valid : faults.remove();
