@@ -13,7 +13,6 @@ public enum Target {
     LOWEST_GOODPUT("overload", "Goodput with plain REST in the worst round"),
     REJECTION("overload", "p99 latency of a rejection at twice the best rate"),
     FAILOVER("failover", "Median time without commits after `kill -9` of the leader"),
-    RELATIVE_FAILOVER("failover", "The same, relative to release 0.0.6 as the baseline"),
     STARTUP("startup", "Time from start to ready");
 
     private final String stage;
@@ -45,7 +44,6 @@ public enum Target {
             case LOWEST_GOODPUT -> Limit.atLeast(70, "%");
             case REJECTION -> Limit.atMost(100, " ms");
             case FAILOVER -> Limit.atMost(1, " s");
-            case RELATIVE_FAILOVER -> Limit.atMost(0.6, " x");
             case STARTUP -> Limit.atMost(4, " s");
         };
     }

@@ -3,6 +3,7 @@ package io.assent.benchmarks.stage;
 import io.assent.benchmarks.bank.BankProgram;
 import io.assent.benchmarks.process.ClusterSettings;
 import io.assent.benchmarks.process.Pinning;
+import io.assent.launcher.Command;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -15,6 +16,11 @@ record Build(String name, ClusterSettings coordinators, BankProgram bank) {
 
     static final String CURRENT = "This build";
 
+    /** The name of the baseline to which the target for CPU time refers. */
+    static final String REFERENCE = "Release 0.0.7";
+
+    private static final String REFERENCE_COMMIT = "cb47c16f";
+
     /** Returns this build and then its baselines, whose banks it extracts into the directory. */
     static List<Build> all(Settings settings, Pinning pinning, Path directory) {
         ClusterSettings coordinators = settings.cluster(pinning);
@@ -25,7 +31,7 @@ record Build(String name, ClusterSettings coordinators, BankProgram bank) {
         BankProgram bank = extract.apply(settings.bankJar());
         builds.add(new Build(CURRENT, coordinators, bank));
         for (Path baseline : new LinkedHashSet<>(settings.baseline())) {
-            String name = "`" + (baseline.toString().isEmpty() ? "." : baseline) + "`";
+            String name = nameOf(baseline, builds);
             builds.add(
                     Files.isDirectory(baseline)
                             ? new Build(
@@ -43,6 +49,16 @@ record Build(String name, ClusterSettings coordinators, BankProgram bank) {
                     bank.with(List.of(), List.of("-Dbank.planted-nanos=" + planted))));
         }
         return builds;
+    }
+
+    private static String nameOf(Path baseline, List<Build> earlier) {
+        String path = baseline.toString().isEmpty() ? "." : baseline.toString();
+        boolean reference = earlier.stream().noneMatch(build -> build.name.equals(REFERENCE))
+                && Command.of("git", "-C", path, "rev-parse", "HEAD")
+                        .outputIfSuccessful()
+                        .orElse("")
+                        .startsWith(REFERENCE_COMMIT);
+        return reference ? REFERENCE : "`" + path + "`";
     }
 
     private static Path require(Path jar) {

@@ -36,11 +36,12 @@ final class BuildFigures {
         rows.forEach((row, baseline) -> {
             if (!row.build.equals(Build.CURRENT)) {
                 Rounds<TransferSlice> current = Objects.requireNonNull(rows.get(new Row(row.load, Build.CURRENT)));
+                Ratio cost = current.relativeTo(baseline, TransferSlice::cost);
                 Ratio rate = current.relativeTo(baseline, TransferSlice::rate);
                 ratios.row(
                         row.load.title(),
                         row.build,
-                        current.relativeTo(baseline, TransferSlice::cost),
+                        cost,
                         current.relativeTo(baseline, TransferSlice::coordinators),
                         current.relativeTo(baseline, TransferSlice::services),
                         current.relativeTo(baseline, TransferSlice::databases),
@@ -51,6 +52,13 @@ final class BuildFigures {
                         "Transfers per second relative to " + row.build + ", " + row.load.title(),
                         Limit.atLeast(0.95, " x"),
                         rate.mean());
+                if (row.build.equals(Build.REFERENCE)) {
+                    report.target(
+                            stage,
+                            "CPU time of a transfer relative to " + row.build + ", " + row.load.title(),
+                            Limit.atMost(0.8, " x"),
+                            cost.mean());
+                }
             }
         });
         report.section(

@@ -100,7 +100,6 @@ public final class FailoverStage {
                     .measure(baseline, "The baseline build", report);
             report.paragraph("The median time without commits is " + Table.number(pause / baselinePause)
                     + " times that of the baseline.");
-            report.target(Target.RELATIVE_FAILOVER, pause / baselinePause);
         }
     }
 

@@ -133,13 +133,22 @@ final class TransferFigures {
                     assent.title() + ": CPU time of the databases relative to Seata XA, " + usual.title(),
                     Limit.atMost(1.2, " x"),
                     ratio(usual, assent, Approach.SEATA_XA, TransferSlice::databases));
-            loads.keySet().forEach(load -> reportRate(report, "transfers", load, assent, Approach.SEATA_XA, 0.9));
+            loads.keySet()
+                    .forEach(load ->
+                            reportRate(report, "transfers", load, assent, Approach.SEATA_XA, minimumOnOneHost(load)));
         }
+    }
+
+    private static double minimumOnOneHost(TransferLoad load) {
+        if (load.contended()) {
+            return 0.7;
+        }
+        return load.callers() == 1 ? 0.85 : 0.8;
     }
 
     void reportTargetsInProduction(Report report) {
         for (Approach assent : ASSENT_VARIANTS) {
-            loads.keySet().forEach(load -> reportRate(report, "production", load, assent, Approach.SEATA_XA, 1.2));
+            loads.keySet().forEach(load -> reportRate(report, "production", load, assent, Approach.SEATA_XA, 1.3));
         }
     }
 

@@ -32,7 +32,7 @@ class StageFiguresTest {
     @Test
     void comparesBothVariantsOfAssentWithTheTargetsOnOneHost() {
         TransferFigures figures = new TransferFigures();
-        figures.add(TransferLoad.USUAL, Approach.ASSENT, transfers(80, 1_500, new HttpExchanges(1, 1.5)));
+        figures.add(TransferLoad.USUAL, Approach.ASSENT, transfers(75, 1_500, new HttpExchanges(1, 1.5)));
         figures.add(TransferLoad.USUAL, Approach.LAST_CALL, transfers(95, 1_100, new HttpExchanges(1, 0.7)));
         figures.add(TransferLoad.USUAL, Approach.SEATA_XA, transfers(100, 1_000, HttpExchanges.NONE));
 
@@ -44,7 +44,7 @@ class StageFiguresTest {
                         "Assent: HTTP",
                         "| 2.50 | **No**",
                         "| 1.50 x | **No**",
-                        "| 0.80 x | **No**",
+                        "| 0.75 x | **No**",
                         "`LastCall`: HTTP",
                         "| 1.70 | Yes",
                         "| 1.10 x | Yes",
@@ -64,6 +64,19 @@ class StageFiguresTest {
 
         assertThat(output.toString(StandardCharsets.UTF_8))
                 .contains("| 16 callers | old | 0.800 (0.800–0.800) |", "At least 0.95 x | 0.90 x | **No**");
+    }
+
+    @Test
+    void onlyTheReferenceReleaseHasATargetForCpuTime() {
+        BuildFigures figures = new BuildFigures();
+        figures.add(TransferLoad.USUAL, Build.CURRENT, transfers(100, 900, HttpExchanges.NONE));
+        figures.add(TransferLoad.USUAL, Build.REFERENCE, transfers(100, 1_000, HttpExchanges.NONE));
+        figures.add(TransferLoad.USUAL, "other", transfers(100, 1_000, HttpExchanges.NONE));
+
+        figures.report("transfers", "PostgreSQL", report);
+        report.printTargets();
+
+        assertThat(output.toString(StandardCharsets.UTF_8)).containsOnlyOnce("At most 0.8 x | 0.90 x | **No**");
     }
 
     @Test
