@@ -44,6 +44,7 @@ record BuildComparison(
     void run(Pinning pinning, Path directory) throws IOException {
         List<Build> builds = new ArrayList<>(Build.all(settings, pinning, directory));
         BuildFigures figures = new BuildFigures();
+        NetworkAudit audit = new NetworkAudit();
         long wrongTotals = 0;
         for (int round = 1; round <= settings.rounds(); round++) {
             report.progress("round " + round + ": starting " + builds.size() + " builds on " + engine.title());
@@ -54,6 +55,9 @@ record BuildComparison(
                             build, engine, network, directory.resolve(round + "-" + running.size())));
                 }
                 measureRound(round, running, figures);
+                if (network != null) {
+                    audit.add(network.delayedSockets());
+                }
                 wrongTotals += running.stream()
                         .filter(build -> !build.banks().isTotalUnchanged())
                         .count();
@@ -68,6 +72,9 @@ record BuildComparison(
             Collections.rotate(builds, 1);
         }
         figures.report(stage, engine.title(), report);
+        if (network != null) {
+            audit.report(stage, network.sampledRoundTrips(), report);
+        }
         report.requireZero(stage, engine.title() + ": pairs of banks whose total changed", wrongTotals);
     }
 

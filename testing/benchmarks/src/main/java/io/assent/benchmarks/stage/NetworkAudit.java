@@ -37,8 +37,11 @@ final class NetworkAudit {
         double shortest = connections.values().stream()
                 .min(Double::compare)
                 .orElseThrow(() -> new IllegalStateException("ss listed no connection with a round trip."));
-        report.paragraph("Under load, a round trip took " + sampled.withRange(Double::doubleValue) + " ms in "
-                + samples.size() + " samples. The shortest on any of the " + connections.size()
+        String underLoad = samples.isEmpty()
+                ? ""
+                : "Under load, a round trip took " + sampled.withRange(Double::doubleValue) + " ms in " + samples.size()
+                        + " samples. ";
+        report.paragraph(underLoad + "The shortest round trip on any of the " + connections.size()
                 + " connections of callers, banks and coordinators took " + Table.number(shortest) + " ms.");
         report.requireZero(
                 stage,
