@@ -112,14 +112,10 @@ public final class BranchField {
      * reason names, or else the first.
      */
     public static String write(List<BranchMember> members, @Nullable AbortReason reason) {
-        List<String> rejecting = members.stream()
+        String bearer = members.stream()
                 .filter(branch -> branch.member().vote() == Vote.NO)
                 .map(BranchMember::participant)
-                .toList();
-        String bearer = rejecting.stream()
-                .filter(name -> reason != null && name.equals(reason.branch()))
-                .findFirst()
-                .or(() -> rejecting.stream().findFirst())
+                .reduce((first, later) -> reason != null && later.equals(reason.branch()) ? later : first)
                 .orElse(null);
         return serialize(members.stream()
                 .map(member -> item(member, member.participant().equals(bearer) ? reason : null)));

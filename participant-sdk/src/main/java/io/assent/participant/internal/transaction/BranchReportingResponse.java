@@ -9,7 +9,7 @@ import io.assent.participant.internal.context.OptionalWork;
 import io.assent.participant.internal.http.InterceptedResponse;
 import io.assent.participant.internal.http.ProblemResponse;
 import io.assent.participant.internal.http.RejectedWork;
-import io.assent.protocol.TransactionId;
+import io.assent.protocol.AbortReason;
 import io.assent.protocol.Vote;
 import io.assent.protocol.api.Headers;
 import io.assent.protocol.wire.HeaderValues;
@@ -42,7 +42,6 @@ final class BranchReportingResponse extends InterceptedResponse {
     private final HttpServletRequest request;
     private final TransactionContext context;
     private final ContextState state;
-    private final TransactionId transaction;
     private final LocalBranches local;
     private final Enlistment enlistment;
     private final @Nullable ReleasedCallers releasedCallers;
@@ -52,6 +51,11 @@ final class BranchReportingResponse extends InterceptedResponse {
     private @Nullable String endParameters;
     private OptionalWork.@Nullable Result optionalResult;
     private boolean replaced;
+    private SerializedMembers serialized = new SerializedMembers(List.of(), null, "");
+
+    /** The last list is kept, because every operation that can send the headers checks it again. */
+    private record SerializedMembers(
+            List<BranchMember> members, @Nullable AbortReason reason, String value) {}
 
     BranchReportingResponse(
             HttpServletRequest request,
@@ -64,7 +68,6 @@ final class BranchReportingResponse extends InterceptedResponse {
         this.request = request;
         this.context = context;
         this.state = ContextState.of(context);
-        this.transaction = context.id();
         this.local = local;
         this.enlistment = enlistment;
         this.releasedCallers = releasedCallers;
@@ -171,7 +174,6 @@ final class BranchReportingResponse extends InterceptedResponse {
 
     /** Tells a service in the middle of a chain that it need not enlist the branches of this query (L9). */
     private String withUnchanged(String value) {
-        ContextState state = ContextState.of(context);
         return expectsEndMarker
                         && state.incoming().isQuery()
                         && !state.outgoing().mayHaveUsedChanges()
@@ -212,11 +214,15 @@ final class BranchReportingResponse extends InterceptedResponse {
     }
 
     private String headerValue(List<BranchMember> members) {
-        String value = BranchField.write(members, context.rollbackOnlyReason().orElse(null));
+        AbortReason reason = context.rollbackOnlyReason().orElse(null);
+        if (!members.equals(serialized.members) || !Objects.equals(reason, serialized.reason)) {
+            serialized = new SerializedMembers(List.copyOf(members), reason, BranchField.write(members, reason));
+        }
+        String value = serialized.value;
         String list = expectsEndMarker ? BranchField.ended(value) : value;
         if (optionalResult != null && !members.isEmpty() && !context.isRollbackOnly()) {
             list = BranchField.withResult(list, optionalResult);
         }
-        return list.isEmpty() ? list : BranchField.withSubject(list, transaction) + Objects.toString(endParameters, "");
+        return list.isEmpty() ? "" : BranchField.withSubject(list, context.id()) + Objects.toString(endParameters, "");
     }
 }
