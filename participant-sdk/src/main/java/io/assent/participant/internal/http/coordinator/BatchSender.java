@@ -28,10 +28,6 @@ final class BatchSender {
     private final LongSupplier nanos;
     private final Map<URI, BatchChannel> channels = new ConcurrentHashMap<>();
 
-    BatchSender(CoordinatorHttp http) {
-        this(http, System::nanoTime);
-    }
-
     BatchSender(CoordinatorHttp http, LongSupplier nanos) {
         this.http = http;
         this.nanos = nanos;

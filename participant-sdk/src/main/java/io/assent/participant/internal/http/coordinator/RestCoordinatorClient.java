@@ -90,7 +90,7 @@ public final class RestCoordinatorClient implements CoordinatorClient {
         this.coordinators = new CoordinatorDirectory(coordinators);
         this.http = http;
         this.shortTimeoutHttp = http.withTimeout(shortTimeout);
-        this.batches = new BatchSender(http);
+        this.batches = new BatchSender(http, System::nanoTime);
         this.discovery = new NodeDiscovery(this.coordinators, http.withTimeout(refreshTimeout));
         this.router = new RequestRouter(this.coordinators, http, this::suspendLeases);
         this.outcomes = new OutcomeRequests(router, batches, this.coordinators.configured());
