@@ -12,6 +12,7 @@ import io.assent.participant.BranchOutside;
 import io.assent.participant.server.DatabaseServer;
 import io.assent.participant.server.LogicalReplica;
 import io.assent.participant.server.Replication;
+import io.assent.protocol.FullTierTest;
 import io.assent.protocol.SystemTest;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
@@ -155,6 +156,14 @@ class RoutedTenantsTest {
         connect(copy).batchUpdate(ITEMS, META);
 
         assertNotRedirected(dynamic(DatabaseServer.mariaDb().newDatabase(), copy));
+    }
+
+    @Test
+    @FullTierTest
+    void tenantWithACopyOfAMySqlDatabaseIsNotRedirected() {
+        String copy = DatabaseServer.mySql().newDatabase();
+        connect(copy).batchUpdate(ITEMS, META);
+        assertNotRedirected(dynamic(DatabaseServer.mySql().newDatabase(), copy));
     }
 
     private static void assertNotRedirected(WebApplicationContextRunner runner) {
