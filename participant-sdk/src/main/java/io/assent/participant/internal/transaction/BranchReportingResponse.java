@@ -10,6 +10,7 @@ import io.assent.participant.internal.http.InterceptedResponse;
 import io.assent.participant.internal.http.ProblemResponse;
 import io.assent.participant.internal.http.RejectedWork;
 import io.assent.protocol.AbortReason;
+import io.assent.protocol.TransactionId;
 import io.assent.protocol.Vote;
 import io.assent.protocol.api.Headers;
 import io.assent.protocol.wire.HeaderValues;
@@ -223,6 +224,7 @@ final class BranchReportingResponse extends InterceptedResponse {
         if (optionalResult != null && !members.isEmpty() && !context.isRollbackOnly()) {
             list = BranchField.withResult(list, optionalResult);
         }
-        return list.isEmpty() ? "" : BranchField.withSubject(list, context.id()) + Objects.toString(endParameters, "");
+        TransactionId transaction = context.idIfBegun().orElseThrow(); // The context may have ended.
+        return list.isEmpty() ? "" : BranchField.withSubject(list, transaction) + Objects.toString(endParameters, "");
     }
 }

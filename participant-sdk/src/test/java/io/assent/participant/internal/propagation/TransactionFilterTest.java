@@ -27,6 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.http.HttpStatus;
+import org.springframework.mock.web.MockFilterChain;
 import org.springframework.mock.web.MockHttpServletRequest;
 import org.springframework.mock.web.MockHttpServletResponse;
 import org.springframework.web.server.ResponseStatusException;
@@ -228,5 +229,22 @@ class TransactionFilterTest extends MiddleServiceFixture {
                 .hasMessage("a bug");
 
         assertThat(TransactionContext.current()).isNull();
+    }
+
+    @Test
+    void responseCanBeFlushedAfterItsRequestHasEnded() throws Exception {
+        TransactionFilter filter = new TransactionFilter(
+                InitiatorFixture.client(List.of(COORDINATOR.url())), Duration.ofMinutes(1), () -> LocalBranches.NONE);
+        MockHttpServletRequest request = new MockHttpServletRequest("POST", "/work");
+        request.addHeader("Assent-Transaction", TRANSACTION.toString());
+        request.addHeader("Assent-Path", "unproven");
+        MockHttpServletResponse response = new MockHttpServletResponse();
+        MockFilterChain chain = new MockFilterChain();
+        filter.doFilter(request, response, chain);
+
+        chain.getResponse().flushBuffer();
+
+        assertThat(response.isCommitted()).isTrue();
+        assertThat(response.getHeader("Assent-Branch")).contains(TRANSACTION.toString());
     }
 }
