@@ -3,6 +3,7 @@ package io.assent.participant.internal.jdbc.dialect;
 import io.assent.participant.facts.Dialect;
 import java.sql.Connection;
 import java.sql.SQLException;
+import javax.sql.XAConnection;
 import javax.transaction.xa.XAResource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.annotation.Isolation;
@@ -78,6 +79,11 @@ public interface BuiltInDialect {
     /** Returns the engine's view of its locks. Without one, only waits for files and connections are reported. */
     default LockWaits lockWaits() {
         return LockWaits.NONE;
+    }
+
+    /** Returns the JDBC connection of a session. */
+    default Connection connectionOf(XAConnection session) throws SQLException {
+        return session.getConnection();
     }
 
     /** Returns the XA interface of a session. */

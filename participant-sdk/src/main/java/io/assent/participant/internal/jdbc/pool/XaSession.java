@@ -85,7 +85,7 @@ public final class XaSession {
         this.dialect = dialect;
         this.engine = BuiltInDialect.of(dialect);
         XAResource driver = xaConnection.getXAResource();
-        this.physical = xaConnection.getConnection();
+        this.physical = engine.connectionOf(xaConnection);
         this.resource = engine.resource(
                 driver, xaConnection instanceof WrappedXaConnection wrapped ? wrapped.direct() : physical);
         this.connection = JdbcProxies.of(Connection.class, physical, this::invoke);

@@ -6,7 +6,10 @@ import static org.awaitility.Awaitility.await;
 
 import io.assent.participant.ResourceBranch;
 import io.assent.participant.StartupRefusedException;
+import io.assent.participant.internal.jdbc.dialect.BuiltInDialect;
 import io.assent.participant.internal.jdbc.dialect.DatabaseTraits;
+import io.assent.participant.internal.jdbc.dialect.DialectSelector;
+import io.assent.participant.internal.jdbc.sql.JdbcProxies;
 import io.assent.participant.internal.xa.store.DatabaseLedger;
 import io.assent.participant.server.DatabaseServer;
 import io.assent.protocol.SystemTest;
@@ -26,6 +29,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
+import javax.sql.XAConnection;
 import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -34,6 +38,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.postgresql.core.BaseConnection;
 import org.postgresql.core.BaseStatement;
 import org.postgresql.jdbc.PgResultSet;
+import org.postgresql.xa.PGXADataSource;
 import org.springframework.transaction.annotation.Isolation;
 import org.springframework.util.function.ThrowingConsumer;
 
@@ -85,6 +90,23 @@ class PostgresBranchTest extends BranchContract {
         assertThat(CountingSockets.roundTripsOfABranch(url(), null))
                 .as("begin with row and horizon, prepare, commit")
                 .isEqualTo(3);
+    }
+
+    @Test
+    void sessionSkipsTheDriversProxiesUnlessTheApplicationWrapsItsXaConnection() throws SQLException {
+        PGXADataSource source = new PGXADataSource();
+        source.setUrl(url());
+        XAConnection session = source.getXAConnection(DatabaseServer.USER, DatabaseServer.PASSWORD);
+        try {
+            BuiltInDialect postgres = BuiltInDialect.of(DialectSelector.of(session.getConnection()));
+            XAConnection wrapper = JdbcProxies.of(
+                    XAConnection.class, session, (proxy, method, args) -> JdbcProxies.forward(session, method, args));
+
+            assertThat(postgres.connectionOf(session)).isInstanceOf(BaseConnection.class);
+            assertThat(postgres.connectionOf(wrapper)).isNotInstanceOf(BaseConnection.class);
+        } finally {
+            session.close();
+        }
     }
 
     @Test

@@ -18,6 +18,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
+import javax.sql.XAConnection;
 import javax.transaction.xa.XAResource;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -239,6 +240,15 @@ final class PostgresDialect implements Dialect, BuiltInDialect, PipelinedInsert 
     @Override
     public LockWaits lockWaits() {
         return new PostgresLockWaits();
+    }
+
+    /** The driver's two proxies only serve its own XA and pool interfaces. An application's wrapper is kept. */
+    @Override
+    public Connection connectionOf(XAConnection session) throws SQLException {
+        Connection handle = session.getConnection();
+        return session.getClass().getName().equals("org.postgresql.xa.PGXAConnection")
+                ? handle.unwrap(Connection.class)
+                : handle;
     }
 
     @Override
