@@ -31,6 +31,7 @@ import org.springframework.context.annotation.Import;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.util.ClassUtils;
+import org.springframework.util.function.SingletonSupplier;
 
 /** Configures the service as a participant, whose databases take part in distributed transactions through XA. */
 @AutoConfiguration(after = {InitiatorAutoConfiguration.class, UnitAutoConfiguration.class})
@@ -122,7 +123,7 @@ public final class ParticipantAutoConfiguration {
                 "org.springframework.boot.tomcat.TomcatWebServer", getClass().getClassLoader());
         return new OwnBranches(
                 units,
-                manager,
+                SingletonSupplier.of(manager::getIfUnique),
                 orm.getIfAvailable(() -> OrmSupport.NONE),
                 tomcat ? TomcatThreads.admissionFor(application) : LocalBranches.NONE::admitInitiator);
     }

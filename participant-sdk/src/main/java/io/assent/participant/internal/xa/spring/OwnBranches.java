@@ -12,9 +12,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.transaction.PlatformTransactionManager;
 
 /**
@@ -25,7 +26,7 @@ import org.springframework.transaction.PlatformTransactionManager;
  */
 public record OwnBranches(
         UnitOfWorkTracker units,
-        ObjectProvider<PlatformTransactionManager> manager,
+        Supplier<@Nullable PlatformTransactionManager> manager,
         OrmSupport orm,
         Function<Duration, Scope> admission)
         implements LocalBranches {
@@ -71,7 +72,7 @@ public record OwnBranches(
     public Scope enter(TransactionContext context) {
         boolean outermost =
                 units.entryInto(context) != EntryPoint.METHOD && units.current().isEmpty();
-        RequestResources resources = new RequestResources(manager.getIfUnique(), orm);
+        RequestResources resources = new RequestResources(manager.get(), orm);
         TransactionContext.Scope entered = units.enterMethod(context);
         try {
             if (outermost) {
