@@ -8,8 +8,8 @@ import java.util.random.RandomGenerator;
 /**
  * The configuration and collaborators that all endpoint queues share.
  *
- * @param executor encodes requests, decodes responses and notifies listeners
- * @param timer runs only short tasks, which cancel a request or hand work to the executor
+ * @param executor encodes and sends requests
+ * @param timer runs only short tasks, which end a request or hand work to the executor
  * @param clock the steady clock, in milliseconds, by which PREPARE deadlines are set
  * @param random the source of retry jitter; must be thread-safe
  */

@@ -60,7 +60,6 @@ final class ParticipantClient implements AutoCloseable {
     private final DeliveryProperties settings;
     private final AllowedEndpoints endpoints;
     private final Credentials credentials;
-    private final Executor executor;
     private final ScheduledExecutorService timer;
     private final Tls tls;
     private final HttpClient plain;
@@ -69,7 +68,7 @@ final class ParticipantClient implements AutoCloseable {
     /**
      * Creates a client.
      *
-     * @param executor runs the tasks of the HTTPS client and parses responses
+     * @param executor runs the tasks of the HTTPS client
      * @param timer cancels requests that time out
      * @param tls the configuration for https endpoints
      */
@@ -83,7 +82,6 @@ final class ParticipantClient implements AutoCloseable {
         this.settings = settings;
         this.endpoints = endpoints;
         this.credentials = credentials;
-        this.executor = executor;
         this.timer = timer;
         this.tls = tls;
         if (System.getProperty(KEEP_ALIVE) == null) {
@@ -103,8 +101,8 @@ final class ParticipantClient implements AutoCloseable {
      *
      * @param horizons the horizons to include, possibly none
      * @param now the current time in milliseconds, by the clock that set the deadlines of the messages
-     * @return a future that never completes exceptionally; it is completed on the executor unless the endpoint is
-     *     rejected immediately
+     * @return a future that never completes exceptionally. Its dependent stages run on a shared thread, and must not
+     *     block
      */
     CompletableFuture<DeliveryResult> send(String endpoint, List<Message> messages, List<String> horizons, long now) {
         Optional<AllowedEndpoints.Rejection> rejection = endpoints.findRejection(endpoint);
@@ -125,13 +123,11 @@ final class ParticipantClient implements AutoCloseable {
         // The HTTP client's own timeout ends with the headers. This one also covers the body.
         Future<?> timeoutTask = timer.schedule(
                 () -> exchange.cancel(true), settings.requestTimeout().toMillis(), TimeUnit.MILLISECONDS);
-        return exchange.handleAsync(
-                (response, error) -> {
-                    timeoutTask.cancel(false);
-                    tls.logIfHandshakeFailed(request.uri(), error);
-                    return error == null ? read(response) : toFailure(error);
-                },
-                executor);
+        return exchange.handle((response, error) -> {
+            timeoutTask.cancel(false);
+            tls.logIfHandshakeFailed(request.uri(), error);
+            return error == null ? read(response) : toFailure(error);
+        });
     }
 
     private HttpRequest request(String endpoint, List<Message> messages, byte[] body) {
