@@ -57,7 +57,7 @@ class ClusterPageIT {
         new RequiredProgram("openssl", "openssl").assumeInstalled();
         List<String> blocks = codeBlocks("On a private network");
         shell(blocks.getFirst()).output();
-        List<String> options = blocks.getLast()
+        List<String> options = blocks.get(1)
                 .lines()
                 .filter(line -> !line.startsWith("#"))
                 .map(property -> "--" + property)
