@@ -20,7 +20,7 @@ public final class IncarnationKey {
     private static final String ALGORITHM = "HmacSHA256";
 
     private final byte[] bytes;
-    private final SecretKeySpec secret;
+    private final Mac mac;
 
     /**
      * Creates a key from {@value #LENGTH} secret random bytes.
@@ -33,7 +33,12 @@ public final class IncarnationKey {
                     "An incarnation key must have " + LENGTH + " bytes, but has " + bytes.length);
         }
         this.bytes = bytes.clone();
-        this.secret = new SecretKeySpec(this.bytes, ALGORITHM);
+        try {
+            this.mac = Mac.getInstance(ALGORITHM);
+            mac.init(new SecretKeySpec(this.bytes, ALGORITHM));
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("Failed to initialize a MAC with " + ALGORITHM, e);
+        }
     }
 
     /**
@@ -49,14 +54,8 @@ public final class IncarnationKey {
     }
 
     /** Returns the complete MAC of the data. */
-    public byte[] mac(byte[] data) {
-        try {
-            Mac mac = Mac.getInstance(ALGORITHM);
-            mac.init(secret);
-            return mac.doFinal(data);
-        } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("Failed to compute a MAC with " + ALGORITHM, e);
-        }
+    public synchronized byte[] mac(byte[] data) {
+        return mac.doFinal(data);
     }
 
     @Override
