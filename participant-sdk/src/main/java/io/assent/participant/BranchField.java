@@ -313,7 +313,7 @@ public final class BranchField {
         if (names == null) {
             return Member.DEFAULT_PROTOCOLS;
         }
-        List<String> listed = List.of(names.trim().split(" +"));
+        List<String> listed = List.of(names.split(" "));
         return Stream.of(Protocol.values())
                 .filter(protocol -> listed.contains(protocol.name()))
                 .toList();

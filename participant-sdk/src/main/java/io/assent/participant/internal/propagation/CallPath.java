@@ -1,8 +1,6 @@
 package io.assent.participant.internal.propagation;
 
 import java.net.URI;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -15,33 +13,28 @@ final class CallPath {
     /** Matches segments that look like ids. Fixed segments are assumed to have no digits, except an API version. */
     private static final Pattern ID = Pattern.compile("(?!v\\d{1,3}$).*[0-9%@=].*|.{41,}");
 
-    private static final String ANY = "*";
+    private static final Pattern QUERY = Pattern.compile("[?#]");
 
     private CallPath() {}
 
     /** Returns the route key of a request. */
     static String of(String method, URI uri, @Nullable String uriTemplate) {
-        List<String> segments = segments(uri.getRawPath() == null ? "" : uri.getRawPath());
-        List<String> template = uriTemplate != null ? segments(uriTemplate.replaceFirst("[?#].*", "")) : List.of();
+        String[] segments = (uri.getRawPath() == null ? "" : uri.getRawPath()).split("/", -1);
+        String[] template = uriTemplate != null ? QUERY.split(uriTemplate, 2)[0].split("/", -1) : new String[0];
         // The template may lack the client's base path, so the two are aligned at their ends.
-        int shift = template.size() - segments.size();
-        List<String> name = new ArrayList<>();
-        for (int i = 0; i < segments.size(); i++) {
-            String segment = segments.get(i);
-            boolean variable =
-                    i > 0 && i + shift >= 0 && template.get(i + shift).contains("{");
-            name.add(variable || ID.matcher(segment).matches() ? ANY : segment);
+        int shift = template.length - segments.length;
+        for (int i = 0; i < segments.length; i++) {
+            boolean variable = i > 0 && i + shift >= 0 && template[i + shift].contains("{");
+            if (variable || ID.matcher(segments[i]).matches()) {
+                segments[i] = "*";
+            }
         }
-        return method + " " + originOf(uri) + String.join("/", name);
+        return method + " " + originOf(uri) + String.join("/", segments);
     }
 
     /** Returns the scheme, the host and the port, without user information. */
     static String originOf(URI uri) {
         String authority = String.valueOf(uri.getRawAuthority());
         return uri.getScheme() + "://" + authority.substring(authority.lastIndexOf('@') + 1);
-    }
-
-    private static List<String> segments(String path) {
-        return List.of(path.split("/", -1));
     }
 }
