@@ -62,9 +62,11 @@ public record DatabaseTraits(
     /** Returns whether the database would commit a branch if it executed this text. */
     public boolean commits(SqlText sql) {
         List<List<String>> statements = sql.statements();
-        return (!statements.isEmpty() && statements.getFirst().getFirst().equals("END"))
-                || statements.stream()
-                        .anyMatch(statement ->
-                                statement.getFirst().equals("COMMIT") || commitsImplicitly.test(statement));
+        for (List<String> statement : statements) {
+            if (statement.getFirst().equals("COMMIT") || commitsImplicitly.test(statement)) {
+                return true;
+            }
+        }
+        return !statements.isEmpty() && statements.getFirst().getFirst().equals("END");
     }
 }
