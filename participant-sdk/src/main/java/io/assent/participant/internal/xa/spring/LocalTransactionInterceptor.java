@@ -21,6 +21,7 @@ import org.springframework.transaction.interceptor.TransactionAttribute;
 import org.springframework.transaction.support.DefaultTransactionDefinition;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.StringValueResolver;
+import org.springframework.util.function.SingletonSupplier;
 
 /**
  * Runs before {@code @Transactional} and reports the attributes that Spring's transaction listeners do not see.
@@ -40,7 +41,7 @@ public final class LocalTransactionInterceptor extends StaticMethodMatcherPointc
     private final AnnotationTransactionAttributeSource attributes = new AnnotationTransactionAttributeSource(false);
 
     private final UnitOfWorkTracker units;
-    private final ObjectProvider<PlatformTransactionManager> manager;
+    private final Supplier<@Nullable PlatformTransactionManager> manager;
     private final Supplier<OrmSupport> orm;
     private final SpringTransactions spring;
 
@@ -56,7 +57,7 @@ public final class LocalTransactionInterceptor extends StaticMethodMatcherPointc
             SpringTransactions spring,
             StringValueResolver placeholders) {
         this.units = units;
-        this.manager = manager;
+        this.manager = SingletonSupplier.of(manager::getIfUnique);
         this.orm = orm;
         this.spring = spring;
         attributes.setEmbeddedValueResolver(placeholders);
@@ -125,7 +126,7 @@ public final class LocalTransactionInterceptor extends StaticMethodMatcherPointc
     }
 
     private TransactionContext.Scope enterIndependentScope() {
-        TransactionContext.Scope suspended = new RequestResources(manager.getIfUnique(), orm.get()).suspend();
+        TransactionContext.Scope suspended = new RequestResources(manager.get(), orm.get()).suspend();
         TransactionContext.Scope independent = units.enterIndependentScope();
         return () -> {
             independent.close();
