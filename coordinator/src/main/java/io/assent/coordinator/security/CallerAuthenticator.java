@@ -19,9 +19,6 @@ import org.springframework.boot.ssl.SslBundles;
 /** Authenticates callers by secret, JSON Web Token or client certificate. Thread-safe. */
 public final class CallerAuthenticator {
 
-    /** An instance that requires no credentials. */
-    static final CallerAuthenticator NO_AUTHENTICATION = new CallerAuthenticator(null, List.of(), null);
-
     private static final Logger LOG = LoggerFactory.getLogger(CallerAuthenticator.class);
 
     private final @Nullable RotatingSecret shared;

@@ -33,11 +33,6 @@ public final class Credentials {
         this.participantHosts = participantHosts;
     }
 
-    /** Returns the credentials of a node without secrets. */
-    public static Credentials none() {
-        return new Credentials(CallerAuthenticator.NO_AUTHENTICATION, null, new ParticipantHosts(Map.of()));
-    }
-
     /**
      * Returns the configured credentials.
      *

@@ -8,6 +8,7 @@ import io.assent.coordinator.leader.Delivery;
 import io.assent.coordinator.leader.SteadyClock;
 import io.assent.coordinator.security.AllowedEndpoints;
 import io.assent.coordinator.security.Credentials;
+import io.assent.coordinator.security.TestSecurity;
 import io.assent.protocol.SystemTest;
 import io.github.resilience4j.springboot.bulkhead.autoconfigure.BulkheadAutoConfiguration;
 import io.github.resilience4j.springboot.bulkhead.autoconfigure.BulkheadMetricsAutoConfiguration;
@@ -61,7 +62,7 @@ class DeliveryConfigurationTest {
 
         @Bean
         Credentials secret() {
-            return Credentials.none();
+            return TestSecurity.credentials();
         }
     }
 

@@ -4,6 +4,7 @@ import io.assent.coordinator.leader.AdjustableClock;
 import io.assent.coordinator.leader.Delivery.Listener;
 import io.assent.coordinator.security.AllowedEndpoints;
 import io.assent.coordinator.security.Credentials;
+import io.assent.coordinator.security.TestSecurity;
 import io.assent.protocol.message.Message;
 import io.github.resilience4j.bulkhead.Bulkhead;
 import io.github.resilience4j.bulkhead.BulkheadRegistry;
@@ -50,7 +51,7 @@ final class DeliveryFixture implements AutoCloseable {
 
     /** Takes the settings as alternating names, without the prefix {@code assent.delivery.}, and values. */
     DeliveryFixture(String... settings) {
-        this(new DefaultSslBundleRegistry(), Credentials.none(), settings);
+        this(new DefaultSslBundleRegistry(), TestSecurity.credentials(), settings);
     }
 
     DeliveryFixture(SslBundles bundles, Credentials credentials, String... settings) {

@@ -4,7 +4,7 @@ import static com.github.tomakehurst.wiremock.core.WireMockConfiguration.options
 import static io.assent.coordinator.delivery.DeliveryFixture.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.assent.coordinator.security.Credentials;
+import io.assent.coordinator.security.TestSecurity;
 import io.assent.protocol.SystemTest;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -71,7 +71,7 @@ class DeliveryTlsTest {
         try (FakeParticipant participant = secureParticipant();
                 DeliveryFixture delivery = new DeliveryFixture(
                         new DefaultSslBundleRegistry("participants", bundle),
-                        Credentials.none(),
+                        TestSecurity.credentials(),
                         "ssl-bundle",
                         "participants")) {
             String endpoint = participant.endpoint();

@@ -22,7 +22,8 @@ class AllowedLinksTest {
                 false,
                 Duration.ofDays(1),
                 Duration.ofMinutes(1));
-        return new AllowedLinks(properties, loopback, new AllowedEndpoints(List.of("sdk.test")), Credentials.none());
+        return new AllowedLinks(
+                properties, loopback, new AllowedEndpoints(List.of("sdk.test")), TestSecurity.credentials());
     }
 
     @ParameterizedTest

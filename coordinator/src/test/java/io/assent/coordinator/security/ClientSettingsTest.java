@@ -109,7 +109,7 @@ class ClientSettingsTest {
                         Credentials.of(settings, TestSecurity.callers(settings)).requireForNodes())
                 .isInstanceOf(StartupRefusedException.class)
                 .hasMessageContaining("no client in assent.security.clients has the role NODE");
-        Credentials.none().requireForNodes();
+        TestSecurity.credentials().requireForNodes();
     }
 
     @Test

@@ -38,7 +38,7 @@ class SigningKeyTest {
 
     @Test
     void signatureHeadersAreValidOnlyForTheirParticipantAndEndpoint() throws Exception {
-        Credentials credentials = Credentials.none();
+        Credentials credentials = TestSecurity.credentials();
         Map<String, String> headers = credentials.forParticipants(ENDPOINT, List.of("bank-a", "bank-b", "bank-a"));
 
         String[] signatures =

@@ -7,7 +7,7 @@ import io.assent.coordinator.routing.ClusterLayout;
 import io.assent.coordinator.routing.ClusterProperties;
 import io.assent.coordinator.routing.NodeClient;
 import io.assent.coordinator.routing.NodeProperties;
-import io.assent.coordinator.security.Credentials;
+import io.assent.coordinator.security.TestSecurity;
 import io.assent.protocol.AcceptorId;
 import io.assent.protocol.AcceptorList;
 import io.assent.protocol.Outcome;
@@ -78,7 +78,7 @@ class AcceptorMaintenanceTest {
                 2048,
                 null);
         NodeProperties node = new NodeProperties("n1", data);
-        client = new NodeClient(cluster, Credentials.none(), Tls.jvmDefault("unused"));
+        client = new NodeClient(cluster, TestSecurity.credentials(), Tls.jvmDefault("unused"));
         acceptors = new HostedAcceptors(
                 new ClusterLayout(node, cluster),
                 node,

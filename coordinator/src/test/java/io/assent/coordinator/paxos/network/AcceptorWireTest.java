@@ -10,7 +10,7 @@ import com.github.tomakehurst.wiremock.verification.LoggedRequest;
 import io.assent.coordinator.routing.ClusterProperties;
 import io.assent.coordinator.routing.NodeClient;
 import io.assent.coordinator.routing.NodeIdentity;
-import io.assent.coordinator.security.Credentials;
+import io.assent.coordinator.security.TestSecurity;
 import io.assent.protocol.AcceptorId;
 import io.assent.protocol.AcceptorList;
 import io.assent.protocol.Protocol;
@@ -62,7 +62,7 @@ class AcceptorWireTest {
         Duration timeout = Duration.ofSeconds(30);
         client = new NodeClient(
                 new ClusterProperties(List.of(), null, null, 1, 1, second, 1024, timeout, timeout, 2048, null),
-                Credentials.none(),
+                TestSecurity.credentials(),
                 Tls.jvmDefault("unused"),
                 timeout);
     }

@@ -156,13 +156,6 @@ public class GroupState {
         return facts().outcomes(after, limit);
     }
 
-    /** Counts the retained outcomes by visiting all of them. No record may be applied meanwhile. */
-    public long finishedCount() {
-        long[] count = {0};
-        facts().forEachOutcome((birth, outcome) -> count[0]++);
-        return count[0];
-    }
-
     /** Returns the transaction that was begun with the given idempotency key, or null if there is none. */
     public @Nullable KeyedBegin findByKey(String key) {
         return facts().key(key);

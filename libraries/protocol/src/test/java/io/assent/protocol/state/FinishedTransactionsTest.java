@@ -5,6 +5,7 @@ import static io.assent.protocol.state.GroupFixtures.B;
 import static io.assent.protocol.state.GroupFixtures.acknowledged;
 import static io.assent.protocol.state.GroupFixtures.decide;
 import static io.assent.protocol.state.GroupFixtures.founded;
+import static io.assent.protocol.state.GroupStates.finishedCount;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.protocol.FullTierTest;
@@ -130,7 +131,7 @@ class FinishedTransactionsTest {
         long before = usedHeap();
         TransactionId last = finishMany(state, 1_000, count);
         long perTransaction = (usedHeap() - before) / (count / 1_000);
-        assertThat(state.finishedCount()).isEqualTo(count + 1_000L);
+        assertThat(finishedCount(state)).isEqualTo(count + 1_000L);
         GroupFixtures.assertFinished(
                 state, last, Outcome.COMMITTED, new MemberVote("a", Vote.YES), new MemberVote("b", Vote.YES));
         assertThat(perTransaction).as("thousandths of a byte").isBetween(3_000L, 8_000L);

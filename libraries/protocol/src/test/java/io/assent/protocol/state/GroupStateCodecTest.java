@@ -17,6 +17,7 @@ import static io.assent.protocol.state.GroupFixtures.onePhase;
 import static io.assent.protocol.state.GroupFixtures.resolved;
 import static io.assent.protocol.state.GroupFixtures.restored;
 import static io.assent.protocol.state.GroupFixtures.snapshot;
+import static io.assent.protocol.state.GroupStates.finishedCount;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatException;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
@@ -88,7 +89,7 @@ class GroupStateCodecTest {
         assertThat(copy.marks()).isEqualTo(state.marks()).isNotEmpty();
         assertThat(copy.founded()).isEqualTo(state.founded());
         assertThat(copy.incarnationKey()).isEqualTo(TestIds.KEY);
-        assertThat(copy.finishedCount()).isEqualTo(state.finishedCount()).isEqualTo(4);
+        assertThat(finishedCount(copy)).isEqualTo(finishedCount(state)).isEqualTo(4);
         assertThat(copy.findByKey("k")).isEqualTo(new GroupState.KeyedBegin(t(3), "digest"));
         assertThat(copy.group()).isEqualTo(TestIds.GROUP);
     }

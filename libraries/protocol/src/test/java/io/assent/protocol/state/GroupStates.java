@@ -16,6 +16,13 @@ public final class GroupStates {
         return GroupFixtures.restored(snapshot);
     }
 
+    /** Counts the retained outcomes. */
+    static long finishedCount(GroupState state) {
+        long[] count = {0};
+        state.facts().forEachOutcome((birth, outcome) -> count[0]++);
+        return count[0];
+    }
+
     /** Overwrites the fields by which a group rejects pages. */
     public static void setImportProgress(
             GroupState state, @Nullable SlotPart acquired, ClusterState.@Nullable Cursor cursor) {

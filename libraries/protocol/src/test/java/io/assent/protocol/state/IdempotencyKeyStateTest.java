@@ -9,6 +9,7 @@ import static io.assent.protocol.state.GroupFixtures.enrollWithKey;
 import static io.assent.protocol.state.GroupFixtures.forget;
 import static io.assent.protocol.state.GroupFixtures.founded;
 import static io.assent.protocol.state.GroupFixtures.open;
+import static io.assent.protocol.state.GroupStates.finishedCount;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
@@ -113,9 +114,9 @@ class IdempotencyKeyStateTest {
         assertFinished(installed, LATER, Outcome.ABORTED);
         assertThat(installed.apply(enrollWithKey("k", "digest", LATER), 5)).isEqualTo(new ApplyResult.KeyOf(T, true));
         installed.apply(abort(T), 5);
-        assertThat(installed.finishedCount()).isEqualTo(2);
+        assertThat(finishedCount(installed)).isEqualTo(2);
         installed.apply(forget(5, 1), 5);
-        assertThat(installed.finishedCount()).isZero();
+        assertThat(finishedCount(installed)).isZero();
         assertThat(installed.apply(enrollWithKey("k", "digest", LATER), 5)).isEqualTo(Known.EXPIRED);
     }
 

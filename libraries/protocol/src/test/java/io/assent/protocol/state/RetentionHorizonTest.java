@@ -13,6 +13,7 @@ import static io.assent.protocol.state.GroupFixtures.founding;
 import static io.assent.protocol.state.GroupFixtures.heuristic;
 import static io.assent.protocol.state.GroupFixtures.onePhase;
 import static io.assent.protocol.state.GroupFixtures.resolved;
+import static io.assent.protocol.state.GroupStates.finishedCount;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.protocol.Outcome;
@@ -57,11 +58,11 @@ class RetentionHorizonTest {
             state.apply(decide(TestIds.born(5, sequence)), 5);
         }
         state.apply(forget(5, 1_500), 5);
-        assertThat(state.finishedCount()).isEqualTo(1_499);
+        assertThat(finishedCount(state)).isEqualTo(1_499);
         assertFinished(state, TestIds.born(5, 1_501), Outcome.COMMITTED);
         assertThat(state.read(TestIds.born(5, 1_500))).isEqualTo(EXPIRED);
         state.apply(forget(6, 0), 6);
-        assertThat(state.finishedCount()).isZero();
+        assertThat(finishedCount(state)).isZero();
     }
 
     @Test
@@ -73,7 +74,7 @@ class RetentionHorizonTest {
             assertThat(state.apply(record, 5)).as("%s", record).isEqualTo(Known.EXPIRED);
         }
         assertThat(state.open()).isEmpty();
-        assertThat(state.finishedCount()).isZero();
+        assertThat(finishedCount(state)).isZero();
     }
 
     @Test

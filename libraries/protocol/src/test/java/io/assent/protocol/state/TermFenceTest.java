@@ -14,6 +14,7 @@ import static io.assent.protocol.state.GroupFixtures.founded;
 import static io.assent.protocol.state.GroupFixtures.onePhase;
 import static io.assent.protocol.state.GroupFixtures.onePhaseResult;
 import static io.assent.protocol.state.GroupFixtures.open;
+import static io.assent.protocol.state.GroupStates.finishedCount;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.protocol.Outcome;
@@ -290,7 +291,7 @@ class TermFenceTest {
             assertThat(apply(record, BIRTH)).as("%s", record).isEqualTo(Known.EXPIRED);
         }
         assertThat(state.open()).isEmpty();
-        assertThat(state.finishedCount()).isZero();
+        assertThat(finishedCount(state)).isZero();
     }
 
     @Test

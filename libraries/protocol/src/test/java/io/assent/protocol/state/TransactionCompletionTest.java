@@ -13,6 +13,7 @@ import static io.assent.protocol.state.GroupFixtures.onePhase;
 import static io.assent.protocol.state.GroupFixtures.onePhaseResult;
 import static io.assent.protocol.state.GroupFixtures.open;
 import static io.assent.protocol.state.GroupFixtures.resolved;
+import static io.assent.protocol.state.GroupStates.finishedCount;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.protocol.HeuristicKind;
@@ -124,7 +125,7 @@ class TransactionCompletionTest {
         state.apply(resolved(aborted, "b"), 6);
         assertFinished(state, T, Outcome.COMMITTED, A_COMMITTED, READER_LEFT);
         assertFinished(state, aborted, Outcome.ABORTED);
-        assertThat(state.finishedCount()).isEqualTo(2);
+        assertThat(finishedCount(state)).isEqualTo(2);
     }
 
     @Test
