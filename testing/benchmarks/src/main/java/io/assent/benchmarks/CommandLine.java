@@ -41,13 +41,15 @@ record CommandLine(SequencedMap<Stage, Settings> stages, List<String> options) {
     /**
      * The defaults for comparing the transfers of two builds. Each round starts new JVMs, which leaves no time for the
      * optimizing compiler. Without that compiler, a JVM reserves too little memory for compiled code. Compiling
-     * early and touching the heap at startup let the cost of a transfer settle within the warm-up.
+     * early and touching the heap at startup let the cost of a transfer settle within the warm-up. Bytecode
+     * verification would only prolong each start.
      */
     private static final Map<String, String> BUILD_COMPARISON = Map.of(
             "jar", "coordinator/target/assent-coordinator.jar",
             "jvm",
                     "-Xms256m,-Xmx512m,-XX:+AlwaysPreTouch,-XX:TieredStopAtLevel=1,-XX:ReservedCodeCacheSize=240m,"
-                            + "-XX:-UseCodeCacheFlushing,-XX:CompileThresholdScaling=0.25",
+                            + "-XX:-UseCodeCacheFlushing,-XX:CompileThresholdScaling=0.25,"
+                            + "-XX:+UnlockDiagnosticVMOptions,-XX:-BytecodeVerificationRemote",
             "callers", "16",
             "warm-up", "12s",
             "window", "12s",

@@ -84,20 +84,20 @@ public final class Banks implements AutoCloseable {
 
     private void open() {
         for (Server server : servers) {
-            URI url = server.url();
-            server.awaitReady(START, () -> control.get(url.resolve("/accounts")).isPresent());
-            for (String account :
-                    Stream.of(ATOMIC, NON_ATOMIC).flatMap(Banks::accounts).toList()) {
-                URI uri = url.resolve("/accounts/" + account);
-                if (control.exchange(uri, "PUT", Map.of("balance", BALANCE)).isEmpty()) {
-                    throw new IllegalStateException("Failed to open an account at " + url);
-                }
-            }
+            URI list = server.url().resolve("/accounts");
+            server.awaitReady(START, () -> control.get(list).isPresent());
         }
+        Stream.concat(accounts(ATOMIC), accounts(NON_ATOMIC)).forEach(account -> {
+            if (control.exchange(account, "PUT", Map.of("balance", BALANCE)).isEmpty()) {
+                throw new IllegalStateException("Failed to open the account " + account);
+            }
+        });
     }
 
-    private static Stream<String> accounts(char kind) {
-        return IntStream.range(0, ACCOUNTS).mapToObj(i -> kind + Integer.toString(i));
+    /** Returns the URLs of the accounts of one kind in both banks, as a parallel stream. */
+    private Stream<URI> accounts(char kind) {
+        return urls().parallelStream()
+                .flatMap(url -> IntStream.range(0, ACCOUNTS).mapToObj(i -> url.resolve("/accounts/" + kind + i)));
     }
 
     /** Returns the base URLs of both banks. */
@@ -113,14 +113,10 @@ public final class Banks implements AutoCloseable {
     /** Returns whether the total balance of the accounts for atomic transfers is unchanged. */
     public boolean isTotalUnchanged() {
         BigDecimal expected = BigDecimal.valueOf(2L * ACCOUNTS * BALANCE);
-        BigDecimal sum = BigDecimal.ZERO;
-        for (URI url : urls()) {
-            for (String account : accounts(ATOMIC).toList()) {
-                sum = sum.add(control.get(url.resolve("/accounts/" + account), Account.class)
-                        .map(Account::balance)
-                        .orElse(BigDecimal.ZERO));
-            }
-        }
+        BigDecimal sum = accounts(ATOMIC)
+                .flatMap(account -> control.get(account, Account.class).stream())
+                .map(Account::balance)
+                .reduce(BigDecimal.ZERO, BigDecimal::add);
         return expected.compareTo(sum) == 0;
     }
 
