@@ -6,8 +6,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -34,6 +36,8 @@ class ManualTest {
 
     /** The concatenation of two string literals. */
     private static final Pattern CONTINUED = Pattern.compile("\"\\s*\\+\\s*\"");
+
+    private final Map<Path, Set<String>> anchorsByPage = new HashMap<>();
 
     @Test
     void everyRelativeLinkPointsToAnExistingFileAndHeading() throws IOException {
@@ -114,13 +118,17 @@ class ManualTest {
         }
     }
 
-    private static boolean targetExists(Path page, String link) {
+    private boolean targetExists(Path page, String link) {
         String[] parts = link.split("#", 2);
         Path target = parts[0].isEmpty() ? page : page.resolveSibling(parts[0]);
         return Files.exists(target) && (parts.length == 1 || anchors(target).contains(parts[1]));
     }
 
-    private static Set<String> anchors(Path page) {
+    private Set<String> anchors(Path page) {
+        return anchorsByPage.computeIfAbsent(page.normalize(), ManualTest::readAnchors);
+    }
+
+    private static Set<String> readAnchors(Path page) {
         return HEADING.matcher(text(page))
                 .results()
                 .map(heading -> GeneratedPage.anchor(heading.group(1)))
