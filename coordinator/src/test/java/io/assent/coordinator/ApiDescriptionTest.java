@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.assent.coordinator.leader.LeaderResponse;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.Protocol;
+import io.assent.protocol.SystemTest;
 import io.assent.protocol.Vote;
 import io.assent.protocol.api.ProblemType;
 import io.swagger.v3.core.util.Yaml31;
@@ -23,6 +24,7 @@ import tools.jackson.databind.JsonNode;
 
 /** Tests that the OpenAPI document at {@code /v3/api-docs} is suitable for generating clients. */
 @ApiTest
+@SystemTest
 class ApiDescriptionTest {
 
     private static final String SCHEMAS = "#/components/schemas/";

@@ -9,6 +9,7 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import io.assent.protocol.FullTierPart;
 import io.assent.protocol.MarkdownCode;
 import io.assent.protocol.Repository;
+import io.assent.protocol.SystemTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.Test;
  * its kind.
  */
 @Tag(FullTierPart.PAGES)
+@SystemTest
 class PackagesTest {
 
     private static final Path SOURCES = Path.of("src", "main", "java");

@@ -222,6 +222,7 @@ class SimulationTest {
     }
 
     @Test
+    @SystemTest
     @DisabledIfSystemProperty(named = ONE_SEED, matches = ".+")
     void sameSeedProducesTheSameRun() {
         List<Long> once = fingerprints();

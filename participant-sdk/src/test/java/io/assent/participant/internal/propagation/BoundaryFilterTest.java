@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.participant.BranchMember;
 import io.assent.participant.initiator.DistributedTransactionTemplate;
+import io.assent.protocol.SystemTest;
 import java.net.http.HttpResponse;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -16,6 +17,7 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 
 /** Tests the responses and the warnings of a service whose caller sends no transaction or no saga. */
 @ExtendWith(OutputCaptureExtension.class)
+@SystemTest
 class BoundaryFilterTest extends MiddleServiceFixture {
 
     @Autowired
