@@ -134,6 +134,20 @@
                     <type>test-jar</type>
                     <scope>test</scope>
                 </dependency>
+                <!-- Only orders the build: this module then uses the core that is idle while the system tests compile. -->
+                <dependency>
+                    <groupId>io.assent</groupId>
+                    <artifactId>assent-demo-runner</artifactId>
+                    <version>${project.version}</version>
+                    <type>pom</type>
+                    <exclusions>
+                        <exclusion>
+                            <groupId>*</groupId>
+                            <artifactId>*</artifactId>
+                        </exclusion>
+                    </exclusions>
+                    <scope>test</scope>
+                </dependency>
                 <dependency>
                     <groupId>com.tngtech.archunit</groupId>
                     <artifactId>archunit-junit5</artifactId>
