@@ -85,8 +85,8 @@ final class PostgresDialect implements Dialect, BuiltInDialect, PipelinedInsert 
                     "PostgreSQL allows " + maxPrepared
                             + " concurrent prepared transactions (max_prepared_transactions), but this"
                             + " instance may need " + branches + ".",
-                    "Set max_prepared_transactions to at least " + branches
-                            + " for each instance of the service and restart the server, or set"
+                    "Set max_prepared_transactions to the number of concurrent transactions, but at least " + branches
+                            + " for each instance of the service, and restart the server. Alternatively, set"
                             + " assent.participant.connections to a smaller number. Change and restart any standbys"
                             + " first, because a standby with a lower value than its primary stops replaying."
                             + " On a managed service, use the provider's parameter settings.");
