@@ -160,6 +160,19 @@ describe("A context that the application has chosen", SLOW, () => {
     });
 });
 
+it("does not make a library wrap an Express handler twice through a setter", SLOW, async (t) => {
+    const app = express().use(endpoints(initiator));
+    const [layer] = app.route("/").get((_, response) => void response.json(wrappers)).stack;
+    let [wrappers, wrapped] = [0, layer!.handle];
+    // This is how express-async-errors adds the wrapper that reports a handler's error.
+    const wrap = (handle: typeof wrapped) => (wrapped = (...args) => (wrappers++, handle(...args)));
+    Object.defineProperty(layer, "handle", { get: () => wrapped, set: wrap });
+    wrap(wrapped);
+    const { url, close } = await serve(app);
+    t.after(close);
+    assert.equal(await (await fetch(url)).json(), 1);
+});
+
 it("leaves a connection usable after TypeORM has released the runner of its branch", SLOW, async (t) => {
     const source = await new DataSource({ type: "postgres", url: site.url, poolSize: 1 }).initialize();
     t.after(() => source.destroy());

@@ -41,10 +41,12 @@ function wrapHandlers(route: ExpressRoute | undefined): ExpressRoute | undefined
         if (wrappedLayers.has(layer) || layer.handle.length >= ERROR_HANDLER_LENGTH) continue;
         wrappedLayers.add(layer);
         // A proxy keeps the handler's name and properties, which tracing and documentation tools read.
-        layer.handle = new Proxy(layer.handle, {
+        const value = new Proxy(layer.handle, {
             apply: (handle, self, [request, response, next]: [IncomingMessage, unknown, Method]) =>
                 runMiddleware(request, next, (bound) => handle.call(self, request, response, bound)),
         });
+        // An assignment would run the setter of a library such as express-async-errors, which wraps the handler again.
+        Object.defineProperty(layer, "handle", { value, configurable: true, enumerable: true, writable: true });
     }
     return route;
 }
