@@ -8,7 +8,7 @@ import { sagas } from "@assent/client/express";
 import { postgres, type PostgresDb } from "@assent/client/pg";
 import pg from "pg";
 import { z } from "zod";
-import { coordinator, ignore, insert, serve, signal, Site } from "./support.mjs";
+import { coordinator, ignore, insert, serve, Site } from "./support.mjs";
 
 type Fields = Record<string, unknown>;
 type Definition = Partial<StepDefinition<PostgresDb, Fields, unknown>>;
@@ -154,39 +154,29 @@ describe("A compensation after a deployment", { timeout: 120_000 }, () => {
         await site.assertAbsent(id);
     });
 
-    it("runs with a warning if it has no schema and reads an absent field", async (t) => {
-        const { mock } = t.mock.method(process, "emitWarning", ignore);
+    it("reads an absent field as undefined if it has no schema", async () => {
         const renamed: Definition = { compensate: ({ accountId, account }) => assert.equal(accountId ?? account, 1) };
         assert.deepEqual(await compensate(original, { account: 1 }, [renamed]), ["200"]);
-        assert.match(String(mock.calls[0]?.arguments[0]), /step "charge" in saga \w+ read argument\.accountId, which/);
     });
 
-    it("commits if it clones its argument", async (t) => {
-        t.mock.method(process, "emitWarning", ignore);
-        const cloned = signal<Fields>();
-        const { assent, step } = deploy({
-            compensate(order) {
-                const copy = structuredClone(order);
-                assent.afterCommit(() => cloned.resolve(copy));
-            },
-        });
-        await assert.rejects(
-            assent.saga(() => step({ account: 1 }).then(() => assert.fail("Withdrawn"))),
-            /Withdrawn/,
-        );
-        assert.deepEqual(await cloned.promise, { account: 1 });
+    it("receives values that native functions accept at its first attempt, also beside a lost field", async () => {
+        const line = { account: 1, pin: 1, toJSON: () => ({ account: 1 }) };
+        for (const lines of [[{ account: 1 }], [line]]) {
+            let copy: unknown;
+            const cloning: Definition = { compensate: (order) => (copy = structuredClone(order)) };
+            assert.deepEqual(await compensate(cloning, { lines }), ["200"]);
+            assert.deepEqual(copy, { lines: [{ account: 1 }] });
+        }
     });
 
-    it("runs without a warning if it reads stored fields, tests for new ones, or has a schema", async (t) => {
-        const { mock } = t.mock.method(process, "emitWarning", ignore);
-        for (const changed of [
-            { compensate: ({ account }) => assert.equal(account, 1) },
-            { compensate: (order) => assert.equal(JSON.stringify(order), '{"account":1}') },
-            { compensate: (order) => assert.equal("accountId" in order ? order["accountId"] : order["account"], 1) },
-            { compensate: ({ note }) => note, argumentSchema: z.object({ note: z.string().optional() }) },
-        ] satisfies Definition[])
-            assert.deepEqual(await compensate(original, { account: 1 }, [changed]), ["200"]);
-        assert.equal(mock.callCount(), 0);
+    it("can assign a nested field that was not stored, but cannot read it before", async () => {
+        const lineOf = ({ lines }: Fields) => (lines as Fields[])[0]!;
+        const releases: Definition[] = [
+            { compensate: (order) => lineOf(order)["pin"] },
+            { compensate: (order) => assert.deepEqual(Object.assign(lineOf(order), { pin: 2 }), { pin: 2 }) },
+        ];
+        const responses = await compensate(original, { lines: [{ pin: 1, toJSON: () => ({}) }] }, releases);
+        assert.match(String(responses), /^500.*argument\.lines\[\]\.pin.*,200$/);
     });
 
     it("does not start if its schema rejects the record, and receives a converted one", async () => {

@@ -11,42 +11,31 @@ export interface RecordFacts {
     lost?: string[];
 }
 
-const MAX_ABSENT = 10;
-/** Indexes, and the members for which promises, serializers and drivers probe any object. */
-const PROBE = /^(?:\d+|then|length|toJSON|toPostgres|toSQL|toSqlString)$/;
 const LOST =
     "which was not stored, as when a toJSON method omits it. " +
     "Deploy a compensation that reads it from the result or the database.";
 
 /**
- * Observes a compensation's reads of fields that its record lacks.
+ * Returns a restored value in which reading a field that the step had, but the record lacks, throws. Those fields are
+ * not enumerable, so the value can still be copied and serialized.
  *
- * If the step had the field, the compensation stops. Any other field may be optional or renamed, so it is only listed.
+ * @param reject forbids the commit, and returns the error
  */
-export class RecordGuard {
-    /** The paths of the first absent fields that the compensation has read. */
-    readonly absent = new Set<string>();
-
-    /** @param reject forbids the commit, and returns the error */
-    constructor(
-        private readonly lost: string[],
-        private readonly reject: (cause: string) => Error,
-    ) {}
-
-    /** Returns a view of a restored value. */
-    watch(value: unknown, path: string, listsAbsent: boolean): unknown {
-        if (!isPlain(value) || !(listsAbsent || this.lost.some((lost) => lost.startsWith(path)))) return value;
-        const child = (key: string) => this.watch(value[key], childPath(path, value, key), listsAbsent);
-        const keys = Object.keys(value);
-        const copy = Array.isArray(value) ? keys.map(child) : Object.fromEntries(keys.map((key) => [key, child(key)]));
-        return new Proxy(copy, {
-            get: (target, key): unknown => {
-                if (typeof key === "symbol" || key in target) return Reflect.get(target, key);
-                const field = `${path}.${key}`;
-                if (this.lost.includes(field)) throw this.reject(`The compensation reads ${field}, ${LOST}`);
-                if (listsAbsent && !PROBE.test(key) && this.absent.size < MAX_ABSENT) this.absent.add(field);
-                return undefined;
+export function guardLost(value: unknown, path: string, lost: string[], reject: (cause: string) => Error): unknown {
+    if (!isPlain(value) || !lost.some((field) => field.startsWith(path))) return value;
+    const child = (key: string) => guardLost(value[key], childPath(path, value, key), lost, reject);
+    const keys = Object.keys(value);
+    const copy = Array.isArray(value) ? keys.map(child) : Object.fromEntries(keys.map((key) => [key, child(key)]));
+    for (const field of lost.filter((field) => field.startsWith(`${path}.`))) {
+        const key = field.slice(path.length + 1);
+        if (key.replace(/[.[].*/, "") in copy) continue;
+        Object.defineProperty(copy, key, {
+            configurable: true,
+            get() {
+                throw reject(`The compensation reads ${field}, ${LOST}`);
             },
+            set: (value: unknown) => void Object.defineProperty(copy, key, { value, enumerable: true, writable: true }),
         });
     }
+    return copy;
 }

@@ -1,8 +1,7 @@
 import { messageOf, UsageError, warn } from "../api/errors.js";
 import { duration, oneOf, rejectUnknown, type StepDefinition } from "../api/options.js";
-import { sagaIdOf } from "../scope/saga-work.js";
 import type { Scope } from "../scope/scope.js";
-import { type RecordFacts, RecordGuard } from "./record-guard.js";
+import { guardLost, type RecordFacts } from "./record-guard.js";
 import type { StoredRow } from "./step-table.js";
 import { addFields, compare, restore, store } from "./stored-values.js";
 
@@ -29,8 +28,6 @@ const MAX_LOST = 100;
 export class Step<Db> {
     readonly timeout: number;
     readonly runsWithoutSaga: boolean;
-    /** Whether a value without a schema reaches the compensation as a proxy, which notices reads of absent fields. */
-    listsAbsentFields = true;
     private warned = false;
 
     constructor(
@@ -96,34 +93,12 @@ export class Step<Db> {
     async compensate(row: StoredRow, db: Db, scope: Scope): Promise<unknown> {
         const reject = (cause: string) =>
             scope.misuse(`The step "${this.name}" cannot read its record, which stays until a release can: ${cause}`);
-        const guard = new RecordGuard(row.facts?.lost ?? [], reject);
-        const listsAbsent = (role: Role) => this.listsAbsentFields && !this.definition[`${role}Schema`];
         const read = (role: Role, extended = "") =>
             this.read(role, row[role]).then(
-                (value) => guard.watch(addFields(value, restore(extended)), role, listsAbsent(role)),
+                (value) => guardLost(addFields(value, restore(extended)), role, row.facts?.lost ?? [], reject),
                 (error: unknown) => Promise.reject(reject(messageOf(error))),
             );
-        try {
-            return await this.definition.compensate(
-                await read("argument", row.facts?.extended),
-                await read("result"),
-                db,
-            );
-        } catch (error) {
-            // structuredClone() rejects a proxy, so the coordinator's retry receives the plain values.
-            if ((error as Error | undefined)?.name === "DataCloneError") this.listsAbsentFields = false;
-            throw error;
-        } finally {
-            if (guard.absent.size > 0) this.warnOfAbsent([...guard.absent], row);
-        }
-    }
-
-    private warnOfAbsent(fields: string[], { saga }: StoredRow): void {
-        warn(
-            `The compensation of the step "${this.name}" in saga ${sagaIdOf(saga)} read ${fields.join(", ")}, which its ` +
-                "record lacks. If a deployment has renamed a field, check the data of this saga. " +
-                "To declare a field optional, give the step an argumentSchema and a resultSchema.",
-        );
+        return this.definition.compensate(await read("argument", row.facts?.extended), await read("result"), db);
     }
 
     private async read(role: Role, text: string): Promise<unknown> {
@@ -137,7 +112,7 @@ export class Step<Db> {
     }
 }
 
-/** An ORM can add anything to an argument. That matters only if the compensation reads it, which `RecordGuard` checks. */
+/** An ORM can add anything to an argument. That matters only if the compensation reads it, which `guardLost` checks. */
 function tryToStore(argument: unknown): string | undefined {
     try {
         return store(argument, "argument");

@@ -117,8 +117,6 @@ export class Steps<Db> {
     /** Deletes the row of a step, together with its compensation if the saga is cancelled. It waits for a running step. */
     finish(target: Pick<StepRow, "id" | "saga" | "name">, compensate: boolean): Promise<void> {
         const step = this.definitions.get(target.name);
-        // A unit test has no records of another release, and would not retry a compensation that rejects a proxy.
-        if (step && this.service.inUnitTest) step.listsAbsentFields = false;
         const row = { ...target, argument: "" };
         const work = async (transaction: StepTransaction<Db>) => {
             const stored = await transaction.claim(row);
