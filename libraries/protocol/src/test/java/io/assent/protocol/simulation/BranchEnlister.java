@@ -73,7 +73,7 @@ final class BranchEnlister {
             if (over) {
                 return;
             }
-            if (tries++ == TRIES) {
+            if (tries++ == TRIES && !world.config().isHealthy()) {
                 end(false);
                 return;
             }

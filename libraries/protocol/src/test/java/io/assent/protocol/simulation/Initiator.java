@@ -98,7 +98,8 @@ final class Initiator {
             boolean twice = scheduler.chance(workload.secondCall());
             long delta = i == wanted - 1 && !readOnly ? -sum : scheduler.between(-50, 50);
             sum += readOnly ? 0 : delta;
-            addCall(participant, readOnly ? null : delta, twice ? workload.prepareNow() / 3 : workload.prepareNow());
+            double tooEarly = world.config().isHealthy() ? 0 : workload.prepareNow() / 3;
+            addCall(participant, readOnly ? null : delta, twice ? tooEarly : workload.prepareNow());
             if (twice) {
                 addCall(participant, scheduler.chance(workload.readOnly()) ? null : 0L, workload.prepareNow());
             }
@@ -106,10 +107,12 @@ final class Initiator {
     }
 
     private void addCall(int participant, @Nullable Long delta, double preparing) {
-        Database.Effect effect = delta == null
-                ? null
-                : new Database.Effect(world.nextEffect(), scheduler.below(Database.ACCOUNTS), delta);
+        Database.Effect effect = delta == null ? null : new Database.Effect(world.nextEffect(), account(), delta);
         plan.add(new Planned(world.anyProcess(participant), effect, scheduler.chance(preparing)));
+    }
+
+    private int account() {
+        return world.config().isHealthy() ? number : scheduler.below(Database.ACCOUNTS);
     }
 
     void plan(ParticipantProcess process, Database.@Nullable Effect effect, boolean prepareNow) {
@@ -244,7 +247,7 @@ final class Initiator {
                 })
                 .begin(process, through, call);
         scheduler.after(scheduler.between(500, 1_200), "call times out", () -> {
-            if (!done[0]) {
+            if (!done[0] && !world.config().isHealthy()) {
                 done[0] = true;
                 lost(at);
             }
@@ -354,6 +357,8 @@ final class Initiator {
         if (enlistsFirst && scheduler.chance(workload.carelessCommit() / 4)) {
             return null;
         }
+        // A coordinator can be configured to ignore the votes that are handed over.
+        boolean ignored = world.config().isHealthy() && scheduler.chance(0.3);
         List<CommitMember> members = new ArrayList<>();
         seen.forEach((participant, known) -> members.add(new CommitMember(
                 participant,
@@ -363,7 +368,7 @@ final class Initiator {
                 known.wrote && known.vote == null,
                 known.token,
                 known.answers,
-                known.vote)));
+                ignored ? null : known.vote)));
         return members;
     }
 

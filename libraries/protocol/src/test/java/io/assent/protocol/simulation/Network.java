@@ -25,7 +25,11 @@ final class Network {
 
     /** Sends a business call or its response with lower fault rates, so that enough transactions reach their commit. */
     void call(int from, int to, String label, Runnable delivery) {
-        send(from, to, label, delivery, 0.25);
+        if (wire.healthy()) {
+            deliver(from, to, delay(), label, delivery);
+        } else {
+            send(from, to, label, delivery, 0.25);
+        }
     }
 
     private void send(int from, int to, String label, Runnable delivery, double troubled) {

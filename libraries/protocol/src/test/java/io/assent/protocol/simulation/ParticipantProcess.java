@@ -13,6 +13,7 @@ import io.assent.protocol.participant.BranchEvent;
 import io.assent.protocol.participant.BranchStep;
 import io.assent.protocol.participant.ParticipantBranch;
 import io.assent.protocol.participant.PendingOperation;
+import io.assent.protocol.participant.ReadOnlyVotes;
 import io.assent.protocol.participant.Refusal;
 import io.assent.protocol.participant.Work;
 import io.assent.protocol.state.Horizon;
@@ -41,6 +42,7 @@ final class ParticipantProcess {
     private final InDoubtResolver resolver;
     private final BranchEnlister enlister;
     private final Map<TransactionId, Slot> slots = new TreeMap<>();
+    private ReadOnlyVotes readOnlyVotes = new ReadOnlyVotes();
     private boolean up = true;
     private int life;
     private Horizon knownHorizon = Horizon.NONE;
@@ -139,6 +141,7 @@ final class ParticipantProcess {
             }
         }
         slots.clear();
+        readOnlyVotes = new ReadOnlyVotes();
     }
 
     private void crashAndRestart() {
@@ -387,7 +390,7 @@ final class ParticipantProcess {
 
     void feed(Slot slot, BranchEvent event) {
         PendingOperation operation = slot.branch.operation();
-        BranchStep step = world.hooks().participate(slot.branch, event);
+        BranchStep step = readOnlyVotes.on(slot.branch, event, world.hooks()::participate);
         slot.answersPreCommit = event instanceof BranchEvent.MessageReceived received
                 ? received.message() instanceof Message.PreCommit
                 : operation != null

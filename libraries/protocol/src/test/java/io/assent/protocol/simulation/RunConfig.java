@@ -2,6 +2,7 @@ package io.assent.protocol.simulation;
 
 import io.assent.protocol.Protocol;
 import io.assent.protocol.coordinator.IntentLog;
+import java.util.List;
 
 /**
  * The configuration of one simulation run. Each kind of fault is disabled in some runs, which makes rare combinations
@@ -56,8 +57,17 @@ record RunConfig(
         }
     }
 
-    /** The fault rates and latency range of the network. */
-    record NetworkConfig(double loss, double duplicate, double late, long fastest, long slowest) {}
+    /**
+     * The fault rates and latency range of the network.
+     *
+     * @param healthy whether no transaction has a reason to abort. A business call then arrives exactly once, its caller
+     *     waits for the response, and the initiators avoid conflicts and mistakes.
+     */
+    record NetworkConfig(double loss, double duplicate, double late, long fastest, long slowest, boolean healthy) {
+        NetworkConfig(double loss, double duplicate, double late, long fastest, long slowest) {
+            this(loss, duplicate, late, fastest, slowest, false);
+        }
+    }
 
     /** The fault rates of the processes, the log and the databases, and the kind of database. */
     record FaultRates(
@@ -164,6 +174,29 @@ record RunConfig(
                 Faults.NONE,
                 30_000,
                 60_000);
+    }
+
+    /** Returns a configuration whose only faults are delayed and duplicated messages. */
+    static RunConfig healthy(Scheduler chance, Mix mix) {
+        IntentLog[] intents = IntentLog.values();
+        List<Faults> versions = List.of(Faults.NONE, Faults.upgraded(), Faults.enlisting());
+        return new RunConfig(
+                chance.chance(0.75) ? 3 : 5,
+                (int) chance.between(2, 4),
+                1,
+                12,
+                intents[chance.below(intents.length)],
+                new NetworkConfig(0, some(chance, 0.3), some(chance, 0.1), 1, chance.between(3, 250), true),
+                new FaultRates(0, 0, 0, 0, 0, 0, 0, 0, chance.chance(0.5), chance.chance(0.5)),
+                new Workload(0.3, 0.3, 0.4, 0.4, 0.3, 0.2, 0, 0, 0, 0, 0, 0, 0),
+                mix,
+                versions.get(chance.below(versions.size())),
+                30_000,
+                60_000);
+    }
+
+    boolean isHealthy() {
+        return wire.healthy();
     }
 
     /** Returns the configuration for a golden trace: one transaction with two participants. */

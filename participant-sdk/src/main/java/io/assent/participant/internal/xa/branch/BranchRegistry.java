@@ -9,6 +9,7 @@ import io.assent.protocol.message.Message;
 import io.assent.protocol.message.Reply;
 import io.assent.protocol.participant.BranchEvent;
 import io.assent.protocol.participant.ParticipantBranch;
+import io.assent.protocol.participant.ReadOnlyVotes;
 import io.micrometer.observation.ObservationRegistry;
 import java.time.Duration;
 import java.util.List;
@@ -72,7 +73,11 @@ public final class BranchRegistry implements AutoCloseable {
         this.resource = resource;
         this.ledger = ledger;
         this.collaborators = new LiveBranch.Collaborators(
-                notices, recentAborts, peers, dropped -> live.remove(dropped.transaction(), dropped));
+                notices,
+                recentAborts,
+                new ReadOnlyVotes(),
+                peers,
+                dropped -> live.remove(dropped.transaction(), dropped));
         this.initialLookupDelay = initialLookupDelay;
         this.maxLookupDelay = maxLookupDelay;
     }

@@ -16,6 +16,7 @@ import io.assent.protocol.participant.BranchEvent;
 import io.assent.protocol.participant.BranchStep;
 import io.assent.protocol.participant.ParticipantBranch;
 import io.assent.protocol.participant.PendingOperation;
+import io.assent.protocol.participant.ReadOnlyVotes;
 import io.assent.protocol.participant.Work;
 import java.util.List;
 import java.util.Objects;
@@ -88,7 +89,11 @@ public final class LiveBranch {
      * @param dropped called once for each branch, when it no longer holds anything that would be lost
      */
     record Collaborators(
-            NoticeCounters notices, RecentAborts recentAborts, PeerInquirer peers, Consumer<LiveBranch> dropped) {}
+            NoticeCounters notices,
+            RecentAborts recentAborts,
+            ReadOnlyVotes readOnlyVotes,
+            PeerInquirer peers,
+            Consumer<LiveBranch> dropped) {}
 
     /** A unit of work that runs in the branch. */
     public interface Unit {
@@ -389,7 +394,7 @@ public final class LiveBranch {
         ParticipantBranch before = state;
         BranchAction response = null;
         for (BranchEvent event = first; event != null; ) {
-            BranchStep step = state.on(event);
+            BranchStep step = collaborators.readOnlyVotes().on(state, event, ParticipantBranch::on);
             state = step.next();
             if (state.isInDoubt()) {
                 endedUnits.branchIsInDoubt();

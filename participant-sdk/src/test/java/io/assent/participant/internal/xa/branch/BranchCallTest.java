@@ -33,6 +33,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
@@ -149,6 +150,17 @@ class BranchCallTest {
         assertThat(send(prepare(transaction, response.member())).vote()).isEqualTo("READ_ONLY");
         assertThat(bank.count("assent_branch WHERE transaction_id = '" + transaction + "'"))
                 .isZero();
+        assertThat(bank.branches().find(transaction)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"Assent-Prepare", "Unrelated"})
+    void repeatsAReadOnlyVoteAfterItsBranchHasEnded(String header) {
+        Member member = bank.call(transaction, () -> bank.work().readOnlyBranch(() -> 0), header, "now")
+                .member();
+
+        assertThat(send(prepare(transaction, member)).vote()).isEqualTo("READ_ONLY");
+        assertThat(send(prepare(transaction, member)).vote()).isEqualTo("READ_ONLY");
         assertThat(bank.branches().find(transaction)).isEmpty();
     }
 
