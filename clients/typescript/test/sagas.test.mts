@@ -15,7 +15,7 @@ import { Body, Controller, Module, Post } from "@nestjs/common";
 import { NestFactory } from "@nestjs/core";
 import { ExpressAdapter } from "@nestjs/platform-express";
 import { FastifyAdapter } from "@nestjs/platform-fastify";
-import express from "express";
+import express, { type RequestHandler } from "express";
 import createFastify from "fastify";
 import { Hono } from "hono";
 import Koa from "koa";
@@ -332,6 +332,25 @@ describe("The middleware", () => {
 
     it("serves a route without steps in the saga of another coordinator", async () =>
         assert.equal(await call(async () => {}, { "long-running-action": "urn:other:1" }), 200));
+
+    for (const [behavior, intercept] of Object.entries<RequestHandler>({
+        "rejects it": (_, response) => void response.sendStatus(401),
+        "limits its rate": (_, response) => void response.sendStatus(429),
+        throws: () => assert.fail("Unavailable"),
+    })) {
+        it(`receives a service's first callback again if an earlier middleware ${behavior}`, async () => {
+            let callbacks = 0;
+            const guarded: Framework = (assent, route) =>
+                express()
+                    .set("env", "test")
+                    .use((request, response, next) =>
+                        request.method === "PUT" && ++callbacks === 1 ? intercept(request, response, next) : next(),
+                    )
+                    .use(frameworks.Express(assent, route));
+            const { url, audit } = await start(alpha, guarded);
+            await audit(await cancelled(({ id, fetch }) => fetch(url, order({ id }))), "do", "undo");
+        });
+    }
 
     it("warns once of a transaction whose caller has withheld its own, unless it is independent", async (t) => {
         const { mock } = t.mock.method(process, "emitWarning", ignore);

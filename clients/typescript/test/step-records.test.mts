@@ -55,7 +55,7 @@ function compensate(first: Definition, argument: Fields, releases = [first], sto
                 headers,
             });
             assert.equal((await records()).length, response.ok ? 0 : 1);
-            assert.equal(response.headers.get("assent-callback"), response.ok ? "done" : null);
+            assert.equal(response.headers.get("assent-callback"), response.ok ? "done" : "failed");
             responses.push(`${response.status} ${await response.text()}`.trim());
         }
         return responses;

@@ -80,13 +80,13 @@ export class Middleware {
         const saga = handleOf(url);
         // A nested saga that has closed is compensated if its parent is cancelled, so its rows stay until "forget".
         const nested = "long-running-action-parent" in request.headers || url.includes("ParentLRA=");
-        if (relation === "complete" && nested) return confirm();
+        if (relation === "complete" && nested) return respond(200, "");
         if (this.running.has(id) || this.running.size >= MAX_CALLBACKS)
             return respond(503, "Earlier callbacks are still running.");
         this.running.add(id);
         try {
             await stepsOf(assent).finish({ id, saga, name }, relation === "compensate");
-            return confirm();
+            return respond(200, "");
         } catch (error) {
             warn(`The callback "${relation}" of the step "${name}" failed: ${messageOf(error)}`);
             return respond(error instanceof PermanentCompensationError ? 409 : 500, messageOf(error));
@@ -96,14 +96,11 @@ export class Middleware {
     }
 }
 
-/** Middleware may add a body, which the coordinator would take for the error of a login without this header. */
-function confirm(): OwnResponse {
-    const response = respond(200, "");
-    return { ...response, headers: { ...response.headers, "assent-callback": "done" } };
-}
-
+/** The header tells the coordinator that this endpoint has responded, whatever a middleware does to the rest. */
 function respond(status: number, text: string): OwnResponse {
-    return respondWith(status, "text/plain; charset=utf-8", text.slice(0, MAX_ERROR));
+    const response = respondWith(status, "text/plain; charset=utf-8", text.slice(0, MAX_ERROR));
+    response.headers["assent-callback"] = status === 200 ? "done" : "failed";
+    return response;
 }
 
 function respondWith(status: number, type: string, text: string): OwnResponse {
