@@ -453,5 +453,25 @@ export function adapterContract<Db>(name: string, site: Site, open: (connections
             await site.assertAbsent(id);
             await assent.transaction(ignore);
         });
+
+        it("releases its locks and connection while a query is blocked, and rejects later work", async (t) => {
+            const [id, later, blocker] = [randomUUID(), randomUUID(), await site.lock(t)];
+            let ended!: Db;
+            const work = async ({ db }: { db: Db }) => {
+                await add((ended = db), id);
+                void caught(() => raw(db, insert(blocker.id)));
+                await blocker.hasWaiter();
+                throw new Error("Withdrawn");
+            };
+            // The server's own limits outlast the test.
+            await assert.rejects(assent.transaction({ timeout: "1h" }, work), /Withdrawn/);
+            // On MariaDB, a plain insert would outwait the blocked query's limit for a lock.
+            await site.query(
+                site.postgres ? insert(id) : `SET STATEMENT innodb_lock_wait_timeout = 30 FOR ${insert(id)}`,
+            );
+            await assent.transaction(ignore);
+            await assert.rejects(async () => add(ended, later));
+            await site.assertAbsent(later);
+        });
     });
 }

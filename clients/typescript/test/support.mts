@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
+import { randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
+import type { TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Assent, type Database } from "@assent/client";
 import mysql from "mysql2/promise";
@@ -55,6 +57,20 @@ export class Site {
 
     async assertPresent(id: string): Promise<void> {
         await assert.rejects(this.query(insert(id)), /duplicate/i);
+    }
+
+    /** Locks a new row until the end of a test, so that an insert with its ID waits. */
+    async lock(t: TestContext) {
+        const id = randomUUID();
+        const holder = this.postgres ? new pg.Client(this.url) : await mysql.createConnection(this.url);
+        if (holder instanceof pg.Client) await holder.connect();
+        t.after(() => holder.end());
+        for (const sql of ["BEGIN", insert(id)]) await (holder as { query(sql: string): Promise<unknown> }).query(sql);
+        const running = this.postgres
+            ? "pg_stat_activity WHERE state = 'active' AND query"
+            : "information_schema.processlist WHERE info";
+        const waiters = async () => (await this.query(`SELECT 1 FROM ${running} LIKE 'INSERT%${id}%'`)).length;
+        return { id, hasWaiter: () => eventually(async () => assert.equal(await waiters(), 1)) };
     }
 
     close(): Promise<void> {

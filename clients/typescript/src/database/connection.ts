@@ -4,6 +4,7 @@ import { BranchRejectedError, messageOf, UsageError, warn } from "../api/errors.
 import { detached } from "../support/context.js";
 import type { Deadline } from "../support/deadline.js";
 import { State } from "../support/state.js";
+import { stopStatement } from "./stop-statement.js";
 
 const BORROW_TIMEOUT = 5000;
 const EXHAUSTED =
@@ -35,6 +36,8 @@ const TRANSITIONS: Record<ConnectionState, ConnectionState[]> = {
 /** A borrowed connection on which the client runs its own statements. It hides the differences between drivers. */
 export class Connection<Db> {
     private readonly state = new State<ConnectionState>(TRANSITIONS, "usable");
+    /** Whether a commit has been sent. Stopping it could expose changes that a synchronous standby lacks. */
+    committing = false;
     private unanswered = 0;
     private readonly raw: DriverConnection;
     private readonly listener = (error: Error) => {
@@ -132,9 +135,12 @@ export class Connection<Db> {
         const broken = this.state.is("broken");
         this.state.moveTo("released");
         close ||= broken;
+        const busy = !broken && this.unanswered > 0;
+        // The driver mariadb does this by itself.
+        if (close && busy && !this.committing && this.driver !== "mariadb") await stopStatement(this.raw, this.driver);
         if (!close) this.raw.off("error", this.listener);
         else if (this.driver === "pg") this.raw.end().catch(() => {});
-        else this.closeMySql({ idle: !broken && this.unanswered === 0 });
+        else this.closeMySql({ idle: !broken && !busy });
         try {
             await this.borrowed.release(close);
         } catch (error) {

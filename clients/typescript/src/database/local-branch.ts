@@ -198,6 +198,7 @@ export class LocalBranch<Db> {
         this.scope.check();
         const late = () => new Error("The database did not confirm the commit in time, and may still complete it.");
         const commit = () => new Deadline(COMMIT_TIMEOUT).race(this.dialect.commit?.(), late);
+        this.connection.committing = true;
         await (replicated ? this.connection.requireStandby(commit) : commit());
         await this.connection.release(false);
     }
