@@ -308,6 +308,16 @@ describe("A holder", SLOW, () => {
         await assert.rejects(abandoned, /no longer holds/);
     });
 
+    it("tells a caller that repeats a failed call why the branch is gone", async () => {
+        const retrying = initiator.transaction(async ({ id }) => {
+            const refuse = () => call(ledger.url, ignore).then(() => assert.fail("No such voucher"));
+            const veto = (await hidden(stock.url, id, refuse)).headers.get("assent-branch")!;
+            const retry = await hidden(stock.url, id, refuse, { "assent-branches": veto });
+            throw new Error(await retry.text());
+        });
+        await assert.rejects(retrying, /branch-lost.*earlier call.*No such voucher/);
+    });
+
     it("repeats its reply to a duplicate PREPARE only for the same count", async () => {
         const inspecting = initiator.transaction(async ({ id }) => {
             const token = /token="(\w+)"/.exec((await hidden(stock.url, id, ignore)).headers.get("assent-branch")!)![1];

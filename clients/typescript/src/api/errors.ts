@@ -162,9 +162,14 @@ for (const [name, type] of Object.entries({
 }
 
 export function messageOf(error: unknown): string {
-    if (!(error instanceof Error)) return String(error);
-    const cause = error.cause instanceof Error ? error.cause.message : "";
-    return error.message.includes(cause) ? error.message || error.name : `${error.message} (${cause})`;
+    try {
+        if (!(error instanceof Error)) return String(error);
+        const cause = error.cause instanceof Error ? error.cause.message : "";
+        return error.message.includes(cause) ? String(error.message || error.name) : `${error.message} (${cause})`;
+    } catch {
+        // An application can throw anything, such as an object without a prototype, and the abort must still be sent.
+        return "An error without a message";
+    }
 }
 
 /** Reports a problem that no caller may be left to receive. */

@@ -114,7 +114,9 @@ export class Coordinators {
             if (attempt % this.urls.length === 0) await sleep(Math.min(pause, deadline.left));
         }
         const detail = [...failures].map(([url, failure]) => ` ${url}: ${failure}.`).join("");
-        const remedy = "Check the cluster, and for https that NODE_EXTRA_CA_CERTS includes its CA.";
+        const remedy =
+            "Check that the coordinators are running, that the option coordinators has their URLs, " +
+            "and for https that NODE_EXTRA_CA_CERTS includes their CA.";
         throw new CoordinatorUnavailableError(`No coordinator completed the request in time.${detail} ${remedy}`);
     }
 

@@ -1,12 +1,14 @@
+import { types } from "node:util";
 import type { Request, RequestHandler, Response } from "express";
 import { BranchRejectedError, messageOf, UsageError } from "../api/errors.js";
 import type { BranchOptions } from "../api/options.js";
 import type { Assent } from "../assent.js";
 import { problem, PROBLEM_JSON } from "../http/problems.js";
+import { onClose } from "../http/responses.js";
 import type { Transaction } from "../service/service.js";
 import { replace } from "../support/intercept.js";
 import { runMiddleware } from "../support/request-context.js";
-import { failBranch } from "../transaction/participant.js";
+import { abandonBranch, failBranch } from "../transaction/participant.js";
 import { markHeaders } from "./failure.js";
 import { HeldResponse } from "./held-response.js";
 import { isResponse, unpack } from "./web-response.js";
@@ -24,7 +26,8 @@ const PASSED_ON =
 
 /**
  * Adapts ordinary handlers with `(req, res, next)` for {@link branch}. They reach the branch through `assent.db`.
- * The branch ends when one has responded and their promises have settled, or when one fails.
+ * The branch ends when one has responded and their promises have settled, or when one fails. It rolls back if the
+ * client has gone, and async handlers have settled without a response.
  *
  * @example
  * app.post("/accounts/:id", branch(assent, controller(validate, openAccount)));
@@ -35,7 +38,15 @@ export function controller<Params = Record<string, string>>(
     return (request, _, { response }) =>
         new Promise((resolve, reject) => {
             const running: Promise<unknown>[] = [];
+            let responded = false;
+            /** Whether the last handler has returned a promise. Any other can still be working when it has returned. */
+            let isAsync = false;
+            const abandonOnceSettled = async () => {
+                for (let seen = 0; seen < running.length; seen++) await running[seen];
+                if (isAsync && !responded) abandonBranch(response);
+            };
             replace(response, "end", (end) => (...args) => {
+                responded = true;
                 // A handler can respond before it has returned its promise.
                 queueMicrotask(() => void Promise.all(running).then(() => resolve()));
                 return end.apply(response, args);
@@ -45,8 +56,12 @@ export function controller<Params = Record<string, string>>(
                 reject(error);
             };
             const remaining = [...handlers];
-            const run = (handler: RequestHandler<Params>): unknown =>
-                runMiddleware(request, next, (bound) => handler(request, response, bound));
+            const run = (handler: RequestHandler<Params>): unknown => {
+                const later = remaining.length;
+                const result = runMiddleware(request, next, (bound) => handler(request, response, bound));
+                if (later === 0) isAsync = types.isPromise(result);
+                return result;
+            };
             const next = (error?: unknown): void => {
                 const handler = remaining.shift();
                 if (error && error !== "route" && error !== "router") fail(error as Error);
@@ -54,6 +69,7 @@ export function controller<Params = Record<string, string>>(
                 else running.push(new Promise((settle) => settle(run(handler))).catch(fail));
             };
             next();
+            onClose(response, () => void abandonOnceSettled());
         });
 }
 

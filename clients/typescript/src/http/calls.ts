@@ -1,6 +1,7 @@
 import { parseList, serializeList } from "structured-headers";
 import { messageOf, TransactionAbortedError, warn } from "../api/errors.js";
 import { isoDuration } from "../api/options.js";
+import { labelled } from "../scope/abort-cause.js";
 import { isForeign, optionalResultOf } from "../scope/branches.js";
 import type { Call, Scope } from "../scope/scope.js";
 import { missesBranch, problemOf } from "./problems.js";
@@ -30,6 +31,7 @@ export const SAFE_METHODS = ["GET", "HEAD", "OPTIONS"];
 
 const REDIRECTS = [301, 302, 303, 307, 308];
 const OPTIONAL = "To continue after such a response, pass optional: true to the call.";
+const NO_RESPONSE = "no response";
 const MAX_HINT = 4096;
 
 /** Sends a business call so that it runs at most once, and records its branches or its failure in the scope. */
@@ -40,33 +42,50 @@ export async function call(
     init: CallInit = {},
 ): Promise<Response> {
     const done = scope.track("A call");
+    if (scope.failure) {
+        done();
+        throw notSent(scope.failure);
+    }
     let description = "A call";
+    let host: string | undefined;
+    let status: number | undefined;
     try {
-        scope.check();
         const request = new Request(input, { ...init, redirect: "manual" });
         description = describe(request);
+        host = new URL(request.url).host;
         scope.shared = true;
         const sent = { description, joined: false, undone: false };
         scope.calls.push(sent);
-        const response = await deliver(scope, send, request, init);
+        const response = await deliver(scope, send, request, init, (received) => (status = received));
         const writes = !SAFE_METHODS.includes(request.method);
         sent.joined = adoptBranches(scope, response, writes);
         const veto = scope.branches.veto();
         if (veto?.code === "VOTE_NO" && !response.ok && !init.optional)
             veto.message = `${veto.message ?? ""} (${OPTIONAL})`;
-        if (veto) scope.fail(new TransactionAbortedError(scope.id, veto));
-        if (!init.optional) await requireSuccess(scope, sent, response, writes);
-        else if (init.undo && sent.joined) requireUndo(scope, sent, response, writes);
+        if (veto)
+            scope.fail(labelled(new TransactionAbortedError(scope.id, veto), response.status, veto.branch ?? host));
+        if (!init.optional) await requireSuccess(scope, sent, response, writes, host);
+        else if (init.undo && sent.joined) requireUndo(scope, sent, response, writes, host);
         return forApplication(response, (error) => {
-            if (writes && scope.inProgress)
-                scope.abort("INITIATOR", `The response to ${description} was incomplete: ${messageOf(error)}`, error);
+            if (!writes || !scope.inProgress) return;
+            const message = `The response to ${description} was incomplete: ${messageOf(error)}`;
+            labelled(scope.abort("INITIATOR", message, error), NO_RESPONSE, host);
         });
     } catch (error) {
         if (error === scope.failure) throw error;
-        throw scope.abort("INITIATOR", `${description} failed: ${messageOf(error)}`, error);
+        const failure = scope.abort("INITIATOR", `${description} failed: ${messageOf(error)}`, error);
+        throw host ? labelled(failure, status ?? NO_RESPONSE, host) : failure;
     } finally {
         done();
     }
+}
+
+/** Returns the error of a call that follows a failure, as a retry does. */
+function notSent(failure: Error): Error {
+    if (!(failure instanceof TransactionAbortedError)) return failure;
+    const { transactionId, reason, cause } = failure;
+    const message = `This call was not sent, because an earlier call or query has failed: ${reason.message ?? ""}`;
+    return new TransactionAbortedError(transactionId, { ...reason, message }, cause === undefined ? {} : { cause });
 }
 
 /** Describes a request without its query, which can hold secrets. */
@@ -88,7 +107,9 @@ async function requireSuccess(
     { description, joined }: Call,
     response: Response,
     writes: boolean,
+    host: string,
 ): Promise<void> {
+    const abort = (message: string) => labelled(scope.abort("INITIATOR", message), response.status, host);
     const aborts = writes || (REDIRECTS.includes(response.status) && response.headers.has("location"));
     const problem =
         !response.ok && (aborts || response.status === 409) ? (await scope.inTime(problemOf(response))).text : "";
@@ -96,51 +117,63 @@ async function requireSuccess(
     if (secondCall) {
         const explanation = `${description} was rejected (branch-prepared): ${secondCall}`;
         // The application's own check of the status would replace the explanation with an error of its own.
-        if (aborts) throw scope.abort("INITIATOR", explanation);
+        if (aborts) throw abort(explanation);
         warn(explanation);
     }
     if (!aborts) return;
     if (!response.ok) {
-        scope.abort("INITIATOR", `${description} responded with ${response.status}. ${OPTIONAL} ${problem}`.trim());
+        abort(`${description} responded with ${response.status}. ${OPTIONAL} ${problem}`.trim());
     } else if (!joined) {
-        throw scope.misuse(
+        const error = scope.misuse(
             `${description} reported no branch, so its work is not part of the transaction and may have committed alone. ` +
                 "Make the route a branch, and let gateways pass the Assent- headers. If the call need not write, pass optional: true.",
         );
+        throw labelled(error, "no branch", host);
     }
 }
 
 /** Checks that the status agrees with the service's report on the work, which is `undone`, `kept` or missing. */
-function requireUndo(scope: Scope, { description }: Call, { status, headers }: Response, writes: boolean): void {
+function requireUndo(
+    scope: Scope,
+    { description }: Call,
+    { status, headers }: Response,
+    writes: boolean,
+    host: string,
+): void {
+    const abort = (message: string) => labelled(scope.abort("INITIATOR", message), status, host);
     const report = optionalResultOf(parseList(headers.get("assent-branch") ?? ""));
     if (status >= 400 && writes && report !== "undone" && report !== "kept") {
-        scope.abort(
-            "INITIATOR",
+        abort(
             `${description} responded with ${status}, and the service has not undone its work. ` +
                 "Upgrade its SDK, and let gateways forward Assent-Optional and Assent-Undo.",
         );
     } else if (status < 400 && report === "undone") {
-        scope.abort(
-            "INITIATOR",
-            `${description} was undone, but responded with ${status}. Keep gateways from replacing an error status.`,
-        );
+        abort(`${description} was undone, but responded with ${status}. Keep gateways from replacing an error status.`);
     }
 }
 
 /** Sends a request until it reaches the instance that holds the service's branch. */
-async function deliver(scope: Scope, send: Send, original: Request, init: CallInit): Promise<Response> {
+async function deliver(
+    scope: Scope,
+    send: Send,
+    original: Request,
+    init: CallInit,
+    onStatus: (status: number | undefined) => void,
+): Promise<Response> {
     const resender = new Resender(scope, original, init);
     for (let request = original; ;) {
         propagate(scope, request.headers);
         if (init.optional) request.headers.set("assent-optional", "?1");
         if (init.optional && init.undo) request.headers.set("assent-undo", "?1");
         const response = await sendInTime(scope, send, request, init.signal ?? original.signal);
+        onStatus(response.status);
         const problem = response.status === 409 ? await scope.inTime(problemOf(response)) : undefined;
         if (!problem || !missesBranch(problem.code)) return response;
         const joined = adoptBranches(scope, response, true);
         const next = problem.code === "branch-elsewhere" && !joined && (await resender.next(problem));
         if (!next) throw new Error(`It did not reach the service's branch. ${problem.text}`);
         scope.check();
+        onStatus(undefined);
         request = next;
     }
 }

@@ -48,6 +48,13 @@ export function overrideHeader(response: ServerResponse, args: unknown[], name: 
     });
 }
 
+/** Calls `listener` once a response has been sent or its client has gone. Returns the function that stops waiting. */
+export function onClose(response: ServerResponse, listener: () => void): () => void {
+    if (response.destroyed) listener();
+    else response.once("close", listener);
+    return () => void response.off("close", listener);
+}
+
 /** Reads a body, or returns nothing if it exceeds the limit. */
 export async function readUpTo(body: ReadableStream, limit: number): Promise<Buffer | undefined> {
     const reader = (body as ReadableStream<Uint8Array>).getReader();

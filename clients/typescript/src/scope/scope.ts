@@ -2,6 +2,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { TransactionAbortedError, UsageError, warn } from "../api/errors.js";
 import { Deadline } from "../support/deadline.js";
 import { State } from "../support/state.js";
+import { labelled } from "./abort-cause.js";
 import { Branches } from "./branches.js";
 import { STALL_SECONDS, StallDetector } from "./stall-detector.js";
 
@@ -178,7 +179,7 @@ export class Scope {
     track(description: string, reads = false): () => void {
         if (this.ended) {
             const message = `${description} was not executed, because the callback of transaction ${this.id} has ended. Await it inside the callback, or start independent work in assent.outside().`;
-            throw this.reject(message);
+            throw this.reject(this.failure ? `${message} The first failure was: ${this.failure.message}` : message);
         }
         if (this.state.is("draining") && !reads) throw this.rejectUnawaited(description);
         const operation: Operation = { description, reads };
@@ -248,7 +249,7 @@ export class Scope {
         this.stalls = new StallDetector(() => {
             if (!this.inProgress) return;
             const message = `The work made no progress for ${STALL_SECONDS} seconds.${this.likelyObstacle()}`;
-            this.interrupt(this.abort("TIMEOUT", `${message} ${remedy}`));
+            this.interrupt(this.timeOut(`${message} ${remedy}`));
         });
     }
 
@@ -264,8 +265,13 @@ export class Scope {
             work,
             () =>
                 this.interruption ??
-                this.abort("TIMEOUT", `The work did not finish before the deadline.${this.likelyObstacle()}`),
+                this.failure ??
+                this.timeOut(`The work did not finish before the deadline.${this.likelyObstacle()}`),
         );
+    }
+
+    private timeOut(message: string): Error {
+        return labelled(this.abort("TIMEOUT", message), "TIMEOUT");
     }
 
     private likelyObstacle(): string {

@@ -37,6 +37,8 @@ const TRANSITIONS: Record<HeldState, HeldState[]> = { open: ["sealed", "discarde
 export class HeldBranch<Db> {
     /** The number of successful calls. */
     calls = 0;
+    /** Why the branch has rolled back, if it has. */
+    failure: string | undefined;
     /** The scope of the whole branch, with its deadline and the hooks of its successful calls. */
     readonly scope: Scope;
     private readonly state = new State<HeldState>(TRANSITIONS, "open");
@@ -114,13 +116,14 @@ export class HeldBranch<Db> {
     }
 
     /** Undoes the running call, and admits the next. If earlier work is lost too, the call's scope becomes shared. */
-    async undoCall(): Promise<void> {
+    async undoCall(reason: string): Promise<void> {
         const { scope, local } = this.running!;
         scope.end();
         if (!this.local) await local?.rollBack();
         else if (local && !scope.shared && !(await local.undoLaterCall())) scope.shared = true;
-        if (scope.shared) this.rejection ??= over("Another call of the transaction has failed.");
         if (scope.shared || !this.local) {
+            this.failure ??= `An earlier call of the transaction has failed: ${reason}`;
+            if (scope.shared) this.rejection ??= over(this.failure);
             if (this.state.is("open")) this.state.moveTo("discarded");
             await this.rollBack();
         }
@@ -144,7 +147,7 @@ export class HeldBranch<Db> {
     async discard(reason: string): Promise<void> {
         if (!this.state.is("open")) return;
         this.state.moveTo("discarded");
-        this.rejection = over(reason);
+        this.rejection = over((this.failure = reason));
         if (!this.running) return this.rollBack();
         this.running.scope.shared = true;
         this.running.scope.interrupt(this.rejection);

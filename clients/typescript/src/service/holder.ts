@@ -29,6 +29,8 @@ interface Listing {
 
 const LOOKUP_INTERVAL = 500;
 const MAX_PREPARED = 10_000;
+const MAX_FAILURES = 1000;
+const MAX_REASON = 1000;
 const MAX_WARNINGS = 256;
 const LOST =
     "The service no longer holds the branch. It has failed or timed out, the process has restarted, " +
@@ -43,6 +45,8 @@ export class Holder<Db> {
     readonly servedRequests = new WeakSet<IncomingMessage>();
     private readonly open = new Map<string, HeldBranch<Db>>();
     private readonly prepared = new Map<string, Listing & { failure: Promise<string | undefined> }>();
+    /** Why the latest branches have rolled back, by token. */
+    private readonly failures = new Map<unknown, string>();
     private readonly slots: Semaphore;
     /** The start of each token, which identifies the database. */
     private readonly tokenPrefix: string;
@@ -66,10 +70,16 @@ export class Holder<Db> {
             if (this.prepared.has(scope.id))
                 throw new BranchRejectedError(409, "branch-prepared", "The call arrived after the commit request.");
             const existing = this.open.get(scope.id);
-            if (token && existing?.address.token !== token) throw new BranchRejectedError(409, "branch-lost", LOST);
+            if (token && existing?.address.token !== token)
+                throw new BranchRejectedError(409, "branch-lost", this.explainLoss(token));
             const branch = existing ?? this.create(scope);
             if (await branch.awaitTurn(scope)) return branch;
         }
+    }
+
+    private explainLoss(token: unknown): string {
+        const failure = this.failures.get(token);
+        return failure ? `The service no longer holds the branch. ${failure}` : LOST;
     }
 
     /** Returns the token with which the caller knows this participant's branch. Throws if another process has it. */
@@ -88,8 +98,10 @@ export class Holder<Db> {
         const token = this.tokenPrefix + randomBytes(12).toString("hex");
         const address = { endpoint: this.config.endpoint, fallback: participant.endpoint, token };
         const done = this.owner.pending.add(scope.id);
-        const branch = new HeldBranch(participant, address, scope, this.slots, () => {
+        const branch: HeldBranch<Db> = new HeldBranch(participant, address, scope, this.slots, () => {
             this.open.delete(scope.id);
+            if (branch.failure) this.failures.set(token, branch.failure.slice(0, MAX_REASON));
+            if (this.failures.size > MAX_FAILURES) this.failures.delete(this.failures.keys().next().value);
             done();
         });
         this.open.set(scope.id, branch);
@@ -128,7 +140,7 @@ export class Holder<Db> {
         const earlier = this.prepared.get(id);
         if (earlier) return mismatchOf(earlier, listed) ?? earlier.failure;
         const [branch, actual] = [this.open.get(id), this.listingOf(id)];
-        if (!branch || !actual) return LOST;
+        if (!branch || !actual) return this.explainLoss(listed.token);
         const reason =
             mismatchOf(actual, listed) ?? (branch.idle ? undefined : "A call has failed or is still running.");
         if (reason) return branch.discard(reason).then(() => reason);

@@ -8,6 +8,7 @@ import { LocalBranch } from "../database/local-branch.js";
 import { BRANCHES_PATH, type Participant, participantOf } from "../database/participant-config.js";
 import { call, type Fetch, type Send } from "../http/calls.js";
 import { callInSaga } from "../http/saga-calls.js";
+import { describeFailure, labelOf } from "../scope/abort-cause.js";
 import { SagaWork } from "../scope/saga-work.js";
 import { type Hook, LOCAL, type Scope } from "../scope/scope.js";
 import { PoolWaits } from "../scope/stall-detector.js";
@@ -252,10 +253,15 @@ export class Service<Db> {
             throw new BranchRejectedError(503, "not-ready", "This instance is stopping. Retry the transaction.");
     }
 
-    /** Requests abort. If no coordinator responds, the transaction aborts at its deadline. */
-    async abort(scope: Scope, cause: unknown): Promise<Reply | undefined> {
+    /**
+     * Requests abort. If no coordinator responds, the transaction aborts at its deadline.
+     *
+     * @param prefix names a called service in the message
+     */
+    async abort(scope: Scope, cause: unknown, prefix = ""): Promise<Reply | undefined> {
+        const label = labelOf(scope.failure ?? cause, (prefix && this.participant?.id) || this.name || "initiator");
         const request = {
-            message: messageOf(cause)
+            message: (label + prefix + describeFailure(scope.failure, cause))
                 .slice(0, 1000)
                 .replace(/[\p{Cc}\p{Cs}]/gu, " "),
             deadlock: isDeadlock(scope.failure),

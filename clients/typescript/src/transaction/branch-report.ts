@@ -1,5 +1,6 @@
 import type { ServerResponse } from "node:http";
 import { overrideHeader } from "../http/responses.js";
+import { describeFailure, labelled } from "../scope/abort-cause.js";
 import { vetoHeader } from "../scope/branches.js";
 import type { Scope } from "../scope/scope.js";
 import type { HeldBranch } from "../service/held-branch.js";
@@ -66,14 +67,14 @@ export class BranchReport {
     }
 
     /** Unless a rollback has undone everything, votes NO, and also requests abort in case the header is lost. */
-    async fail(reason: string): Promise<void> {
+    async fail(cause: unknown): Promise<void> {
         if (this.state.is("failed", "revoked")) return;
         this.state.moveTo(this.state.is("prepared") ? "revoked" : "failed");
-        this.reason = reason;
+        this.reason = describeFailure(this.scope.failure, cause);
         this.scope.end();
         if (!this.scope.shared) return;
-        void this.held?.discard(reason);
-        await this.service.abort(this.scope, `${this.service.name ?? "A called service"}: ${reason}`);
+        void this.held?.discard(this.reason);
+        await this.service.abort(this.scope, cause, `${this.service.name ?? "A called service"}: `);
     }
 
     /** Fails the branch if the response is early, has an error status or follows a failure. */
@@ -82,7 +83,7 @@ export class BranchReport {
         if (this.state.is("failed")) return "keep status";
         const failure = this.state.is("pending") ? this.scope.misuse(EARLY_RESPONSE) : this.scope.failure;
         if (!failure && status < 400) return "keep status";
-        void this.fail(failure?.message ?? `The service responded with status ${status}.`);
+        void this.fail(failure ?? labelled(new Error(`The service responded with status ${status}.`), status));
         return "forbid success";
     }
 

@@ -5,6 +5,8 @@ import { refusal } from "../coordinator/coordinators.js";
 import type { LocalBranch } from "../database/local-branch.js";
 import { SAFE_METHODS } from "../http/calls.js";
 import { isCoordinated, routeOf, scopeOf } from "../http/incoming.js";
+import { onClose } from "../http/responses.js";
+import { describeFailure, labelled } from "../scope/abort-cause.js";
 import type { Member } from "../scope/branches.js";
 import { LOCAL, Scope } from "../scope/scope.js";
 import type { CommitWatcher } from "../service/after-commit.js";
@@ -15,6 +17,7 @@ import { allowSuccess, explainSecondCall, forbidSuccess, forceProblem } from "./
 
 const ENLIST_TIMEOUT = 5000;
 const MAX_HEADER = 6 * 1024;
+const GONE = "The caller closed the connection before the handler responded.";
 const PLAIN = 'To serve callers without a transaction as an ordinary route does, use outside: "plain".';
 
 /** The options of the routes that have warned of a lost commit. */
@@ -28,6 +31,19 @@ export function failBranch(response: ServerResponse, error: Error): void {
     const scope = scopes.get(response);
     scope?.fail(error);
     scope?.onLateWork?.(messageOf(error));
+}
+
+/** Rolls back the branch or local transaction of a closed response at once, unless its callback has ended. */
+export function abandonBranch(response: ServerResponse): void {
+    const scope = scopes.get(response);
+    if (scope) abandon(scope);
+}
+
+function abandon(scope: Scope): void {
+    if (!scope.opening && !scope.active) return;
+    const error = scope.failure ?? scope.abort("VOTE_NO", GONE);
+    // A branch that is opening checks for the failure before its callback, and can then reuse its connection.
+    if (!scope.opening) scope.interrupt(error);
 }
 
 /** Runs the callback of a business call, enlists and prepares its branches, and reports them in the response. */
@@ -74,12 +90,19 @@ async function runInLocalTransaction<Db, T>(
     const initialStatus = response.statusCode;
     const succeeded = () => response.statusCode < 400 || response.statusCode === initialStatus;
     scope.limitStalls(PLAIN);
+    // An ordinary route completes its work for a client that has gone, so only a handler that stays idle is stopped.
+    let endWait: (() => void) | undefined;
+    const unwatch = onClose(response, () => {
+        if (!response.writableEnded || response.statusCode >= 400) endWait = scope.stalls?.recordWait();
+    });
     try {
         return await service.runLocally(scope, options.isolation, work, succeeded);
     } catch (error) {
         if (!response.headersSent && response.statusCode < 400) response.statusCode = 500;
         throw error;
     } finally {
+        unwatch();
+        endWait?.();
         if (scope.committedInside && !scope.complete && !warned.has(options)) {
             warned.add(options);
             const route = JSON.stringify(routeOf(response.req).slice(0, 200));
@@ -101,7 +124,12 @@ async function runBranch<Db, T>(
     const initialStatus = response.statusCode;
     let local: LocalBranch<Db> | undefined;
     let held: HeldBranch<Db> | undefined;
-    const undo = () => (held ? held.undoCall() : local?.rollBack());
+    const fail = async (cause: unknown) => {
+        await (held ? held.undoCall(describeFailure(scope.failure, cause)) : local?.rollBack());
+        await report.fail(cause);
+    };
+    // Without the response, the caller cannot commit this work.
+    const unwatch = onClose(response, () => abandon(scope));
     try {
         // A rejection here requests no abort, because this can be a duplicate of a call that succeeded.
         if (service.holder) report.held = held = await service.holder.admit(scope, response.req).catch(explainToCaller);
@@ -112,8 +140,8 @@ async function runBranch<Db, T>(
         const result = await service.run(scope, local, work);
         if (response.statusCode >= 400 && response.statusCode !== initialStatus && !response.headersSent) {
             forbidSuccess(service, response);
-            await undo();
-            await report.fail(`The handler responded with status ${response.statusCode}.`);
+            const status = response.statusCode;
+            await fail(labelled(new Error(`The handler responded with status ${status}.`), status));
             return result;
         }
         scope.finish();
@@ -124,12 +152,13 @@ async function runBranch<Db, T>(
         if (held) held.keepCall();
         else watcher?.watch(scope);
         // The abort succeeds unless the initiator has already committed.
-        scope.onLateWork = (message) => void report.fail(message);
+        scope.onLateWork = (message) => void report.fail(new UsageError(message));
         return result;
     } catch (error) {
-        await undo();
-        await report.fail(messageOf(error));
+        await fail(error);
         throw error;
+    } finally {
+        unwatch();
     }
 }
 
