@@ -12,12 +12,7 @@ from sqlalchemy import Connection, QueuePool
 from sqlalchemy.ext.asyncio import AsyncSession, async_sessionmaker
 from sqlalchemy.orm import Session, scoped_session, sessionmaker
 
-from ._database.interface import (
-    AsyncDatabase,
-    BlockingDatabase,
-    LocalTransaction,
-    require_postgresql,
-)
+from ._database.interface import AsyncDatabase, BlockingDatabase, LocalTransaction, require_postgresql
 from ._database.loans import take_loan
 from ._database.statements import WRITTEN
 from ._scopes.scope import Scope

@@ -125,11 +125,8 @@ class BranchMiddleware:
             else:
                 status = next((message["status"] for message in held if "status" in message), 500)
                 rejection = await _finish(call, status) or call.routing_rejection
-        if (
-            call.scope
-            and call.scope.read_outside_branch
-            and (follows_call or (call.held and call.held.entry.calls > 1))
-        ):
+        is_later_call = follows_call or (call.held and call.held.entry.calls > 1)
+        if is_later_call and call.scope and call.scope.read_outside_branch:
             self._warn_of_stale_read(scope, call.scope.id)
         if rejection:
             return await problem(rejection)(scope, receive, send)

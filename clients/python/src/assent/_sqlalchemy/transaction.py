@@ -20,12 +20,7 @@ from sqlalchemy.ext.asyncio import AsyncEngine, AsyncSession
 from sqlalchemy.orm import Session
 from sqlalchemy.orm.attributes import instance_state
 
-from .._database.interface import (
-    LocalTransaction,
-    discard,
-    no_connection,
-    require_postgresql,
-)
+from .._database.interface import LocalTransaction, discard, no_connection, require_postgresql
 from .._database.statements import WRITTEN, RawConnection, ended_by_application
 from .._errors import UsageError
 from .._runtime import run_blocking

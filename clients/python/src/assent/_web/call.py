@@ -12,13 +12,7 @@ from .._database.after_commit import run_callbacks, run_callbacks_later
 from .._database.branch import CommitState, LocalBranch
 from .._database.held import HeldBranch
 from .._database.loans import RequestLoans, request_loans
-from .._errors import (
-    BranchElsewhereError,
-    RejectedError,
-    StepRejectedError,
-    UsageError,
-    describe,
-)
+from .._errors import BranchElsewhereError, RejectedError, StepRejectedError, UsageError, describe
 from .._log import log
 from .._scopes.context import Context, context, in_optional_block, on_begin, request_header, using
 from .._scopes.scope import LocalScope, Scope
@@ -269,10 +263,6 @@ class Call:
             await self._branch.vote_no()
         return self._report_failure(scope)
 
-    def hides_failure(self, status: int) -> bool:
-        """Returns whether a response, such as that of an error handler, would report failed work as a success."""
-        return status < 400 and any(scope and scope.failure for scope in (self.scope, self.saga))
-
     def seal(self, status: int, headers: Any) -> int:
         """Ends the request's part in its saga, sets the client's response headers, and returns the status to send."""
         report = self._branch.header if self._branch else None
@@ -295,7 +285,7 @@ class Call:
         if self._escaped and status < 400:
             log.error("The status of %r was replaced with 500. %s", self._request.route[:200], self._escaped)
             return 500
-        return 500 if self.hides_failure(status) else status
+        return 500 if status < 400 and any(scope and scope.failure for scope in (self.scope, self.saga)) else status
 
     @property
     def has_callbacks(self) -> bool:

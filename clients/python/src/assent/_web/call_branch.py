@@ -14,11 +14,7 @@ from .._errors import (
     UsageError,
     describe,
 )
-from .._http.headers import (
-    MAX_BRANCH_HEADER,
-    Branch,
-    format_branches,
-)
+from .._http.headers import MAX_BRANCH_HEADER, Branch, format_branches
 from .._scopes.scope import Scope
 from .._transaction.initiator import request_abort
 

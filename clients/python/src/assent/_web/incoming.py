@@ -3,16 +3,8 @@
 from collections.abc import Callable
 from dataclasses import dataclass
 
-from .._errors import (
-    RejectedError,
-)
-from .._http.headers import (
-    TRANSACTION_ID,
-    Branch,
-    parse_duration,
-    parse_list,
-    unquote,
-)
+from .._errors import RejectedError
+from .._http.headers import TRANSACTION_ID, Branch, parse_duration, parse_list, unquote
 from .._http.propagation import SAFE_METHODS
 from .._scopes.saga_scope import SagaScope
 from .._scopes.scope import Scope
