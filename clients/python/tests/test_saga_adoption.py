@@ -93,7 +93,7 @@ def test_record_with_a_renamed_parameter_stays_until_a_release_reads_it(
     assert "['price'], but not `amount`" in response.text
 
     step.compensation(refund_either)
-    assert "Assent-Callback" not in response.headers
+    assert response.headers["Assent-Callback"] == "failed"
     assert http.put(f"{link}/compensate", headers=saga).raise_for_status().headers["Assent-Callback"] == "done"
     assert (refunds, records.links()) == ([Decimal("0.10")], [])
     http.put(f"{saga['Long-Running-Action']}/cancel")

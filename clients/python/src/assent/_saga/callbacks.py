@@ -26,9 +26,9 @@ class CallbackReply:
     @property
     def headers(self) -> dict[str, str]:
         challenge = {"WWW-Authenticate": "Bearer"} if self.status == 401 else {}
-        # Middleware may add a body, which the coordinator would otherwise take for the error of a login.
-        confirmation = {"Assent-Callback": "done"} if self.status == 200 else {}
-        return {"Content-Type": "text/plain; charset=utf-8"} | challenge | confirmation
+        # The coordinator distinguishes our responses from those of middleware by this header.
+        result = "done" if self.status == 200 else "failed"
+        return {"Content-Type": "text/plain; charset=utf-8", "Assent-Callback": result} | challenge
 
 
 @dataclass(frozen=True)
