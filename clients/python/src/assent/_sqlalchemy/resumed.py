@@ -1,10 +1,10 @@
 """A later call's session on the connection of a held branch."""
 
-from contextlib import AsyncExitStack
+from contextlib import AsyncExitStack, suppress
 
 from sqlalchemy import Engine, exc
 from sqlalchemy.orm import Session
-from sqlalchemy.orm.attributes import instance_state
+from sqlalchemy.orm.attributes import instance_state, set_committed_value
 
 from .._database.interface import LocalTransaction
 from .._database.statements import isolation_fixed
@@ -23,7 +23,20 @@ class ResumedTransaction[S](SQLAlchemyTransaction[S]):
 
     async def start_work(self) -> None:
         await super().start_work()
-        await self._run(_reload)
+        await self._run(self._reload)
+
+    def _reload(self, session: Session) -> None:
+        """Shows the earlier calls' writes in the objects that the session has loaded, and keeps pending changes."""
+        with session.no_autoflush:
+            for instance, keys in self._loaded:
+                # Expiring would not suffice, because an AsyncSession cannot load an attribute on access.
+                try:
+                    if keys:
+                        session.refresh(instance, keys)
+                except exc.InvalidRequestError:
+                    # An earlier call has deleted the row. `get` then finds nothing, and a change fails to flush.
+                    if not instance_state(instance).modified:
+                        session.expire(instance)
 
     def _connect(self, session: Session) -> None:
         engine, held = default_bind(session), self._held_connection
@@ -31,6 +44,8 @@ class ResumedTransaction[S](SQLAlchemyTransaction[S]):
             raise UsageError(
                 "All calls of a transaction must use sessions of the same engine, because they share a connection."
             )
+        with session.no_autoflush:
+            self._loaded = [(instance, _reloadable(session, instance)) for instance in session.identity_map.values()]
         options, settings = engine.get_execution_options(), []
         if has_connection(session, engine):
             # The application's dependency has used the session, for example to select a tenant.
@@ -47,17 +62,19 @@ class ResumedTransaction[S](SQLAlchemyTransaction[S]):
         use_of(held).settings = settings
 
 
-def _reload(session: Session) -> None:
-    """Shows the earlier calls' writes in the objects that the session has already loaded, and keeps pending changes."""
-    with session.no_autoflush:
-        for instance in list(session.identity_map.values()):
-            state = instance_state(instance)
-            loaded = state.unmodified.intersection(state.dict)
-            # Expiring would not suffice, because an AsyncSession cannot load an attribute on access.
-            try:
-                if loaded:
-                    session.refresh(instance, loaded)
-            except exc.InvalidRequestError:
-                # An earlier call has deleted the row. `get` then finds nothing, and a pending change fails to flush.
-                if not state.modified:
-                    session.expire(instance)
+def _reloadable(session: Session, instance: object) -> set[str]:
+    """Returns the loaded, unchanged attributes, except those that a query has customized, as by filtering a collection.
+
+    SQLAlchemy keeps no record of that, but a refresh outside the branch changes such a value.
+    """
+    state = instance_state(instance)
+    keys, mapper = state.unmodified.intersection(state.dict), state.mapper
+    expressions = [column.key for column in mapper.column_attrs if ("query_expression", True) in column.strategy_key]
+    for key in keys.intersection([*mapper.relationships.keys(), *expressions]):
+        value, members = state.dict[key], state.attrs[key].history.sum()
+        with suppress(exc.InvalidRequestError):  # The row has been deleted.
+            session.refresh(instance, [key])
+        if state.attrs[key].history.sum() != members:
+            set_committed_value(instance, key, members if getattr(mapper.attrs[key], "uselist", False) else value)
+            keys.remove(key)
+    return keys
