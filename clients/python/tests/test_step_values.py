@@ -1,5 +1,6 @@
 """The values and instances that a compensation receives."""
 
+import json
 from collections.abc import Callable, Iterable, Iterator
 from datetime import UTC, date, datetime, time
 from decimal import Decimal
@@ -123,6 +124,44 @@ def test_record_of_a_method_is_read_after_the_step_has_become_a_bound_method() -
     stored = '{"values": {"amount": 3}, "sessions": [], "instances": ["self"]}'
     codec = StepCodec("charge", Wallet("EUR").charge, ())
     assert codec.read_for(lambda amount: None, stored, "3", None) == {"amount": 3}
+
+
+def register(name: str, password: Any) -> str:
+    return name
+
+
+def test_record_has_only_a_salted_hash_of_an_argument_that_the_compensation_does_not_take() -> None:
+    step = CLIENT.step("register", key=lambda name: name)(register)
+    step.compensation(lambda name: undone.put(name))
+    with pytest.raises(UsageError, match="with other arguments"), CLIENT.saga("signup"):
+        assert [step(name, "hunter2") for name in ("ann", "bob", "ann")] == ["ann", "bob", "ann"]
+        with POOL.connection() as db:
+            rows = db.execute("select argument_json from assent_saga_step where step_name = 'register'").fetchall()
+        step("ann", "hunter3")
+    assert [undone.get(timeout=60), undone.get(timeout=60)] == ["bob", "ann"]
+    assert "hunter2" not in str(rows)
+    assert len({json.loads(record)["hashes"]["password"] for (record,) in rows}) == 2
+
+
+# Never change these values. Add a test for a new format.
+READABLE = '{"values": {"name": "ann", "password": {"pin": 1, "word": "a"}}, "sessions": []}'
+HASHED = """{"values": {"name": "ann"}, "sessions": [],
+    "hashes": {"password": "8c7d4bd1a21209f55e00bd9fb0a334fe0bba841ccf3e5fd5635bf71623836ee7"}}"""
+
+
+@pytest.mark.parametrize("stored", [READABLE, HASHED], ids=["release 0.0.8", "hashed"])
+def test_record_is_compared_and_compensated_with_or_without_hashes(stored: str) -> None:
+    codec = StepCodec("register", register, ())
+    assert codec.matches({"name": "ann", "password": {"word": "a", "pin": 1.0}}, stored, "salt")
+    assert not codec.matches({"name": "ann", "password": {"word": "b", "pin": 1}}, stored, "salt")
+    assert codec.read_for(lambda name: None, stored, "null", None) == {"name": "ann"}
+
+
+def test_later_compensation_needs_a_default_for_a_hashed_argument() -> None:
+    codec = StepCodec("register", register, ())
+    assert codec.read_for(lambda name, password=None: None, HASHED, "null", None) == {"name": "ann"}
+    with pytest.raises(UsageError, match="but not `password`"):
+        codec.read_for(lambda name, password: None, HASHED, "null", None)
 
 
 class Charge(BaseModel):

@@ -14,7 +14,7 @@ from ._errors import RejectedError, StepRejectedError
 from ._http.coordinators import Coordinators, Json
 from ._http.headers import Branch
 from ._runtime import AsyncRuntime, BlockingRuntime, Runtime
-from ._saga.lra import LraClient
+from ._saga.lra import LraClient, Receipts
 from ._saga.steps import steps
 from ._scopes.saga_scope import SagaScope
 from ._scopes.scope import Scope
@@ -135,9 +135,7 @@ class _Sagas(LraClient):
     async def start(self, name: str, key: str | None, timeout: float) -> str:
         return self.create_url()
 
-    async def join(
-        self, saga: SagaScope, link: str, receipts: tuple[str, str], lasting_id: str | None
-    ) -> dict[str, bool]:
+    async def join(self, saga: SagaScope, link: str, receipts: Receipts, lasting_id: str | None) -> dict[str, bool]:
         if saga.url not in self._links:
             detail = "This service runs under assent.testing, which cannot take part in a real saga."
             raise StepRejectedError(500, "about:blank", detail)

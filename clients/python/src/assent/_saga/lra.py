@@ -24,6 +24,8 @@ _EQUIVALENT = re.compile(r"^([0-9a-f]{64}) (closed|active)$", re.MULTILINE)
 _CLOSED = ("Closing", "Closed", "FailedToClose")
 _CANCELLED = ("Cancelling", "Cancelled", "FailedToCancel")
 
+type Receipts = tuple[str, str]
+
 
 class LraClient:
     def __init__(self, coordinators: Coordinators) -> None:
@@ -37,9 +39,7 @@ class LraClient:
             raise CoordinatorRefusedError(response.status_code, "about:blank", _describe(response))
         return response.text.strip()
 
-    async def join(
-        self, saga: SagaScope, link: str, receipts: tuple[str, str], lasting_id: str | None
-    ) -> dict[str, bool]:
+    async def join(self, saga: SagaScope, link: str, receipts: Receipts, lasting_id: str | None) -> dict[str, bool]:
         """Registers the callbacks below `link`, and the receipts for the success and the failure of their step.
 
         Returns the row IDs of the steps with this `lasting_id` in other nested sagas, and whether those have closed.

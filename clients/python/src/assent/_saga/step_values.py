@@ -3,12 +3,13 @@
 import functools
 import inspect
 import json
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Container, Iterator, Mapping
 from contextlib import suppress
 from types import SimpleNamespace
 from typing import Any, get_type_hints
 
 from .._errors import UsageError
+from .._scopes.saga_scope import digest
 from .tagged_json import decode, encode
 from .value_changes import Path, changes, format_path, unread_parts
 
@@ -29,12 +30,21 @@ class StepCodec:
     def sessions_in(self, arguments: Mapping[str, Any]) -> list[str]:
         return [name for name, value in arguments.items() if isinstance(value, self._sessions)]
 
-    def write_arguments(self, arguments: Mapping[str, Any]) -> str:
+    def write_arguments(self, arguments: Mapping[str, Any], readable: Container[str], salt: str) -> str:
+        """Stores only a hash of an argument that is not `readable`, because it may be a password."""
         sessions = self.sessions_in(arguments)
         instances = [name for name, value in arguments.items() if self._is_stateless_self(name, value)]
-        omitted = sessions + instances
-        values = {name: self._dump(name, value) for name, value in arguments.items() if name not in omitted}
-        return self._write({"values": values, "sessions": sessions} | ({"instances": instances} if instances else {}))
+        values = {
+            name: self._dump(name, value) for name, value in arguments.items() if name not in sessions + instances
+        }
+        hashes = {name: _hash(values.pop(name), salt) for name in list(values) if name not in readable}
+        others = {key: part for key, part in [("instances", instances), ("hashes", hashes)] if part}
+        return self._write({"values": values, "sessions": sessions} | others)
+
+    def matches(self, arguments: Mapping[str, Any], record: str, salt: str) -> bool:
+        """Compares in the form of the record, whose release may have stored other arguments in readable form."""
+        stored = json.loads(record)
+        return bool(stored == json.loads(self.write_arguments(arguments, stored["values"], salt)))
 
     def read_for(self, compensation: Callable[..., Any], arguments: str, result: str, db: object) -> dict[str, Any]:
         """Returns the values that the compensation declares, or raises an error if this release cannot read them."""
@@ -146,6 +156,12 @@ class StepCodec:
             yield form(value)
         with suppress(TypeError, ValueError):
             yield form(_serialize(adapter, value, "python"))
+
+
+def _hash(stored: object, salt: str) -> str:
+    # Like `==`, this ignores the order of keys and the difference between 1 and 1.0.
+    value = json.loads(json.dumps(stored), parse_float=lambda text: int(n) if (n := float(text)).is_integer() else n)
+    return digest(f"{salt} {json.dumps(value, sort_keys=True)}")
 
 
 def _create_adapter(function: Callable[..., Any], name: str) -> Any:

@@ -14,7 +14,6 @@ one is its *equivalent*, and supplies the result as the step's own *stored* row 
 import functools
 import importlib.util
 import inspect
-import json
 import re
 from collections.abc import AsyncIterator, Callable
 from contextlib import AbstractContextManager, asynccontextmanager
@@ -31,7 +30,7 @@ from .._runtime import run_blocking, uninterrupted
 from .._scopes.context import INDEPENDENT, context, current_saga, current_scope, request_header, using
 from .._scopes.saga_scope import SagaScope, digest, new_receipt
 from .._scopes.scope import LocalScope, Scope
-from .lra import LraClient
+from .lra import LraClient, Receipts
 from .step_table import StepBranch, StepRow
 from .step_values import StepCodec, call_by_name, require_parameters
 
@@ -212,7 +211,8 @@ class Step:
         call = None if self._key else saga.call
         # Unlike the row's ID, this omits the saga, and so identifies the same call in another nested saga.
         lasting_id = digest(f"{saga.call} {self.name} {key}")[:32] if saga.lasting else None
-        values = self._codec.write_arguments(arguments)
+        readable = inspect.signature(self._compensation or self._function).parameters
+        values = self._codec.write_arguments(arguments, readable, salt=step_id)
         return StepRow(step_id, saga.handle, self.name, call, values, lasting_id=lasting_id)
 
     async def _run(self, saga: SagaScope, arguments: dict[str, Any]) -> Any:
@@ -220,9 +220,9 @@ class Step:
         row = self._row(saga, arguments)
         scope = LocalScope(f'step "{self.name}" of saga {saga.id}')
         # The receipt of a success is the same for every retry. That of a failure belongs to this attempt.
-        success, failure = row.id[:8], new_receipt()
+        receipts = success, failure = row.id[:8], new_receipt()
         branch: StepBranch[Any] = StepBranch(
-            self.client.require_participant(), scope, row, lambda: self._join(saga, branch, success, failure)
+            self.client.require_participant(), scope, row, lambda: self._join(saga, branch, arguments, receipts)
         )
         try:
             async with self._transaction(scope, branch):
@@ -250,29 +250,31 @@ class Step:
                 saga.unkeyed_steps.discard(branch.row.id)
             saga.add_receipt(receipt)
 
-    async def _join(self, saga: SagaScope, branch: StepBranch[Any], success: str, failure: str) -> None:
+    async def _join(
+        self, saga: SagaScope, branch: StepBranch[Any], arguments: dict[str, Any], receipts: Receipts
+    ) -> None:
         """Joins the saga, and looks for the row that this call has committed in an earlier nested saga."""
         client, row = self.client, branch.row
         link = f"{client._url}/assent/v1/sagas/{client.require_participant().id}/{self.name}/{row.id}"
         if branch.stored:
-            self._require_retry(saga, row, branch.stored)
+            self._require_retry(saga, row, branch.stored, arguments)
             # Only the receipt of the success accounts for a step that has committed.
-            await client._lra.join(saga, link, (success, success), row.lasting_id)
+            await client._lra.join(saga, link, (receipts[0], receipts[0]), row.lasting_id)
             return
-        equivalents = await client._lra.join(saga, link, (success, failure), row.lasting_id)
+        equivalents = await client._lra.join(saga, link, receipts, row.lasting_id)
         for step_id, closed in equivalents.items():
             branch.equivalent = await branch.find(step_id)
             if branch.equivalent:
                 if not closed:
                     raise StepRejectedError(503, "not-ready", f"{self._subject} {_UNDECIDED}")
-                self._require_retry(saga, row, branch.equivalent)
+                self._require_retry(saga, row, branch.equivalent, arguments)
                 return
 
     async def _work(self, scope: LocalScope, branch: StepBranch[Any], arguments: dict[str, Any]) -> Any:
         with self.client.working(scope, branch):
             result = await self._invoke_step(arguments)
             await branch.flush()
-            if self._codec.write_arguments(arguments) != branch.row.arguments:
+            if not self._codec.matches(arguments, branch.row.arguments, branch.row.id):
                 raise UsageError(
                     f"{self._subject} changed an argument, and its compensation would not see the change. "
                     "Work on a copy, and return values such as a generated ID."
@@ -280,11 +282,11 @@ class Step:
             branch.result = self._codec.write_result(result)
             return result
 
-    def _require_retry(self, saga: SagaScope, row: StepRow, stored: StepRow) -> None:
+    def _require_retry(self, saga: SagaScope, row: StepRow, stored: StepRow, arguments: dict[str, Any]) -> None:
         """Rejects a call that has found a row, unless it repeats the call that stored the row."""
         if stored.is_partial:
             raise saga.cancel(_PARTIAL)
-        same = json.loads(stored.arguments) == json.loads(row.arguments)
+        same = self._codec.matches(arguments, stored.arguments, stored.id)
         if not same or stored.call != row.call or row.id in saga.unkeyed_steps:
             raise UsageError(
                 f"{self._subject} has already run in saga {saga.id}{'' if same else ', with other arguments'}. "
