@@ -3,6 +3,7 @@ package io.assent.coordinator;
 import io.assent.coordinator.config.CoordinatorDefaults;
 import io.assent.coordinator.config.DnsCacheSettings;
 import io.assent.coordinator.config.StartupCheck;
+import io.assent.coordinator.operations.AsyncLogging;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.slf4j.LoggerFactory;
@@ -29,14 +30,20 @@ public class CoordinatorApplication {
             System.out.writeBytes(output.getBytes(StandardCharsets.UTF_8));
             return;
         }
-        start(args);
+        SpringApplication application = application();
+        application.addInitializers(new AsyncLogging());
+        application.run(args);
     }
 
     static ConfigurableApplicationContext start(String... args) {
+        return application().run(args);
+    }
+
+    private static SpringApplication application() {
         DnsCacheSettings.shorten();
         SpringApplication application = new SpringApplication(CoordinatorApplication.class);
         application.addListeners(new CoordinatorDefaults(), new StartupCheck(), new StartupNotice());
-        return application.run(args);
+        return application;
     }
 
     /** Explains the silence while the node creates its components and opens its data, as soon as logging works. */
