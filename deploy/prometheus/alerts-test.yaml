@@ -11,6 +11,7 @@ tests:
       - {series: 'assent_leader{job="assent", instance="n1", group="0"}', values: '1x60'}
       - {series: 'assent_leader{job="assent", instance="n2", group="0"}', values: '0x60'}
       - {series: 'assent_log_lag{job="assent", instance="n2", group="0"}', values: '3x60'}
+      - {series: 'assent_groups_stuck{job="assent", instance="n2"}', values: '0x60'}
       - {series: 'assent_indoubt_age_seconds{job="assent", instance="n1", group="0"}', values: '2x60'}
       - {series: 'assent_indoubt_age_seconds{job="banks", instance="a", participant="bank-a"}', values: '1x60'}
       - {series: 'assent_participant_actions{job="banks", instance="a", participant="bank-a", state="pending"}', values: '5x60'}
@@ -48,6 +49,7 @@ tests:
       - {series: 'assent_leader{job="assent", instance="n2", group="0"}', values: '0x60'}
       - {series: 'assent_leader{job="assent", instance="n2", group="1"}', values: '0 1 0 1 0 1 0 1 0 1 0 1 0 1 0 1 0 1 0 1 0 1 0 1 0 1 0 1 0 1 0 1 0 1 0 1 0 1 0 1 1'}
       - {series: 'assent_log_lag{job="assent", instance="n2", group="0"}', values: '0+500x60'}
+      - {series: 'assent_groups_stuck{job="assent", instance="n2"}', values: '0x10 1x50'}
       - {series: 'assent_indoubt_age_seconds{job="assent", instance="n2", group="1"}', values: '0+30x60'}
       - {series: 'assent_branches_pending{job="assent", instance="n2", group="1"}', values: '0+1000x60'}
       - {series: 'assent_transactions_total{job="assent", instance="n2", protocol="two_phase", outcome="committed", reason="none"}', values: '0+100x60'}
@@ -69,6 +71,7 @@ tests:
           - {value: 1, labels: '{alertname="AssentParticipantUnreachable"}'}
           - {value: 1, labels: '{alertname="AssentRefusesRequests"}'}
           - {value: 1, labels: '{alertname="AssentTransactionsAbort"}'}
+          - {value: 1, labels: '{alertname="AssentGroupStuck"}'}
           - {value: 1, labels: '{alertname="AssentLogLags"}'}
           - {value: 1, labels: '{alertname="AssentDiskFills"}'}
 

@@ -122,6 +122,15 @@ groups:
           description: "More than 5% of transactions abort for one of the reasons `TIMEOUT`, `UNREACHABLE`, `COORDINATOR_LOST` and `BRANCH_MISMATCH`."
           runbook: docs/operating/runbook.md#transactions-abort
 
+      - alert: AssentGroupStuck
+        expr: assent_groups_stuck > 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} groups are stuck on {{ $labels.instance }}."
+          description: "A group makes no progress on a coordinator, whose liveness probe fails."
+          runbook: docs/operating/runbook.md#a-group-is-stuck
+
       - alert: AssentLogLags
         expr: assent_log_lag > 1000
         for: 1m

@@ -188,6 +188,11 @@ class EngineConfiguration {
         return new GroupHost(node, parts, meters, events);
     }
 
+    @Bean
+    GroupWatchdog groupWatchdog(HostedGroups groups, ApplicationEventPublisher events, MeterRegistry meters) {
+        return new GroupWatchdog(groups, events, meters);
+    }
+
     /** Looks up the groups lazily to break a cycle: the groups need the delivery, which needs their horizons. */
     @Bean
     HorizonSource horizons(ObjectProvider<HostedGroups> groups) {

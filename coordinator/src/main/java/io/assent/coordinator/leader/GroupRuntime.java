@@ -11,6 +11,7 @@ import io.assent.protocol.state.OutcomeReader;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
@@ -50,6 +51,7 @@ public final class GroupRuntime implements Group, Log.Listener, AutoCloseable {
     private final Mailbox mailbox;
     private final Thread thread;
     private final CompletableFuture<@Nullable Void> drained = new CompletableFuture<>();
+    private final AtomicLong steps = new AtomicLong();
     private volatile @Nullable Leader leader;
     private volatile boolean stopping;
     private volatile boolean closed;
@@ -116,6 +118,20 @@ public final class GroupRuntime implements Group, Log.Listener, AutoCloseable {
         }
     }
 
+    /** Returns the progress of the event loop, which iterates at least once a second, and of the log's threads. */
+    public List<Worker> workers() {
+        return Stream.concat(Stream.of(new Worker("event loop", steps.get(), thread.isAlive())), log.workers().stream())
+                .toList();
+    }
+
+    /**
+     * Transfers leadership to any other replica without the help of the event loop, which may be stuck. Transactions
+     * that are not in the log abort. Does nothing unless this node leads the group and reaches another replica.
+     */
+    public void abdicate() {
+        var unused = log.handOver(replica -> !replica.equals(log.replica()));
+    }
+
     private void run() {
         while (!closed) {
             boolean slept = mailbox.await(millisToWait());
@@ -131,6 +147,7 @@ public final class GroupRuntime implements Group, Log.Listener, AutoCloseable {
     }
 
     private void runIteration() {
+        steps.incrementAndGet();
         Leader current = leader;
         if (current != null && stopping) {
             current.handover().stop();
@@ -165,6 +182,7 @@ public final class GroupRuntime implements Group, Log.Listener, AutoCloseable {
     }
 
     private void handle(Notification notification) {
+        steps.incrementAndGet();
         switch (notification) {
             case Notification.Gained gained -> {
                 // Create at most one table per term. A second one would report on sequence numbers that it never
@@ -198,6 +216,7 @@ public final class GroupRuntime implements Group, Log.Listener, AutoCloseable {
     }
 
     private void handle(Request request) {
+        steps.incrementAndGet();
         Leader current = leader;
         if (current == null) {
             request.response().complete(LeaderResponse.Plain.LEADER_CHANGED);

@@ -72,6 +72,11 @@ public interface Log {
      */
     long staleMillis();
 
+    /** Returns the progress of the log's threads. Takes no lock, because a stuck thread may hold it. */
+    default List<Worker> workers() {
+        return List.of();
+    }
+
     /** Returns the group's leadership as known to this replica. */
     Leadership leadership();
 

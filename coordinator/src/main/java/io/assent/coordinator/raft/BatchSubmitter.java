@@ -2,6 +2,7 @@ package io.assent.coordinator.raft;
 
 import io.assent.coordinator.leader.Log;
 import io.assent.coordinator.leader.Log.BatchId;
+import io.assent.coordinator.leader.Worker;
 import io.assent.protocol.state.LogRecord;
 import java.io.IOException;
 import java.util.List;
@@ -39,6 +40,9 @@ final class BatchSubmitter implements AutoCloseable {
     private final AtomicLong batchNumbers = new AtomicLong();
     private final Thread thread;
     private volatile boolean closed;
+
+    /** The number of the batch that the thread is submitting, or 0. */
+    private volatile long submitting;
 
     /** The connection to Ratis through which entries are submitted. */
     interface Engine {
@@ -96,6 +100,11 @@ final class BatchSubmitter implements AutoCloseable {
         return pending.size();
     }
 
+    Worker worker() {
+        long number = submitting;
+        return new Worker("log submitter", number, number != 0);
+    }
+
     /** Settles and returns the batch of an applied entry, or returns null if this process is not waiting for it. */
     @Nullable
     PendingBatch completeApplied(LogEntry entry) {
@@ -133,7 +142,9 @@ final class BatchSubmitter implements AutoCloseable {
             while (!closed) {
                 PendingBatch batch = queue.poll(POLL_MILLIS, TimeUnit.MILLISECONDS);
                 if (batch != null && batch.markSubmitted()) {
+                    submitting = batch.number();
                     submit(batch);
+                    submitting = 0;
                 }
             }
         } catch (InterruptedException e) {

@@ -1,24 +1,12 @@
 package io.assent.coordinator.raft;
 
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
-/**
- * Tracks whether a replica has caught up with the commit index, and detects when it stops applying entries. One thread at
- * a time may take samples.
- */
+/** Tracks whether a replica has caught up with the commit index. One thread at a time may take samples. */
 final class CatchUpTracker {
-
-    private static final long STUCK_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final AtomicLong announced = new AtomicLong(-1);
     private long lastTarget = Long.MAX_VALUE;
-
-    /** Differs from every index at first, so that the time before the first sample does not count as a stall. */
-    private long lastApplied = Long.MIN_VALUE;
-
-    private long lastProgressAt;
-    private boolean stuck;
     private boolean upToDate;
     private boolean caughtUp;
 
@@ -36,18 +24,9 @@ final class CatchUpTracker {
      * Records the replica's current progress.
      *
      * @param followsLeader whether a leader is known and an entry of its term has been applied
-     * @param now the value of {@link System#nanoTime}
      * @return whether the replica has applied all committed entries at least once since startup
      */
-    boolean sample(long applied, long committed, boolean followsLeader, long now) {
-        if (applied != lastApplied || applied >= committed) {
-            lastApplied = applied;
-            lastProgressAt = now;
-        }
-        stuck = now - lastProgressAt > STUCK_NANOS;
-        if (stuck) {
-            lastProgressAt = now;
-        }
+    boolean sample(long applied, long committed, boolean followsLeader) {
         // Require two consecutive samples, because the leader becomes known slightly before its commit index does.
         boolean wasUpToDate = upToDate;
         // Under load, a follower is always slightly behind, so it need only reach the target of the previous sample.
@@ -56,10 +35,5 @@ final class CatchUpTracker {
         lastTarget = followsLeader ? target : Long.MAX_VALUE;
         caughtUp |= upToDate && wasUpToDate;
         return caughtUp;
-    }
-
-    /** Returns whether the last sample found committed entries waiting and no progress for a long time. */
-    boolean isStuck() {
-        return stuck;
     }
 }

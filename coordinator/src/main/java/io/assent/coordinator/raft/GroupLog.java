@@ -1,6 +1,7 @@
 package io.assent.coordinator.raft;
 
 import io.assent.coordinator.leader.Log;
+import io.assent.coordinator.leader.Worker;
 import io.assent.protocol.state.ApplyResult;
 import io.assent.protocol.state.ClusterNode;
 import io.assent.protocol.state.GroupPlacement;
@@ -60,6 +61,9 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
     private volatile boolean accepting = true;
     private volatile boolean caughtUp;
     private final CatchUpTracker progress = new CatchUpTracker();
+
+    /** The index of the last entry at the latest check. Asking Ratis takes the log's lock. */
+    private volatile long appendedIndex = -1;
 
     /** Creates the log of a group. Fatal failures are reported to {@code node}. */
     GroupLog(
@@ -163,19 +167,30 @@ final class GroupLog implements Log, GroupStateMachine.Hooks, BatchSubmitter.Eng
         }
         guardChange(current);
         notifier.verify(current);
-        freshness.sample(lastIndex(current));
+        appendedIndex = lastIndex(current);
+        freshness.sample(appendedIndex);
         TermIndex applied = machine.getLastAppliedTermIndex();
         long committed = current.getRaftLog().getLastCommittedIndex();
         boolean followsLeader = current.getInfo().getLeaderId() != null
                 && applied.getTerm() == current.getInfo().getCurrentTerm();
-        caughtUp = progress.sample(applied.getIndex(), committed, followsLeader, System.nanoTime());
-        if (progress.isStuck() && machine.getLifeCycleState().isRunning()) {
-            LOG.error(
-                    "The replica has stopped applying entries: group={} appliedIndex={} commitIndex={}",
-                    group.number(),
-                    applied.getIndex(),
-                    committed);
+        caughtUp = progress.sample(applied.getIndex(), committed, followsLeader);
+    }
+
+    @Override
+    public List<Worker> workers() {
+        RaftServer.Division current = division;
+        // The state machine does not run while it loads a snapshot, which can take minutes.
+        if (current == null
+                || !current.getInfo().isAlive()
+                || !machine.getLifeCycleState().isRunning()) {
+            return List.of();
         }
+        long flushed = current.getRaftLog().getFlushIndex();
+        long applied = appliedIndex();
+        return List.of(
+                submitter.worker(),
+                new Worker("log writer", flushed, flushed < appendedIndex),
+                new Worker("state machine", applied, applied < commitIndex()));
     }
 
     /** Closes the group in a server that keeps running, and optionally deletes its data. */

@@ -1,6 +1,7 @@
 package io.assent.coordinator.crash;
 
 import io.assent.coordinator.leader.Log;
+import io.assent.coordinator.leader.Worker;
 import io.assent.protocol.CrashPoints;
 import io.assent.protocol.state.ApplyResult;
 import io.assent.protocol.state.GroupState;
@@ -33,6 +34,11 @@ final class CrashingLog implements Log {
     @Override
     public Optional<String> snapshotFailure() {
         return log.snapshotFailure();
+    }
+
+    @Override
+    public List<Worker> workers() {
+        return log.workers();
     }
 
     @Override
