@@ -17,7 +17,8 @@ import org.springframework.transaction.annotation.Isolation;
  * <p>Failures and uncertain results are reported through return values, unless a method names an exception.
  * Only one thread calls an instance at a time.
  * While a unit of work runs, only {@link #connection}, {@link #isIntact}, {@link #restart} and
- * {@link #preventReuse} are called.
+ * {@link #preventReuse} are called. A unit that the deadline has ended may call them concurrently with the rollback,
+ * and afterwards.
  *
  * @hidden
  */

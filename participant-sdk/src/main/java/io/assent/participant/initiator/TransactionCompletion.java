@@ -1,6 +1,7 @@
 package io.assent.participant.initiator;
 
 import io.assent.participant.BranchMember;
+import io.assent.participant.BranchRefusedException;
 import io.assent.participant.CompletionCallbacks;
 import io.assent.participant.ContextState;
 import io.assent.participant.CoordinatorClient;
@@ -27,6 +28,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.core.NestedExceptionUtils;
 import org.springframework.core.OrderComparator;
 import org.springframework.transaction.HeuristicCompletionException;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -62,6 +64,7 @@ final class TransactionCompletion {
     /** Completes a transaction whose work threw the given exception. */
     void complete(Predicate<Throwable> rollbackOn, Throwable failure) {
         abortIfVictim(failure);
+        abortIfEndedByDeadline(failure);
         try {
             if (rollbackOn.test(failure)) {
                 abort(failure.toString());
@@ -105,6 +108,17 @@ final class TransactionCompletion {
             abort(message);
             throw new DistributedDeadlockException(
                     message + ". The transaction has aborted and can be retried.", failure);
+        }
+    }
+
+    /** Reports the timeout instead of the data access exception that it has caused (rule P15). */
+    private void abortIfEndedByDeadline(Throwable failure) {
+        AbortReason reason = context.rollbackOnlyReason().orElse(null);
+        if (reason != null
+                && reason.code() == AbortReason.Code.TIMEOUT
+                && NestedExceptionUtils.getRootCause(failure) instanceof BranchRefusedException) {
+            abort(reason.message());
+            throw new TransactionAbortedException(context.idIfBegun().orElse(null), reason, failure);
         }
     }
 

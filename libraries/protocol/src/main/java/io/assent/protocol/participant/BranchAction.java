@@ -93,6 +93,12 @@ public sealed interface BranchAction {
      */
     record CancelUnit() implements BranchAction {}
 
+    /**
+     * Closes the connection of the running unit of work, so that nothing that its thread does later has an effect (rule
+     * P15). The unit has thereby ended, and {@link BranchEvent.UnitEnded} must not be reported for it.
+     */
+    record DisconnectUnit() implements BranchAction {}
+
     /** Returns the vote requested by {@link BranchEvent.VoteRequested}, to be sent in the business call's response. */
     record ReportVote(Vote vote) implements BranchAction {}
 

@@ -1,6 +1,7 @@
 package io.assent.protocol.participant;
 
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * The result of processing a {@link BranchEvent}: the next state, and the actions that the caller must execute.
@@ -11,5 +12,11 @@ import java.util.List;
 public record BranchStep(ParticipantBranch next, List<BranchAction> actions) {
     public BranchStep {
         actions = List.copyOf(actions);
+    }
+
+    /** Returns this step with an action that precedes the others. */
+    BranchStep precededBy(BranchAction first) {
+        return new BranchStep(
+                next, Stream.concat(Stream.of(first), actions.stream()).toList());
     }
 }

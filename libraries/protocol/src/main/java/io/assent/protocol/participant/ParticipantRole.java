@@ -82,13 +82,12 @@ final class ParticipantRole {
 
     private BranchStep onDeadlinePassed() {
         branch = branch.markOverdue();
-        PendingOperation pending = branch.operation();
-        if (pending != null) {
-            return pending.stage() == Stage.AWAITING_WORK
-                    ? branch.abandon(pending, AbortTexts.TIMED_OUT)
-                    : branch.emit();
+        if (branch.isRunning()) {
+            // The unit's thread may wait forever, so the unit ends without it (rule P15).
+            branch = branch.withReasonIfAbsent(AbortTexts.TIMED_OUT);
+            return onUnitEnded(new BranchEvent.UnitEnded(false)).precededBy(new BranchAction.DisconnectUnit());
         }
-        if (!branch.holdsLiveWork() || branch.isRunning()) {
+        if (branch.operation() != null || !branch.holdsLiveWork()) {
             return branch.emit(); // A prepared branch never decides on its own, even after the deadline.
         }
         PendingOperation localAbort = PendingOperation.of(new LocalAbort());

@@ -12,7 +12,6 @@ import io.assent.protocol.participant.PendingOperation.LocalAbort;
 import io.assent.protocol.participant.PendingOperation.Stage;
 import io.assent.protocol.participant.PendingOperation.VoteRequest;
 import io.assent.protocol.participant.PendingOperation.WorkRequest;
-import java.util.stream.Stream;
 
 /** Handles requests from application code to run work in a branch, to vote early, or to abandon the branch. */
 final class WorkEvents {
@@ -90,10 +89,8 @@ final class WorkEvents {
                     case FAILED -> Refusal.UNAVAILABLE;
                 });
         if (branch.holdsLiveWork()) {
-            BranchStep step = branch.abandon(PendingOperation.of(new LocalAbort()), AbortTexts.WORK_NOT_CONTINUED);
-            return new BranchStep(
-                    step.next(),
-                    Stream.concat(Stream.of(rejection), step.actions().stream()).toList());
+            return branch.abandon(PendingOperation.of(new LocalAbort()), AbortTexts.WORK_NOT_CONTINUED)
+                    .precededBy(rejection);
         }
         ParticipantBranch updated = obstacle == Obstacle.FORGOTTEN ? branch.markBelowHorizon() : branch;
         BranchCondition found = switch (obstacle) {

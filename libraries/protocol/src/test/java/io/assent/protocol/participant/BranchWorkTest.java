@@ -25,10 +25,12 @@ import io.assent.protocol.message.BranchState;
 import io.assent.protocol.participant.BranchAction.BeginWork;
 import io.assent.protocol.participant.BranchAction.CancelUnit;
 import io.assent.protocol.participant.BranchAction.CommitOnePhase;
+import io.assent.protocol.participant.BranchAction.DisconnectUnit;
 import io.assent.protocol.participant.BranchAction.EndAndPrepare;
 import io.assent.protocol.participant.BranchAction.GrantWork;
 import io.assent.protocol.participant.BranchAction.RefuseWork;
 import io.assent.protocol.participant.BranchAction.ReportVote;
+import io.assent.protocol.participant.BranchAction.RollBack;
 import io.assent.protocol.participant.BranchAction.RollBackLive;
 import io.assent.protocol.participant.BranchEvent.CommitEnded;
 import io.assent.protocol.participant.BranchEvent.DeadlinePassed;
@@ -226,13 +228,14 @@ class BranchWorkTest {
         }
 
         @Test
-        void cancelsWorkAndVotesNoWhenTheDeadlinePassesWhilePrepareWaits() {
+        @Tag("P15")
+        void disconnectsWorkAndVotesNoWhenTheDeadlinePassesWhilePrepareWaits() {
             running()
                     .receive(prepare())
                     .on(new DeadlinePassed())
-                    .expectActions(new CancelUnit())
-                    .on(new UnitEnded(true))
-                    .completeLiveRollbackAndTombstone()
+                    .expectActions(new DisconnectUnit(), new RollBackLive())
+                    .on(new RollbackEnded())
+                    .completeTombstone()
                     .expectActions(votedNo(AbortTexts.TIMED_OUT));
         }
 
@@ -302,13 +305,31 @@ class BranchWorkTest {
         }
 
         @Test
-        void deadlineRollsBackOnlyAfterRunningWorkEnds() {
+        @Tag("P15")
+        void deadlineRollsBackWithoutWaitingForRunningWork() {
             running()
                     .on(new DeadlinePassed())
+                    .expectActions(new DisconnectUnit(), new RollBackLive())
+                    .on(new RollbackEnded())
+                    .completeTombstone()
                     .expectNoActions()
-                    .on(new UnitEnded(true))
-                    .completeLiveRollbackAndTombstone()
-                    .expectNoActions();
+                    .on(NEXT_CALL)
+                    .expectActions(new RefuseWork(Refusal.TRANSACTION_OVER))
+                    .receive(prepare())
+                    .expectActions(votedNo(AbortTexts.TIMED_OUT));
+        }
+
+        @Test
+        @Tag("P15")
+        void abortIsAcknowledgedAtTheDeadlineIfCancelledWorkNeverEnds() {
+            running()
+                    .receive(BranchScript.abort())
+                    .expectActions(new CancelUnit())
+                    .on(new DeadlinePassed())
+                    .expectActions(new DisconnectUnit(), new RollBack())
+                    .on(new RollbackEnded())
+                    .completeTombstone()
+                    .expectActions(acknowledged());
         }
 
         @Test

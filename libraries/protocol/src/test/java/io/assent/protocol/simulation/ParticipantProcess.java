@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -302,6 +303,9 @@ final class ParticipantProcess {
     }
 
     private void unitEnds(Slot slot, RunningCall running) {
+        if (running.failed) {
+            return; // The deadline has ended the unit.
+        }
         slot.unitRuns = false;
         running.unitsLeft--;
         Database.Session session = slot.session;
@@ -412,6 +416,11 @@ final class ParticipantProcess {
                     slot.running.cancelled = true;
                 }
                 world.trace().moment("unit cancelled by a message");
+            }
+            case BranchAction.DisconnectUnit a -> {
+                Objects.requireNonNull(slot.running).failed = true;
+                slot.unitRuns = false;
+                world.trace().moment("unit disconnected at the deadline");
             }
             case BranchAction.ReportVote a -> voted(slot, a.vote());
             case BranchAction.Reply a -> reply(slot, a.reply());

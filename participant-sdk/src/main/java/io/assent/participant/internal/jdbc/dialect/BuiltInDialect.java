@@ -99,6 +99,14 @@ public interface BuiltInDialect {
     /** Prepares a connection for completing a branch that another connection has prepared. */
     default void beforeRecovery(Connection connection) throws SQLException {}
 
+    /**
+     * Ends the session of a connection that another thread may be using, without committing anything (rule P15). If
+     * possible, it also cancels what the SDK does not see, such as a cursor's fetch or a call of the driver's own API.
+     */
+    default void disconnect(Connection connection) throws SQLException {
+        connection.abort(Runnable::run);
+    }
+
     /** Resets the driver's state once no branch is associated with the connection. */
     default void afterBranch(Connection connection) {}
 }

@@ -48,8 +48,10 @@ public final class XaSession {
     private final TransactionEndDetector endDetector = new TransactionEndDetector();
     private final IsolationControl isolationControl = new IsolationControl();
 
-    /** Whether a branch is associated with the connection. */
+    /** Whether a branch is associated with the connection. Closing leaves it set, so that auto-commit stays off. */
     private volatile boolean inBranch;
+
+    private volatile boolean disconnected;
 
     /** Whether a branch has switched auto-commit off. It can stay off until a statement outside a branch needs it. */
     private boolean autoCommitOff;
@@ -260,8 +262,19 @@ public final class XaSession {
         closeGuard.closeNow();
     }
 
+    /** Closes the connection of a branch that is not prepared, while another thread may be using it (rule P15). */
+    public void disconnect() {
+        disconnected = true;
+        closeQuietly(() -> engine.disconnect(physical));
+        terminate();
+    }
+
+    /** Returns whether {@link #disconnect} has left the rollback to the database. */
+    public boolean isDisconnected() {
+        return disconnected;
+    }
+
     private void closeConnection() {
-        inBranch = false;
         closeQuietly(physical::close);
         closeQuietly(xaConnection::close);
     }

@@ -4,6 +4,7 @@ import io.assent.participant.BranchRefusedException;
 import io.assent.participant.Deadline;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.ProblemType;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
@@ -14,6 +15,8 @@ import org.jspecify.annotations.Nullable;
  * and instead take turns through {@link #awaitTurn}. All methods except {@link #lock} need the lock.
  */
 final class BranchLock {
+
+    private static final long POLL_MILLIS = 250;
 
     private final TransactionId transaction;
     private final ReentrantLock lock = new ReentrantLock();
@@ -28,8 +31,20 @@ final class BranchLock {
         this.transaction = transaction;
     }
 
-    void lock() {
-        lock.lock();
+    /** Acquires the lock regardless of interrupts, and runs the action periodically while another thread holds it. */
+    void lock(Runnable whileWaiting) {
+        boolean interrupted = false;
+        for (boolean locked = lock.tryLock(); !locked; ) {
+            whileWaiting.run();
+            try {
+                locked = lock.tryLock(POLL_MILLIS, TimeUnit.MILLISECONDS);
+            } catch (InterruptedException e) {
+                interrupted = true;
+            }
+        }
+        if (interrupted) {
+            Thread.currentThread().interrupt();
+        }
     }
 
     /** Releases the lock, and lets the waiting threads check whether it is their turn. */

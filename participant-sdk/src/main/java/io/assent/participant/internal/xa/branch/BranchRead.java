@@ -40,10 +40,11 @@ public final class BranchRead implements AutoCloseable {
     /**
      * Makes a call while nothing else uses the branch.
      *
+     * @param cancel runs on another thread, possibly several times, if the call outlasts the branch's deadline
      * @throws BranchRefusedException if the branch has been prepared or has ended
      */
-    public @Nullable Object run(ThrowingCall call) throws Throwable {
-        return branch.read(token, call);
+    public @Nullable Object run(ThrowingCall call, Runnable cancel) throws Throwable {
+        return branch.read(token, call, cancel);
     }
 
     /** Makes a change while nothing else uses the branch. Returns false if it fails or the branch has ended. */

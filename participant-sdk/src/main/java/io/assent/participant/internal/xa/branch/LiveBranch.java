@@ -37,8 +37,8 @@ import org.springframework.transaction.support.TransactionSynchronization;
  * ParticipantBranch}. Units of work, coordinators' messages and recovery each give this class an event. {@link #perform}
  * passes it to the role under the branch's lock, and executes the resulting actions on the resource.
  *
- * <p>A unit runs without that lock, so messages are accepted meanwhile, and the role accounts for that. This object is
- * dropped as soon as it holds nothing that would be lost, because the authoritative state is in the resource.
+ * <p>A unit runs without that lock, so messages are accepted meanwhile, and the role accounts for that. The
+ * deadline ends a unit without its thread (rule P15). This object is dropped as soon as it holds nothing that would be lost, because the authoritative state is in the resource.
  */
 public final class LiveBranch {
 
@@ -69,6 +69,9 @@ public final class LiveBranch {
 
     /** The running unit of work, if any. */
     private @Nullable Unit unit;
+
+    /** Cancels the call that a read is making, if any. That call holds the lock. */
+    private volatile @Nullable Runnable cancelRead;
 
     /** The pending reply to a message that the role can handle only after the unit has ended. */
     private @Nullable CompletableFuture<Optional<Reply>> pendingReply;
@@ -103,6 +106,9 @@ public final class LiveBranch {
 
         /** Requests cancellation of the unit. May be called from any thread. */
         void cancel();
+
+        /** Closes the unit's connection from another thread, because the deadline has passed. */
+        void disconnect();
     }
 
     /**
@@ -191,7 +197,7 @@ public final class LiveBranch {
 
     /** Runs the work under the branch's lock, and then drops the branch if it is no longer needed. */
     <T extends @Nullable Object> T withLock(Supplier<T> work) {
-        lock.lock();
+        lock.lock(this::cancelOverdueRead);
         try {
             return work.get();
         } finally {
@@ -200,6 +206,13 @@ public final class LiveBranch {
                 collaborators.dropped().accept(this);
             }
             lock.unlock();
+        }
+    }
+
+    private void cancelOverdueRead() {
+        Runnable cancel = cancelRead;
+        if (cancel != null && timers.deadline().isOver()) {
+            cancel.run();
         }
     }
 
@@ -269,18 +282,20 @@ public final class LiveBranch {
                 && Objects.equals(token, working.work().token());
     }
 
-    /** Makes a call for an open read. */
+    /** Makes a call for an open read. Another thread runs {@code cancel} if the call outlasts the deadline. */
     @Nullable
-    Object read(@Nullable String token, ThrowingCall call) throws Throwable {
-        lock.lock();
+    Object read(@Nullable String token, ThrowingCall call, Runnable cancel) throws Throwable {
+        lock.lock(this::cancelOverdueRead);
         try {
             if (!isWorking(token)) {
                 throw state.isInDoubt()
                         ? Rejections.unreadable(transaction)
                         : Rejections.transactionOver(transaction, "The branch ended while a query was using it");
             }
+            cancelRead = cancel;
             return call.run();
         } finally {
+            cancelRead = null;
             lock.unlock();
         }
     }
@@ -303,13 +318,13 @@ public final class LiveBranch {
      */
     public boolean end(@Nullable String failure, List<TransactionSynchronization> callbacks, CacheChanges changes) {
         return withLock(() -> {
-            unit = null;
             endedUnits.add(callbacks, changes);
-            BranchAction response = perform(new BranchEvent.UnitEnded(failure == null, failure));
-            if (pendingReply != null) {
-                pendingReply.complete(replyIn(response));
-                pendingReply = null;
+            if (unit == null) { // The deadline has ended it.
+                completeUnitsIfOver();
+                return false;
             }
+            unit = null;
+            perform(new BranchEvent.UnitEnded(failure == null, failure));
             return canCommit();
         });
     }
@@ -403,13 +418,13 @@ public final class LiveBranch {
             event = null;
             for (BranchAction action : step.actions()) {
                 switch (action) {
-                    case BranchAction.Reporting reporting ->
-                        event = operations.execute(reporting, isolation, timers.deadline());
+                    case BranchAction.Reporting reporting -> event = execute(reporting);
                     case BranchAction.RefuseWork rejection -> response = rejection;
                     case BranchAction.ReportVote vote -> response = vote;
                     case BranchAction.Reply reply -> response = reply;
                     case BranchAction.GrantWork grant -> {}
                     case BranchAction.CancelUnit cancel -> cancelUnit();
+                    case BranchAction.DisconnectUnit disconnect -> disconnectUnit();
                     case BranchAction.QueryPeers inquiry -> inquire(inquiry);
                     case BranchAction.ReportNotice report ->
                         collaborators.notices().record(transaction, report.notice());
@@ -418,11 +433,32 @@ public final class LiveBranch {
         }
         timers.stateChanged(before, state);
         collaborators.recentAborts().record(state, response);
-        if (!state.isInDoubt() && state.work() == null) {
-            // Before the reply, so that whoever learns of the commit finds no obsolete entry in a cache.
-            endedUnits.complete(state);
+        // Before the reply, so that whoever learns of the commit finds no obsolete entry in a cache.
+        completeUnitsIfOver();
+        if (pendingReply != null && unit == null) {
+            pendingReply.complete(replyIn(response));
+            pendingReply = null;
         }
         return response;
+    }
+
+    private BranchEvent execute(BranchAction.Reporting action) {
+        if (!canCommit() && lock.isReadByOtherThread()) {
+            resource.preventReuse(); // That thread may still fetch the rows of an open result.
+        }
+        return operations.execute(action, isolation, timers.deadline());
+    }
+
+    private void completeUnitsIfOver() {
+        if (!state.isInDoubt() && state.work() == null) {
+            endedUnits.complete(state);
+        }
+    }
+
+    private void disconnectUnit() {
+        LOG.warn("Rolling back a branch whose method is still running at the deadline: transaction={}", transaction);
+        Objects.requireNonNull(unit).disconnect();
+        unit = null;
     }
 
     private void cancelUnit() {

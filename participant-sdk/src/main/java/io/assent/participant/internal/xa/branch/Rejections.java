@@ -2,13 +2,19 @@ package io.assent.participant.internal.xa.branch;
 
 import io.assent.participant.BranchRefusedException;
 import io.assent.participant.ResourceBranch;
+import io.assent.protocol.AbortReason;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.participant.Refusal;
 import java.net.URI;
+import org.jspecify.annotations.Nullable;
 
 /** Creates the exceptions that the caller of a business method receives when a branch rejects its work. */
 public final class Rejections {
+
+    /** The reason of an abort whose deadline has ended work that was still running (rule P15). */
+    public static final AbortReason TIMED_OUT =
+            new AbortReason(AbortReason.Code.TIMEOUT, null, "the transaction timed out before the branch voted");
 
     private Rejections() {}
 
@@ -82,7 +88,7 @@ public final class Rejections {
     }
 
     /** Returns the error for a transaction that accepts no more work. */
-    public static BranchRefusedException transactionOver(TransactionId transaction, String detail) {
+    public static BranchRefusedException transactionOver(@Nullable TransactionId transaction, String detail) {
         return new BranchRefusedException(
                 ProblemType.TRANSACTION_OVER, transaction, detail + ". Abort the transaction and begin a new one.");
     }

@@ -10,6 +10,7 @@ import io.assent.participant.internal.jdbc.pool.BranchPermit;
 import io.assent.participant.internal.jdbc.pool.XaSession;
 import io.assent.participant.internal.jdbc.sql.JdbcProxies;
 import io.assent.participant.internal.jdbc.sql.SqlText;
+import io.assent.participant.internal.xa.branch.Rejections;
 import io.assent.protocol.AbortReason;
 import java.lang.reflect.Method;
 import java.sql.Connection;
@@ -51,6 +52,9 @@ public abstract class BranchSession {
     private @Nullable BranchConnection firstHandle;
     private volatile @Nullable Statement running;
     private volatile boolean ended;
+
+    /** The branch's permit, once a statement has run. The pooled session may have another one by now. */
+    private volatile @Nullable BranchPermit permit;
 
     BranchSession(Supplier<Connection> connection, DatabaseTraits traits) {
         this.connection = SingletonSupplier.of(connection)::obtain;
@@ -192,15 +196,17 @@ public abstract class BranchSession {
                 }
                 tenant().beforeStatement(sql, xaSession());
                 // The permit shows the statement to the detection of deadlocks between services.
-                BranchPermit permit = xaSession().permit();
-                permit.begin(failAsVictim());
+                BranchPermit own = xaSession().permit();
+                permit = own;
+                own.begin(endWait());
                 try {
+                    failure.checkUsable(xaSession); // Either timeOut() sees the statement, or this sees the timeout.
                     return JdbcProxies.forward(statement, method, args);
                 } catch (SQLException e) {
                     xaSession().recordFailure(e);
                     throw e;
                 } finally {
-                    permit.end();
+                    own.end();
                 }
             });
         } finally {
@@ -223,11 +229,13 @@ public abstract class BranchSession {
         }
     }
 
-    /** Returns the action with which another thread ends this thread's wait for a lock, to resolve a deadlock. */
-    Consumer<AbortReason> failAsVictim() {
+    /** Returns the action with which another thread ends this thread's wait, for a deadlock or the deadline. */
+    Consumer<AbortReason> endWait() {
         Thread waiting = Thread.currentThread();
         return reason -> {
-            failure.recordDeadlock(reason);
+            if (reason.code() == AbortReason.Code.DEADLOCK) {
+                failure.recordDeadlock(reason);
+            }
             cancel();
             try {
                 xaSession().engine().lockWaits().wake(xaSession().connection(), waiting);
@@ -248,6 +256,22 @@ public abstract class BranchSession {
                 LOG.debug("Failed to cancel a statement", e);
             }
         }
+    }
+
+    /**
+     * Rejects further statements because the deadline has passed, and cancels the running one. Any thread may call this
+     * method.
+     *
+     * @return whether a statement was running. It misses the cancellation if it has not reached the database yet
+     */
+    boolean timeOut() {
+        failure.recordTimeout();
+        BranchPermit own = permit;
+        BranchPermit.Activity activity = own == null ? null : own.activity();
+        if (own != null) {
+            own.cancel(activity, Rejections.TIMED_OUT);
+        }
+        return activity != null;
     }
 
     /** Rejects further calls, and restores the settings that the session has changed. */

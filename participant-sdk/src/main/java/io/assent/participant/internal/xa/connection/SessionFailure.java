@@ -1,6 +1,9 @@
 package io.assent.participant.internal.xa.connection;
 
+import io.assent.participant.BranchRefusedException;
+import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.jdbc.pool.XaSession;
+import io.assent.participant.internal.xa.branch.Rejections;
 import io.assent.participant.internal.xa.spring.ErrorMessages;
 import io.assent.protocol.AbortReason;
 import java.sql.SQLException;
@@ -29,6 +32,9 @@ final class SessionFailure {
     private volatile @Nullable String deadlock;
 
     private volatile boolean cancelled;
+
+    /** Whether the deadline has ended the work. */
+    private volatile boolean timedOut;
 
     @Nullable
     String error() {
@@ -79,6 +85,12 @@ final class SessionFailure {
         cancelled = true;
     }
 
+    void recordTimeout() {
+        timedOut = true;
+        cancelled = true;
+        violation = Rejections.TIMED_OUT.message();
+    }
+
     /**
      * Throws if no further statement may run.
      *
@@ -100,13 +112,24 @@ final class SessionFailure {
         }
     }
 
-    /** Returns the exception for the application, which names a deadlock or the earlier error that has caused this one. */
+    /** Returns the exception for the application, which names a deadlock, the deadline or an earlier error as the cause. */
     SQLException explain(SQLException failure, @Nullable XaSession session) {
         if (deadlock != null) {
             // Not the cause, because Spring would translate that and report a timeout.
             SQLException victim = new SQLTransactionRollbackException(deadlock, "40001");
             victim.addSuppressed(failure);
             return victim;
+        }
+        if (timedOut) {
+            // Libraries clean up only after an SQLException. Its cause determines the response or the initiator's
+            // exception.
+            TransactionContext context = TransactionContext.current();
+            BranchRefusedException rejection = Rejections.transactionOver(
+                    context == null ? null : context.idIfBegun().orElse(null),
+                    "The transaction has timed out, and its branch has been rolled back");
+            SQLException late = new SQLException(rejection.getMessage(), rejection);
+            late.addSuppressed(failure);
+            return late;
         }
         return session == null ? failure : session.engine().explain(failure, error);
     }

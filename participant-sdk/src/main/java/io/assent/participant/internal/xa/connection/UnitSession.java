@@ -1,5 +1,6 @@
 package io.assent.participant.internal.xa.connection;
 
+import io.assent.participant.Deadline;
 import io.assent.participant.ResourceBranch;
 import io.assent.participant.internal.advice.ThrowingCall;
 import io.assent.participant.internal.context.WriteWatch;
@@ -15,8 +16,10 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Savepoint;
 import java.sql.Statement;
+import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +35,11 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 public final class UnitSession extends BranchSession implements BranchAccess {
 
     private static final Logger LOG = LoggerFactory.getLogger(UnitSession.class);
+
+    /** How long, and how often, a statement is cancelled before its connection is closed regardless. */
+    private static final Duration CANCEL_TIMEOUT = Duration.ofSeconds(2);
+
+    private static final Duration CANCEL_INTERVAL = Duration.ofMillis(50);
 
     private final SavepointSeal seal = new SavepointSeal();
     private boolean readOnly;
@@ -240,7 +248,7 @@ public final class UnitSession extends BranchSession implements BranchAccess {
             throw new DataAccessResourceFailureException("The branch has lost its connection", e);
         }
         try {
-            acquire.accept(permit.begin(failAsVictim())::blockedBy);
+            acquire.accept(permit.begin(endWait())::blockedBy);
         } finally {
             permit.end();
         }
@@ -259,6 +267,20 @@ public final class UnitSession extends BranchSession implements BranchAccess {
     @Override
     public boolean hasSelectedData() {
         return isUsed() && tenant().settings().selectsData();
+    }
+
+    /** A database keeps the locks of a closed connection for as long as its statement runs, so that is ended first. */
+    @Override
+    public void disconnect() {
+        Deadline until = Deadline.in(CANCEL_TIMEOUT);
+        while (timeOut() && !until.isOver()) {
+            LockSupport.parkNanos(CANCEL_INTERVAL.toNanos());
+        }
+        try {
+            xaSession().disconnect();
+        } catch (SQLException e) {
+            LOG.debug("The pool has already closed the connection", e);
+        }
     }
 
     @Override

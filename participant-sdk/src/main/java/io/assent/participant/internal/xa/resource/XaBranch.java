@@ -22,7 +22,6 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import javax.transaction.xa.XAException;
 import javax.transaction.xa.XAResource;
@@ -70,8 +69,8 @@ final class XaBranch implements ResourceBranch {
 
     private State state = State.DETACHED;
 
-    /** Null if and only if the state is {@code DETACHED}. */
-    private @Nullable BorrowedSession borrowed;
+    /** Null if and only if the state is {@code DETACHED}. The deadline may clear it while a unit is running. */
+    private volatile @Nullable BorrowedSession borrowed;
 
     /** Whether the borrowed session has inserted or deferred the branch row (F2). Only read-only work can lack it. */
     private boolean rowInserted;
@@ -110,8 +109,9 @@ final class XaBranch implements ResourceBranch {
     }
 
     private void useSdkTimeout() {
-        if (borrowed != null) {
-            borrowed.session().networkTimeout().useSdkTimeout();
+        BorrowedSession open = borrowed;
+        if (open != null) {
+            open.session().networkTimeout().useSdkTimeout();
         }
     }
 
@@ -177,6 +177,15 @@ final class XaBranch implements ResourceBranch {
         return open.connection();
     }
 
+    /** Returns the session for a running unit, whose branch the deadline may have ended. */
+    private BorrowedSession requireSession() throws SQLException {
+        BorrowedSession open = borrowed;
+        if (open == null) {
+            throw new SQLException("The transaction has timed out, and its branch has been rolled back");
+        }
+        return open;
+    }
+
     @Override
     public void preventReuse() {
         reusable = false;
@@ -191,8 +200,9 @@ final class XaBranch implements ResourceBranch {
     private Optional<String> findDamage() {
         useSdkTimeout();
         try {
-            XaSession.of(connection()).insertDeferredRow();
-            boolean intact = !rowInserted || database.records().isVisibleInBranch(connection(), xid.transaction());
+            Connection connection = requireSession().connection();
+            XaSession.of(connection).insertDeferredRow();
+            boolean intact = !rowInserted || database.records().isVisibleInBranch(connection, xid.transaction());
             return intact ? Optional.empty() : Optional.of(BuiltInDialect.DAMAGED);
         } catch (SQLException e) {
             LOG.info("A branch failed its integrity check: transaction={} cause={}", xid.transaction(), e.getMessage());
@@ -204,14 +214,15 @@ final class XaBranch implements ResourceBranch {
     public boolean restart(Deadline deadline) {
         until = deadline;
         try {
-            restartAt(connection().getTransactionIsolation());
+            BorrowedSession open = requireSession();
+            restartAt(open.connection().getTransactionIsolation());
+            open.session().isolationControl().begin(restarter, /* declared= */ true);
         } catch (SQLException e) {
             throw new CannotCreateTransactionException(
                     "Failed to restart the branch of " + xid.transaction()
                             + " for a retry. Retry the whole transaction.",
                     e);
         }
-        Objects.requireNonNull(borrowed).session().isolationControl().begin(restarter, /* declared= */ true);
         return true;
     }
 
@@ -222,7 +233,7 @@ final class XaBranch implements ResourceBranch {
      * Any failure closes the session, so that an application that catches the exception cannot work outside the branch.
      */
     private void restartAt(int isolation) throws SQLException {
-        BorrowedSession open = Objects.requireNonNull(borrowed);
+        BorrowedSession open = requireSession();
         try {
             endWork(open, XAResource.TMSUCCESS);
             open.session().resource().rollback(xid);
@@ -274,7 +285,7 @@ final class XaBranch implements ResourceBranch {
         try {
             endWork(open, XAResource.TMSUCCESS);
         } catch (XAException e) {
-            return failPrepare(describe("XA end", e), e);
+            return failPrepare(XaFailures.describe("XA end", e), e);
         }
         PrepareResult result = prepare(open);
         stored.afterPrepare(result);
@@ -289,8 +300,8 @@ final class XaBranch implements ResourceBranch {
                 return PrepareResult.UNKNOWN; // It has written its row, so it cannot be read-only.
             }
         } catch (XAException e) {
-            PrepareResult failed = failPrepare(describe("XA prepare", e), e);
-            return isRollback(e) ? failed : PrepareResult.UNKNOWN;
+            PrepareResult failed = failPrepare(XaFailures.describe("XA prepare", e), e);
+            return XaFailures.isRollback(e) ? failed : PrepareResult.UNKNOWN;
         }
         switch (database.dialect().prepared()) {
             case LOST_WITH_CONNECTION -> open.session().markPrepared();
@@ -329,16 +340,6 @@ final class XaBranch implements ResourceBranch {
             state = State.ENDED;
             open.session().end(xid, flag);
         }
-    }
-
-    /** Describes an XA failure, preferring the database's message because it is more informative than the driver's. */
-    private static String describe(String step, XAException e) {
-        String message = e.getCause() instanceof SQLException cause ? cause.getMessage() : e.getMessage();
-        return step + " failed with code " + e.errorCode + (message == null ? "" : ": " + message);
-    }
-
-    private static boolean isRollback(XAException e) {
-        return e.errorCode >= XAException.XA_RBBASE && e.errorCode <= XAException.XA_RBEND;
     }
 
     /**
@@ -383,6 +384,10 @@ final class XaBranch implements ResourceBranch {
     public void rollBackLive() {
         BorrowedSession held = borrowed;
         if (held == null) {
+            return;
+        }
+        if (held.session().isDisconnected()) {
+            discard(held);
             return;
         }
         Optional<String> failure = completeAndRelease(held, resource -> {
@@ -465,7 +470,7 @@ final class XaBranch implements ResourceBranch {
             call.on(held.session().resource());
         } catch (XAException e) {
             LOG.warn("Failed to complete a branch: transaction={} code={}", xid.transaction(), e.errorCode, e);
-            return Optional.of(describe("XA completion", e));
+            return Optional.of(XaFailures.describe("XA completion", e));
         }
         release(held);
         return Optional.empty();

@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.annotation.Isolation;
 
 /**
- * Gives one unit of work access to the resource of its branch. Confined to the unit's thread, except for cancellation.
+ * Gives one unit of work access to the resource of its branch. Confined to the unit's thread, except for {@link
+ * #cancel} and {@link #disconnect}.
  */
 public interface BranchAccess {
 
@@ -83,6 +84,9 @@ public interface BranchAccess {
 
     /** Cancels the running statement and rejects further ones. */
     void cancel();
+
+    /** Cancels the access because the deadline has passed, and closes its connection (rule P15). */
+    void disconnect();
 
     /** Ends the access. */
     void end();

@@ -7,6 +7,7 @@ import io.assent.participant.WorkOutsideBranchException;
 import io.assent.participant.internal.context.OptionalWork;
 import io.assent.participant.internal.xa.branch.CacheChanges;
 import io.assent.participant.internal.xa.branch.LiveBranch;
+import io.assent.participant.internal.xa.branch.Rejections;
 import io.assent.protocol.TransactionId;
 import io.assent.transport.RemoteText;
 import java.util.List;
@@ -33,7 +34,7 @@ import org.springframework.transaction.support.TransactionSynchronization;
  * an SQL error that the method may have caught, after which the branch is checked for damage. A <em>violation</em>, such as a
  * write in a read-only method, forbids the commit although the method has returned.
  *
- * <p>An instance is confined to its thread, except for {@link #cancel}.
+ * <p>An instance is confined to its thread, except for {@link #cancel} and {@link #disconnect}.
  */
 final class UnitOfWork implements LiveBranch.Unit {
 
@@ -421,5 +422,11 @@ final class UnitOfWork implements LiveBranch.Unit {
     @Override
     public void cancel() {
         access.cancel();
+    }
+
+    @Override
+    public void disconnect() {
+        ContextState.of(context).setRollbackOnly(Rejections.TIMED_OUT);
+        access.disconnect();
     }
 }

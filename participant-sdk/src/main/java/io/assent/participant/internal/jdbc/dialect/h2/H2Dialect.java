@@ -37,7 +37,7 @@ final class H2Dialect implements Dialect, BuiltInDialect {
     private static final int LOCK_TIMEOUT = 50200;
     private static final int CONCURRENT_UPDATE = 90131;
 
-    private final DatabaseGuard guard = new H2Guard();
+    private final H2Guard guard = new H2Guard();
 
     @Override
     public String name() {
@@ -212,6 +212,11 @@ final class H2Dialect implements Dialect, BuiltInDialect {
     @Override
     public Isolation isolationAgainstLostUpdates() {
         return Isolation.REPEATABLE_READ;
+    }
+
+    @Override
+    public void disconnect(Connection connection) throws SQLException {
+        H2Sessions.close(connection, guard);
     }
 
     @Override

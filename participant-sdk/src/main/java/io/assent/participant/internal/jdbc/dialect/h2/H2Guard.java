@@ -133,6 +133,16 @@ final class H2Guard implements DatabaseGuard {
         });
     }
 
+    /** Runs an action that ends a transaction without using JDBC. */
+    void serialize(Runnable action) {
+        lock.lock();
+        try {
+            action.run();
+        } finally {
+            lock.unlock();
+        }
+    }
+
     private @Nullable Object withLock(JdbcCall call) throws Throwable {
         lock.lock();
         try {

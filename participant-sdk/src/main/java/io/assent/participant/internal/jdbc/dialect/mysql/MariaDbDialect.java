@@ -91,6 +91,16 @@ final class MariaDbDialect extends AbstractMySqlDialect {
         return InnoDbLockWaits.MARIADB;
     }
 
+    /** With MariaDB's driver, any statement cancels what its connection is running. Closing it would wait for that. */
+    @Override
+    public void disconnect(Connection connection) throws SQLException {
+        try {
+            connection.createStatement().cancel();
+        } finally {
+            super.disconnect(connection);
+        }
+    }
+
     @Override
     public boolean endsBranch(SQLException failure) {
         return failure.getErrorCode() == DEADLOCK;

@@ -242,6 +242,18 @@ final class PostgresDialect implements Dialect, BuiltInDialect, PipelinedInsert 
         return new PostgresLockWaits();
     }
 
+    /** Uses reflection, because the SDK does not depend on the driver. */
+    @Override
+    public void disconnect(Connection connection) throws SQLException {
+        try {
+            Class<?> driver = Class.forName("org.postgresql.PGConnection");
+            driver.getMethod("cancelQuery").invoke(connection.unwrap(driver));
+        } catch (ReflectiveOperationException | SQLException e) {
+            LOG.debug("Failed to cancel the statement of a connection", e);
+        }
+        BuiltInDialect.super.disconnect(connection);
+    }
+
     /** The driver's two proxies only serve its own XA and pool interfaces. An application's wrapper is kept. */
     @Override
     public Connection connectionOf(XAConnection session) throws SQLException {
