@@ -135,6 +135,9 @@ final class CoordinatedRunner implements TransactionRunner {
             }
             completion.complete();
             return result;
+        } catch (Throwable failure) {
+            completion.abortUnlessRequested(failure);
+            throw failure;
         } finally {
             ContextState.of(context).end();
             bound.close();

@@ -49,6 +49,9 @@ final class TransactionCompletion {
     private int status = TransactionSynchronization.STATUS_UNKNOWN;
     private boolean completing;
 
+    /** Whether a commit or abort request may have been sent. */
+    private boolean requested;
+
     TransactionCompletion(
             CoordinatorClient coordinators,
             LocalBranches local,
@@ -162,6 +165,13 @@ final class TransactionCompletion {
         }
     }
 
+    /** Aborts after a failure that has kept the completion from requesting any outcome. */
+    void abortUnlessRequested(Throwable failure) {
+        if (!requested && status == TransactionSynchronization.STATUS_UNKNOWN) {
+            abort(failure.toString());
+        }
+    }
+
     /** Runs the callbacks for the outcome. The transaction must no longer be bound to the thread. */
     void afterCompletion() {
         CompletionCallbacks.run(
@@ -184,6 +194,7 @@ final class TransactionCompletion {
 
     private void commit(TransactionId transaction) {
         Deadline until = context.deadline().plus(COMMIT_GRACE_PERIOD);
+        requested = true;
         try {
             TransactionView committed =
                     observe("commit", () -> coordinators.commit(transaction, state.commitMembers(), until));
@@ -275,10 +286,11 @@ final class TransactionCompletion {
         beforeCompletion();
         try {
             local.rollBack(context);
-        } catch (RuntimeException e) {
+        } catch (RuntimeException | Error e) {
             LOG.warn("Failed to roll back the initiator's own branch: transaction={}", context.idIfBegun(), e);
         }
         state.end();
+        requested = true;
         context.idIfBegun().ifPresent(transaction -> {
             Outcome outcome = null;
             try {

@@ -1,4 +1,4 @@
-/** Internal: creates the SDK's own threads. */
+/** Internal: creates the SDK's own threads, and handles interrupts of the application's. */
 @NullMarked
 package io.assent.participant.internal.concurrent;
 

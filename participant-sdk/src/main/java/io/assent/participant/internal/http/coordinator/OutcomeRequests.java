@@ -5,6 +5,7 @@ import static io.assent.participant.internal.http.coordinator.MemberConverter.co
 import io.assent.participant.CoordinatorRefusedException;
 import io.assent.participant.Deadline;
 import io.assent.participant.OutcomeUnknownException;
+import io.assent.participant.internal.concurrent.Interrupts;
 import io.assent.participant.internal.http.coordinator.CoordinatorHttp.Response;
 import io.assent.participant.internal.http.coordinator.CoordinatorRetry.Limits;
 import io.assent.participant.internal.http.coordinator.LocalParticipants.InlineCommit;
@@ -150,7 +151,7 @@ final class OutcomeRequests {
 
     private <T> T callOrThrowUnknown(TransactionId transaction, Deadline until, Function<URI, Response<T>> request) {
         try {
-            return router.call(transaction.group(), Limits.until(until), request);
+            return Interrupts.postponed(() -> router.call(transaction.group(), Limits.until(until), request));
         } catch (NoResponseException e) {
             throw new OutcomeUnknownException(
                     transaction,

@@ -4,6 +4,7 @@ import io.assent.participant.BranchRefusedException;
 import io.assent.participant.Deadline;
 import io.assent.participant.ResourceBranch;
 import io.assent.participant.internal.advice.ThrowingCall;
+import io.assent.participant.internal.concurrent.Interrupts;
 import io.assent.protocol.Member;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.Vote;
@@ -446,7 +447,8 @@ public final class LiveBranch {
         if (!canCommit() && lock.isReadByOtherThread()) {
             resource.preventReuse(); // That thread may still fetch the rows of an open result.
         }
-        return operations.execute(action, isolation, timers.deadline());
+        Supplier<BranchEvent> operation = () -> operations.execute(action, isolation, timers.deadline());
+        return action instanceof BranchAction.BeginWork ? operation.get() : Interrupts.postponed(operation);
     }
 
     private void completeUnitsIfOver() {

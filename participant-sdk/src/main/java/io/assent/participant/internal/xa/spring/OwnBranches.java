@@ -5,6 +5,7 @@ import io.assent.participant.ContextState;
 import io.assent.participant.LocalBranches;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.TransactionContext.Scope;
+import io.assent.participant.internal.concurrent.Interrupts;
 import io.assent.participant.internal.jdbc.OrmSupport;
 import io.assent.participant.internal.xa.spring.ThreadScope.EntryPoint;
 import java.time.Duration;
@@ -98,9 +99,9 @@ public record OwnBranches(
 
     @Override
     public List<BranchMember> prepare(TransactionContext context) {
-        return units.participants().all().stream()
+        return Interrupts.postponed(() -> units.participants().all().stream()
                 .flatMap(participant -> participant.memberIn(context).prepareForCommit().stream())
-                .toList();
+                .toList());
     }
 
     /** A failure must neither keep the other databases locked nor hide the reason for the rollback from the caller. */
