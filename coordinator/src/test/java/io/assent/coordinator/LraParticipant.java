@@ -21,6 +21,8 @@ import java.util.stream.Stream;
 /** A participant of sagas on loopback. It records every request, and responds with 200 unless told otherwise. */
 final class LraParticipant implements AutoCloseable {
 
+    static final Map<String, String> CONFIRMED = Map.of("Assent-Callback", "done");
+
     private final HttpServer server;
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
     private final Queue<Call> calls = new ConcurrentLinkedQueue<>();
@@ -47,7 +49,7 @@ final class LraParticipant implements AutoCloseable {
     private void handle(HttpExchange exchange) throws IOException {
         try (exchange) {
             String path = exchange.getRequestURI().getPath();
-            Response usual = responses.getOrDefault(path, new Response(200, "", Map.of()));
+            Response usual = responses.getOrDefault(path, new Response(200, "", CONFIRMED));
             Response response = exchange.getRequestHeaders().containsKey("Long-Running-Action")
                     ? usual
                     : withoutSaga.getOrDefault(path, usual);
@@ -81,7 +83,11 @@ final class LraParticipant implements AutoCloseable {
     }
 
     void rejectWithoutSaga(String path, String body) {
-        withoutSaga.put(path, new Response(400, body, Map.of()));
+        rejectWithoutSaga(path, body, Map.of());
+    }
+
+    void rejectWithoutSaga(String path, String body, Map<String, String> headers) {
+        withoutSaga.put(path, new Response(400, body, headers));
     }
 
     void respondWithLocation(String path, int status, String location) {

@@ -95,9 +95,9 @@ class SagaExtensionsTest extends SagaNodeFixture {
         lra.awaitView(
                 saga,
                 "/steps/0/lastError",
-                "The compensate link returned HTTP 200 with a body, which is no confirmation; check for a proxy or a"
-                        + " login filter: {\"code\":401}");
-        shop.respond("/" + SDK_STEP + "/compensate", 200, "");
+                "The compensate link returned HTTP 200 without Assent-Callback: done, which is no confirmation; check"
+                        + " for a proxy or a filter: {\"code\":401}");
+        shop.respond("/" + SDK_STEP + "/compensate", 200, "", LraParticipant.CONFIRMED);
         TIME.advance(Duration.ofMinutes(2));
         lra.awaitFinished(saga, "Cancelled");
     }

@@ -7,9 +7,10 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.web.server.LocalServerPort;
 
-/** Tests which bodies confirm the compensation of an SDK's step if a filter of the application rewrites responses. */
+/** Tests which responses confirm the compensation of an SDK's step if a filter of the application rewrites or replaces them. */
 @SystemTest
 class WrappedCallbackTest extends SagaNodeFixture {
 
@@ -32,6 +33,7 @@ class WrappedCallbackTest extends SagaNodeFixture {
     @CsvSource(delimiter = '|', textBlock = """
             {"code":0,"data":""}                          | {"code":0,"data":"TEXT"}
             {"status":200,"data":null,"at":1798761600000} | {"status":400,"data":"TEXT","at":1798761600007}
+            ''                                            | TEXT
             <!-- shop -->                                 | TEXT <!-- shop -->
             """)
     void emptyEnvelopeOfAReleasedSdkConfirms(String body, String rejection) {
@@ -53,21 +55,42 @@ class WrappedCallbackTest extends SagaNodeFixture {
         shop.respond(PATH, 200, body);
         shop.rejectWithoutSaga(PATH, rejection.replace("TEXT", REJECTION));
 
+        assertRetried(200, ": " + body);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {200, 201, 204, 410})
+    void emptyResponseOfAFilterDoesNotConfirm(int status) {
+        shop.respond(PATH, status, "");
+
+        assertRetried(status, "");
+    }
+
+    /** The filter lets the second request pass, as a rate limiter does. */
+    @Test
+    void emptyResponseDoesNotConfirmIfTheEndpointSendsTheHeader() {
+        shop.respond(PATH, 200, "");
+        shop.rejectWithoutSaga(PATH, REJECTION, Map.of("Assent-Callback", "failed"));
+
+        assertRetried(200, "");
+    }
+
+    private void assertRetried(int status, String detail) {
         String saga = cancelSaga();
 
         lra.awaitView(
                 saga,
                 "/steps/0/lastError",
-                "The compensate link returned HTTP 200 with a body, which is no confirmation; check for a proxy or a"
-                        + " login filter: " + body);
-        shop.respond(PATH, 200, "");
+                "The compensate link returned HTTP " + status + " without Assent-Callback: done, which is no"
+                        + " confirmation; check for a proxy or a filter" + detail);
+        shop.respond(PATH, 200, "", LraParticipant.CONFIRMED);
         TIME.advance(Duration.ofMinutes(2));
         lra.awaitFinished(saga, "Cancelled");
     }
 
     @Test
     void headerOfTheEndpointConfirmsDespiteAnUnknownBody() {
-        shop.respond(PATH, 200, "{\"message\":\"ok\"}", Map.of("Assent-Callback", "done"));
+        shop.respond(PATH, 200, "{\"message\":\"ok\"}", LraParticipant.CONFIRMED);
 
         lra.awaitFinished(cancelSaga(), "Cancelled");
     }

@@ -98,16 +98,20 @@ final class CallbackClient implements AutoCloseable {
                 .map(reason -> unknown(false, link, reason))
                 .orElseGet(() -> exchange(request(saga, participant, callback, link, url), link, response -> {
                     String body = bodyOf(response);
-                    if (link != Relation.STATUS && participant.links().isOfSdk() && isForeignSuccess(response, link)) {
-                        return unknown(
-                                true,
-                                link,
-                                "returned HTTP 200 with a body, which is no confirmation; check for a proxy or a login filter: "
-                                        + body);
-                    }
                     CallbackResult result = link == Relation.STATUS
                             ? resultOfStatus(participant, callback, response.statusCode(), body)
                             : CallbackResult.ofResponse(link, response.statusCode(), body);
+                    if (result == CallbackResult.FINISHED
+                            && link != Relation.STATUS
+                            && participant.links().isOfSdk()
+                            && !isConfirmedByEndpoint(response, link)) {
+                        return unknown(
+                                true,
+                                link,
+                                "returned HTTP " + response.statusCode() + " without " + LraHeaders.CALLBACK
+                                        + ": done, which is no confirmation; check for a proxy or a filter"
+                                        + (body.isEmpty() ? "" : ": " + body));
+                    }
                     String error = describe(link, "returned HTTP " + response.statusCode() + detailOf(body));
                     return new Reply(
                             result, true, result == CallbackResult.FINISHED ? null : error, statusUrl(response));
@@ -117,24 +121,26 @@ final class CallbackClient implements AutoCloseable {
     }
 
     /**
-     * The SDK and the clients confirm a callback without a body. A body is the error of a login filter, unless the
-     * endpoint's header or its {@link ResponseEnvelope} shows that the application has only added it.
+     * Returns whether a success comes from the endpoint of the SDK or a client, and not from a filter in front of it.
+     *
+     * <p>An endpoint up to release 0.0.7 sends no header. It shows that requests reach it by rejecting one that names no
+     * saga, and the {@link ResponseEnvelope} of that rejection shows which body the application adds.
      */
-    private boolean isForeignSuccess(HttpResponse<String> response, Relation link) {
-        String body = bodyOf(response);
-        if (response.statusCode() != 200
-                || body.isEmpty()
-                || response.headers().allValues(LraHeaders.CALLBACK).contains("done")) {
-            return false;
+    private boolean isConfirmedByEndpoint(HttpResponse<String> response, Relation link) {
+        if (response.headers().allValues(LraHeaders.CALLBACK).contains("done")) {
+            return true;
         }
+        String body = bodyOf(response);
         HttpRequest withoutSaga = HttpRequest.newBuilder(
                         response.request(), (name, value) -> !name.equalsIgnoreCase(LraHeaders.CONTEXT))
                 .build();
         Reply comparison = exchange(withoutSaga, link, rejection -> {
-            boolean own = rejection.statusCode() == 400 && ResponseEnvelope.isEmpty(body, bodyOf(rejection));
-            return new Reply(own ? CallbackResult.FINISHED : CallbackResult.UNKNOWN, true, null, null);
+            boolean earlierEndpoint = rejection.statusCode() == 400
+                    && rejection.headers().firstValue(LraHeaders.CALLBACK).isEmpty()
+                    && (body.isEmpty() || ResponseEnvelope.isEmpty(body, bodyOf(rejection)));
+            return new Reply(earlierEndpoint ? CallbackResult.FINISHED : CallbackResult.UNKNOWN, true, null, null);
         });
-        return comparison.result() != CallbackResult.FINISHED;
+        return response.statusCode() != 410 && comparison.result() == CallbackResult.FINISHED;
     }
 
     /** A participant that does not know the saga has finished only if it is known to have accepted the request. */

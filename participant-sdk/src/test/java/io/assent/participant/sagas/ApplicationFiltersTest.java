@@ -90,9 +90,7 @@ class ApplicationFiltersTest extends HotelFixture {
                         "a forward",
                         (request, response, chain) ->
                                 request.getRequestDispatcher("/login").forward(request, response)),
-                Named.of("an exception", (request, response, chain) -> {
-                    throw new IllegalStateException("log in first");
-                }),
+                Named.of("nothing", (request, response, chain) -> {}),
                 Named.of("a consumed body", (request, response, chain) -> {
                     request.getInputStream().readAllBytes();
                     chain.doFilter(request, response);
@@ -145,10 +143,49 @@ class ApplicationFiltersTest extends HotelFixture {
             assertThat(post(path, peer.headersFor(url(path)))).contains("replies");
         }
         assertThat(coordinator.call(saga, "compensate")).startsWith("500").contains("not yet");
-        assertThat(coordinator.lastConfirmation).isEmpty();
+        assertThat(coordinator.lastConfirmation).isEqualTo("failed");
         assertThat(coordinator.call(saga, "compensate")).isEqualTo("200");
         assertThat(coordinator.lastConfirmation).isEqualTo("done");
         assertThat(guests(hotel)).isEmpty();
+    }
+
+    static Stream<Named<Filter>> temporaryRejections() {
+        return Stream.of(
+                Named.of("status 503", (request, response, chain) -> ((HttpServletResponse) response).sendError(503)),
+                Named.of("status 429 and a body", (request, response, chain) -> {
+                    ((HttpServletResponse) response).setStatus(429);
+                    response.getWriter().write("slow down");
+                }),
+                Named.of("status 403 and Retry-After", (request, response, chain) -> {
+                    ((HttpServletResponse) response).setHeader("Retry-After", "1");
+                    ((HttpServletResponse) response).sendError(403);
+                }),
+                Named.of("an exception", (request, response, chain) -> {
+                    throw new IllegalStateException("the registry is down");
+                }));
+    }
+
+    @ParameterizedTest
+    @MethodSource("temporaryRejections")
+    void rejectionThatMayBeTemporaryOnlyDelaysACallback(Filter filter) throws Exception {
+        Lra saga = bookBehind(filter);
+
+        assertThat(post(BRANCHES, Map.of("Authorization", "Bearer " + FakeLraCoordinator.SECRET)))
+                .contains("replies");
+        assertThat(coordinator.call(saga, "compensate")).startsWith("50");
+        assertThat(guests(hotel)).containsExactly("ada");
+
+        service.getBean(Filters.class).current = EXEMPTING_LOGIN;
+        assertThat(coordinator.call(saga, "compensate")).isEqualTo("200");
+        assertThat(guests(hotel)).isEmpty();
+    }
+
+    @Test
+    void filterThatDropsACallbackWithoutKnownCredentialsReportsNoSuccess() throws Exception {
+        Lra saga = bookBehind((request, response, chain) -> {});
+
+        assertThat(coordinator.send("PUT", saga.links.getFirst() + "/compensate", SagaContext.HEADER, saga.url))
+                .isEqualTo("503");
     }
 
     @Test

@@ -30,7 +30,7 @@ public final class LraHeaders {
     /** Assent's extension for cancel requests: a cause, optionally followed by a space and percent-encoded text. */
     public static final String REASON = "Assent-Reason";
 
-    /** Assent's extension for the response to a callback: {@code done} confirms it, whatever the body is. */
+    /** Assent's extension for the response to a callback: {@code done} if it has succeeded, or else {@code failed}. */
     public static final String CALLBACK = "Assent-Callback";
 
     private LraHeaders() {}

@@ -159,6 +159,7 @@ class LostCommitsIT {
     private void compensate(String saga) throws IOException, SQLException {
         HttpServer service = HttpServers.onFreePort();
         service.createContext("/", exchange -> {
+            exchange.getResponseHeaders().add("Assent-Callback", "done");
             exchange.sendResponseHeaders(200, -1);
             exchange.close();
         });

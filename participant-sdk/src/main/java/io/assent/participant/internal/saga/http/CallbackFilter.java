@@ -8,15 +8,18 @@ import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletRequestWrapper;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.http.HttpHeaders;
 import org.springframework.web.filter.OncePerRequestFilter;
 
 /**
- * Keeps the application's filters from blocking a callback that has a coordinator's credentials.
+ * Keeps the application's login from blocking a callback that has a coordinator's credentials.
  *
- * <p>Those filters still run, because a compensation is application code and may need what they bind to the thread. If
- * one of them rejects the request, as a login filter does, its response is discarded and the callback runs without them.
+ * <p>The application's filters still run, because a compensation may need what they bind to the thread. If one of them
+ * rejects the request permanently, as a login filter does, the callback runs without them. A rejection that may be
+ * temporary goes to the coordinator, which retries.
  */
 public final class CallbackFilter extends OncePerRequestFilter {
 
@@ -25,6 +28,7 @@ public final class CallbackFilter extends OncePerRequestFilter {
     private static final String RESPONSE = MutedResponse.class.getName();
 
     private final SagaEndpoint endpoint;
+    private final AtomicBoolean bypassed = new AtomicBoolean();
 
     public CallbackFilter(SagaEndpoint endpoint) {
         this.endpoint = endpoint;
@@ -38,30 +42,37 @@ public final class CallbackFilter extends OncePerRequestFilter {
     }
 
     @Override
-    protected boolean shouldNotFilter(HttpServletRequest request) {
-        return !endpoint.hasCredentials(request);
-    }
-
-    @Override
     protected void doFilterInternal(HttpServletRequest request, HttpServletResponse response, FilterChain chain)
             throws ServletException, IOException {
+        // The default status would report a success for a filter that does not pass the request on.
+        response.setStatus(HttpServletResponse.SC_SERVICE_UNAVAILABLE);
+        if (!endpoint.hasCredentials(request)) {
+            chain.doFilter(request, response);
+            return;
+        }
         MutedResponse muted = new MutedResponse(response);
         request.setAttribute(RESPONSE, muted);
-        // If a filter manages to send the response, the default status would confirm the callback.
-        response.setStatus(HttpServletResponse.SC_SERVICE_UNAVAILABLE);
         try {
             chain.doFilter(new UnforwardedRequest(request), muted);
-        } catch (ServletException | RuntimeException e) {
-            if (muted.reached) {
-                throw e;
-            }
-            LOG.debug("A filter of the application has rejected a saga callback", e);
+        } catch (Forwarded e) {
+            LOG.debug("A filter of the application has forwarded a saga callback", e);
         }
-        if (!muted.reached) {
-            response.reset();
-            endpoint.service(request, response);
+        if (muted.reached) {
+            return;
         }
+        int status = muted.rejection;
+        if (status >= 500 || status == 408 || status == 429 || response.containsHeader(HttpHeaders.RETRY_AFTER)) {
+            response.getWriter().write("A servlet filter of the application responded with status " + status + ".");
+            return;
+        }
+        if (!bypassed.getAndSet(true)) {
+            LOG.info("Saga callbacks bypass the application's filters, because one rejects them: status={}", status);
+        }
+        response.reset();
+        endpoint.service(request, response);
     }
+
+    private static final class Forwarded extends IllegalStateException {}
 
     /** Prevents a forward to a login page, after which the container would close the response. */
     private static final class UnforwardedRequest extends HttpServletRequestWrapper {
@@ -72,14 +83,15 @@ public final class CallbackFilter extends OncePerRequestFilter {
 
         @Override
         public RequestDispatcher getRequestDispatcher(String path) {
-            throw new IllegalStateException("A saga callback cannot be forwarded to " + path);
+            throw new Forwarded();
         }
     }
 
-    /** Discards the status and the body until the request has reached the endpoint. */
+    /** Keeps the status and discards the body until the request has reached the endpoint. */
     private static final class MutedResponse extends InterceptedResponse {
 
         private boolean reached;
+        private int rejection = SC_OK;
 
         MutedResponse(HttpServletResponse response) {
             super(response);
@@ -87,12 +99,18 @@ public final class CallbackFilter extends OncePerRequestFilter {
 
         @Override
         protected boolean beforeSending(int status) {
+            rejection = status;
             return reached;
         }
 
         @Override
+        public int getStatus() {
+            return reached ? super.getStatus() : rejection;
+        }
+
+        @Override
         public void setStatus(int status) {
-            if (reached) {
+            if (beforeSending(status)) {
                 super.setStatus(status);
             }
         }

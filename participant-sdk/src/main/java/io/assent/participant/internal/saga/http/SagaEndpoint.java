@@ -69,10 +69,8 @@ public final class SagaEndpoint extends HttpServlet {
         if (answer.status() == HttpStatus.UNAUTHORIZED) {
             response.setHeader(HttpHeaders.WWW_AUTHENTICATE, "Bearer");
         }
-        if (answer.status() == HttpStatus.OK) {
-            // A filter may add a body, which the coordinator would otherwise take for the error of a login.
-            response.setHeader(LraHeaders.CALLBACK, "done");
-        }
+        // The coordinator does not trust the status, which can also come from a filter.
+        response.setHeader(LraHeaders.CALLBACK, answer.status() == HttpStatus.OK ? "done" : "failed");
         byte[] body = answer.text().getBytes(StandardCharsets.UTF_8);
         response.setStatus(answer.status().value());
         response.setContentType("text/plain;charset=UTF-8");
