@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.baomidou.dynamic.datasource.DynamicRoutingDataSource;
 import com.baomidou.dynamic.datasource.toolkit.DynamicDataSourceContextHolder;
 import com.zaxxer.hikari.HikariDataSource;
 import io.assent.participant.Branch;
@@ -16,6 +17,7 @@ import io.assent.protocol.FullTierTest;
 import io.assent.protocol.SystemTest;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
+import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -34,6 +36,7 @@ import org.springframework.context.annotation.Primary;
 import org.springframework.core.env.Environment;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceUtils;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
@@ -60,6 +63,18 @@ class RoutedTenantsTest {
     static class Work {
         @Branch(outside = BranchOutside.LOCAL)
         public <T> T branchOrLocal(Callable<T> work) throws Exception {
+            return work.call();
+        }
+
+        @Branch
+        @Transactional
+        public <T> T declaredBranch(Callable<T> work) throws Exception {
+            return work.call();
+        }
+
+        @Branch
+        @Transactional(propagation = Propagation.SUPPORTS)
+        public <T> T supportingBranch(Callable<T> work) throws Exception {
             return work.call();
         }
 
@@ -177,6 +192,8 @@ class RoutedTenantsTest {
                     () -> service.inBranch(insert),
                     () -> service.inBranch(query),
                     () -> work.branchOrLocal(insert),
+                    () -> service.inBranch(() -> on("other", () -> work.declaredBranch(query))),
+                    () -> service.distributed(() -> work.supportingBranch(insert)),
                     () -> on("other", () -> service.inBranch(insert)),
                     () -> service.distributed(() -> service.local(() -> service.insert("own"))
                             + query.call().size()))) {
@@ -199,22 +216,108 @@ class RoutedTenantsTest {
     }
 
     @Test
+    void transactionThatTheApplicationBeginsDoesNotNeedThePoolThatSpringsRouterSelectsLater() {
+        spring(Arrangement.newH2Database(), "jdbc:h2:mem:absent;IFEXISTS=TRUE").run(application -> {
+            JdbcService service = JdbcService.of(application);
+            Work work = application.getBean(Work.class);
+            Callable<List<String>> query = () -> on("other", service::items);
+
+            service.distributed(() ->
+                    work.declaredBranch(() -> service.insert("a") + query.call().size()));
+
+            assertThat(service.distributedAndLocal(query)).containsExactly("a");
+            assertThat(service.distributed(() -> service.local(query))).containsExactly("a");
+        });
+    }
+
+    /** Takes its connections from the primary's pool. */
+    private static DataSource tenant(DataSource pool, String schema) {
+        return new DelegatingDataSource(pool) {
+            @Override
+            public Connection getConnection() throws SQLException {
+                Connection connection = super.getConnection();
+                connection.setSchema(schema);
+                return connection;
+            }
+        };
+    }
+
+    @Test
+    void wrapperOfThePrimarysPoolKeepsItsTenant() {
+        String master = DatabaseServer.postgres().newDatabase();
+        JdbcTemplate south = connect(master + "?currentSchema=south");
+        south.execute("CREATE SCHEMA south;" + ITEMS);
+
+        dynamic(master, master).run(application -> {
+            DynamicRoutingDataSource router = application.getBean(DynamicRoutingDataSource.class);
+            router.addDataSource("south", tenant(router.getDataSource("master"), "south"));
+            router.addDataSource("logged", new DelegatingDataSource(router.getDataSource("master")));
+            assertTenantIsKept(JdbcService.of(application), south);
+        });
+        spring(master, master).run(application -> {
+            AbstractRoutingDataSource router = application.getBean(AbstractRoutingDataSource.class);
+            DataSource pool = application.getBean("master", DataSource.class);
+            router.setTargetDataSources(
+                    Map.of("master", pool, "south", tenant(pool, "south"), "logged", new DelegatingDataSource(pool)));
+            router.initialize();
+            assertTenantIsKept(JdbcService.of(application), south);
+        });
+    }
+
+    private static void assertTenantIsKept(JdbcService service, JdbcTemplate south) throws Exception {
+        service.jdbc().execute("DELETE FROM public.item; DELETE FROM south.item");
+
+        service.inBranch(() -> on("logged", () -> service.insert("logged")));
+        service.distributed(() -> on("south", () -> service.branch(() -> service.insert("tenant"))));
+        assertThatThrownBy(() -> service.inBranch(() -> on("south", () -> service.insert("rejected"))))
+                .hasStackTraceContaining("propagation = NOT_SUPPORTED");
+        assertThatThrownBy(() -> service.distributed(() ->
+                        on("south", () -> service.branch(() -> on("master", () -> service.insert("rejected"))))))
+                .hasStackTraceContaining("cannot switch");
+
+        assertThat(south.queryForList("SELECT id FROM item", String.class)).containsExactly("tenant");
+        assertThat(south.queryForList("SELECT id FROM public.item", String.class))
+                .containsExactly("logged");
+    }
+
+    /** A standby that no longer receives the primary's changes is as good as the standby of another shard. */
+    @Test
+    void physicalCopyIsNotAReplicaUntilItReceivesThePrimarysChanges() throws SQLException {
+        try (Replication.Postgres servers = new Replication.Postgres()) {
+            String master = servers.primary().newDatabase();
+            String standby = servers.standby().url(master.substring(master.lastIndexOf('/') + 1));
+            JdbcService.runner(master).run(JdbcService::of);
+            awaitItems(standby);
+            servers.standby().administer("SELECT pg_wal_replay_pause()");
+
+            dynamic(master, standby)
+                    .run(application -> assertThatThrownBy(
+                                    () -> assertQuerySeesTheBranch(JdbcService.of(application), "a"))
+                            .hasStackTraceContaining("A replica is recognized only if"));
+        }
+    }
+
+    private static void awaitItems(String standby) {
+        await().atMost(Duration.ofMinutes(1))
+                .ignoreExceptions()
+                .until(() -> new JdbcService(connect(standby)).items().isEmpty());
+    }
+
+    @Test
     void onlyAQueryForAStandbyOfTheSameSchemaUsesTheBranch() {
         try (Replication.Postgres servers = new Replication.Postgres()) {
             String master = servers.primary().newDatabase();
             String standby = servers.standby().url(master.substring(master.lastIndexOf('/') + 1));
             connect(master).execute("CREATE SCHEMA south");
             JdbcService.runner(master).run(JdbcService::of);
-            await().atMost(Duration.ofMinutes(1))
-                    .ignoreExceptions()
-                    .until(() -> new JdbcService(connect(standby)).items().isEmpty());
+            awaitItems(standby);
 
             for (WebApplicationContextRunner runner : List.of(dynamic(master, standby), spring(master, standby))) {
                 runner.run(application -> {
                     JdbcService service = JdbcService.of(application);
                     Callable<?> insert = () -> on("other", () -> service.insert("rejected"));
 
-                    assertQuerySeesTheBranch(service, "a");
+                    awaitRecognition(service, "a");
                     assertThatThrownBy(() -> service.inBranch(insert)).hasStackTraceContaining("selects the replica");
                     service.inBranch(() -> on("other", () -> on("master", () -> service.insert("remedy"))));
                     // Spring ignores the key in a transaction that the application has declared.
@@ -227,6 +330,7 @@ class RoutedTenantsTest {
             }
             dynamic(master, standby).run(application -> {
                 JdbcService service = JdbcService.of(application);
+                awaitRecognition(service, "e");
                 assertThatThrownBy(() -> on("other", () -> service.inBranch(() -> service.insert("rejected"))))
                         .hasStackTraceContaining("selects the replica");
             });
@@ -281,10 +385,7 @@ class RoutedTenantsTest {
             runner.run(application -> {
                 JdbcService service = JdbcService.of(application);
 
-                await().atMost(Duration.ofMinutes(1))
-                        .ignoreExceptions()
-                        .untilAsserted(() -> assertQuerySeesTheBranch(
-                                service, UUID.randomUUID().toString()));
+                awaitRecognition(service, UUID.randomUUID().toString());
                 // This replica accepts writes, so one may be meant for it.
                 assertThatThrownBy(() -> service.inBranch(
                                 () -> on("other", () -> service.local(() -> service.insert("rejected")))))
@@ -375,6 +476,13 @@ class RoutedTenantsTest {
                 assertThat(service.items()).containsExactly("batched");
             });
         }
+    }
+
+    /** The marker may need longer than the SDK waits for it. */
+    private static void awaitRecognition(JdbcService service, String item) {
+        await().atMost(Duration.ofMinutes(1))
+                .ignoreExceptions()
+                .untilAsserted(() -> assertQuerySeesTheBranch(service, item));
     }
 
     private static void assertQuerySeesTheBranch(JdbcService service, String item) throws Exception {

@@ -100,6 +100,25 @@ public final class EnclosingTransaction implements AutoCloseable {
         return false;
     }
 
+    /** Returns whether this thread's Spring transaction would have begun at the same point without the SDK. */
+    public static boolean isBegunByApplication() {
+        EnclosingTransaction first = CURRENT.get();
+        if (first == null) {
+            return TransactionSynchronizationManager.isActualTransactionActive();
+        }
+        while (first.outer != null && first.outer.resource == first.resource) {
+            first = first.outer;
+        }
+        return first.method.isTransactional() && isActive();
+    }
+
+    /** Returns whether Spring runs a method with this declaration in a transaction, even if its caller has none. */
+    public static boolean begins(@Nullable TransactionDefinition declared) {
+        return declared != null
+                && (joins(declared)
+                        || declared.getPropagationBehavior() == TransactionDefinition.PROPAGATION_REQUIRES_NEW);
+    }
+
     /** Returns whether the propagation joins. {@code SUPPORTS} does not count, as it never applies its attributes. */
     public static boolean joins(TransactionDefinition definition) {
         int propagation = definition.getPropagationBehavior();

@@ -75,7 +75,7 @@ final class RecordedTransaction {
                 spring.invoker(manager, TransactionDefinition.withDefaults(), failure -> true),
                 new EnclosingMethod(
                         name,
-                        own != null,
+                        EnclosingTransaction.begins(own),
                         own != null && own.getIsolationLevel() != TransactionDefinition.ISOLATION_DEFAULT),
                 own);
     }

@@ -122,7 +122,11 @@ final class DynamicRouter {
             throw routerTransaction(); // The router would keep the connection, and hide its commit and its close.
         }
         DataSource selected = router.getDataSource(currentKey());
-        if (isPrimary(poolOf(selected)) || own.hasReplica(poolOf(selected))) {
+        if (RoutedPools.hasSamePool(poolOf(selected), primaryPool())) {
+            // A wrapper of the primary must run, because it may select a tenant on the branch's connection.
+            return RoutedPools.isSame(poolOf(selected), primaryPool());
+        }
+        if (own.hasReplica(poolOf(selected))) {
             return true;
         }
         // Any other entry may be the bean of an additional participant, and then decides for itself.
@@ -155,10 +159,13 @@ final class DynamicRouter {
         if (RoutedPools.isSame(selected, actual)) {
             return;
         }
-        if (!isPrimary(actual)) {
+        if (!own.isEquivalent(actual, primaryPool())) {
             throw new WorkOutsideBranchException("The transaction runs on the data source \"" + openedWith
                     + "\", and cannot switch to another. Remove @DS(\"" + openedWith
                     + "\") from the method that begins it.");
+        }
+        if (own.isEquivalent(selected, primaryPool())) {
+            return;
         }
         if (!own.hasReplica(selected)) {
             throw otherDatabase(key, own);
@@ -171,8 +178,8 @@ final class DynamicRouter {
         return TransactionContext.current() == null ? WriteConfinement.awaitsFirstWrite() : !own.mayChange();
     }
 
-    private boolean isPrimary(DataSource pool) {
-        return RoutedPools.isSame(pool, poolOf(router.getDataSource(PRIMARY)));
+    private DataSource primaryPool() {
+        return poolOf(router.getDataSource(PRIMARY));
     }
 
     private static DataSource poolOf(DataSource entry) {

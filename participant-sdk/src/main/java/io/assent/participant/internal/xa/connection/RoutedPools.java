@@ -48,34 +48,39 @@ final class RoutedPools {
 
     private final ReentrantLock marking = new ReentrantLock();
 
-    /** Returns whether both are the same pool, or connect to the same database in the same way. */
+    /** Returns whether both are the same, or are pools that connect alike. A wrapper may select another tenant. */
     static boolean isSame(DataSource one, DataSource other) {
+        DataSource first = unproxied(one);
+        DataSource second = unproxied(other);
+        return first.equals(second)
+                || (first.equals(poolOf(one)) && second.equals(poolOf(other)) && hasSamePool(one, other));
+    }
+
+    /** Returns whether the pools behind any wrappers are the same, or connect to the same database in the same way. */
+    static boolean hasSamePool(DataSource one, DataSource other) {
         DataSource first = poolOf(one);
         DataSource second = poolOf(other);
         return first.equals(second) || PoolSettings.of(first).connectsLike(PoolSettings.of(second));
     }
 
-    /** Returns whether the selected pool is known to lead to a replica of the participant, which is the same in every call. */
+    /** Returns whether the selected data source is known to show the data of the participant. */
     boolean isReplica(DataSource selected, ReplicaDetector detector, String participant) throws SQLException {
-        DataSource pool = poolOf(selected);
+        DataSource pool = unproxied(selected);
         if (replicas.contains(pool)) {
             return true;
         }
-        Finding finding = examine(pool, detector, participant);
-        if (finding == Finding.MARKED || finding == Finding.UNMARKED) {
-            Deadline until = ensureFreshMarker(pool, detector, participant);
-            finding = examine(pool, detector, participant);
-            while (finding == Finding.UNMARKED
-                    && !until.isOver()
-                    && !Thread.currentThread().isInterrupted()) {
-                LockSupport.parkNanos(POLL_INTERVAL.toNanos());
-                finding = examine(pool, detector, participant);
+        if (examine(pool, detector, participant) == Finding.OTHER) {
+            return false;
+        }
+        Deadline until = ensureFreshMarker(pool, detector, participant);
+        while (examine(pool, detector, participant) != Finding.MARKED) {
+            if (until.isOver() || Thread.currentThread().isInterrupted()) {
+                return false;
             }
+            LockSupport.parkNanos(POLL_INTERVAL.toNanos());
         }
-        if (finding == Finding.MARKED || finding == Finding.STANDBY) {
-            replicas.add(pool);
-        }
-        return replicas.contains(pool);
+        replicas.add(pool);
+        return true;
     }
 
     private Deadline ensureFreshMarker(DataSource pool, ReplicaDetector detector, String participant)
@@ -127,10 +132,13 @@ final class RoutedPools {
     /** Returns the pool without its wrappers and the SDK's interception. */
     private static DataSource poolOf(DataSource dataSource) {
         DataSource end = DataSourceChain.end(dataSource);
-        DataSource pool = Objects.requireNonNullElse(DataSourceChain.unwrap(end, HikariDataSource.class), end);
-        return pool instanceof InterceptedDataSource
-                        && AopProxyUtils.getSingletonTarget(pool) instanceof DataSource target
+        return unproxied(Objects.requireNonNullElse(DataSourceChain.unwrap(end, HikariDataSource.class), end));
+    }
+
+    private static DataSource unproxied(DataSource dataSource) {
+        return dataSource instanceof InterceptedDataSource
+                        && AopProxyUtils.getSingletonTarget(dataSource) instanceof DataSource target
                 ? target
-                : pool;
+                : dataSource;
     }
 }

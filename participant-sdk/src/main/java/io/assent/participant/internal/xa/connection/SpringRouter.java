@@ -1,8 +1,11 @@
 package io.assent.participant.internal.xa.connection;
 
+import io.assent.participant.TransactionContext;
 import io.assent.participant.WorkOutsideBranchException;
+import io.assent.participant.internal.jdbc.EnclosingTransaction;
 import io.assent.participant.internal.jdbc.pool.DataSourceChain;
 import io.assent.participant.internal.jdbc.pool.PoolSettings;
+import io.assent.participant.saga.SagaContext;
 import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -45,12 +48,29 @@ final class SpringRouter {
             if (!call.getMethod().getName().equals("getConnection")) {
                 return call.proceed();
             }
+            // A lazy proxy asks for the connection only when its transaction is already active.
+            boolean atBegin = !TransactionSynchronizationManager.isActualTransactionActive();
             Connection connection = WatchedDataSource.proceed(call);
-            return RoutedConnection.of(connection, guard, sql -> guard.check(connection, sql));
+            DataSource opened = guard.openedPool();
+            return RoutedConnection.of(connection, guard, sql -> {
+                // Without the SDK, the application's own transaction would also keep this connection.
+                if (!atBegin || !EnclosingTransaction.isBegunByApplication()) {
+                    guard.check(connection, opened, sql);
+                }
+            });
         });
     }
 
-    private void check(Connection connection, String sql) throws SQLException {
+    /** Returns null outside a transaction or saga, because a router's key may change with every call. */
+    private @Nullable DataSource openedPool() {
+        if (TransactionContext.current() == null && SagaContext.current() == null) {
+            return null;
+        }
+        DataSource selected = selectedPool();
+        return selected == null ? router.getResolvedDefaultDataSource() : selected;
+    }
+
+    private void check(Connection connection, @Nullable DataSource opened, String sql) throws SQLException {
         WatchedDataSource actual =
                 RoutedConnection.isEnclosed(connection) ? WatchedDataSource.behind(connection) : null;
         if (actual == null || DataSourceChain.isRouting(actual.target())) {
@@ -62,11 +82,18 @@ final class SpringRouter {
         }
         DataSource selected = selectedPool();
         if (selected == null
-                || RoutedPools.isSame(selected, actual.target())
+                || selected.equals(opened)
                 || PoolSettings.of(selected).url() == null) {
             return;
         }
-        if (!actual.hasReplica(selected)) {
+        boolean samePool = RoutedPools.hasSamePool(selected, actual.target());
+        if (samePool
+                && (opened == null
+                        || (actual.isEquivalent(opened, actual.target())
+                                && actual.isEquivalent(selected, actual.target())))) {
+            return;
+        }
+        if (samePool || !actual.hasReplica(selected)) {
             throw new WorkOutsideBranchException("The router \"" + name + "\" selects another database, but the"
                     + " transaction runs on \"" + actual.name() + "\" and cannot switch. For queries, and for writes"
                     + " that may survive an abort, add @Transactional(propagation = NOT_SUPPORTED) to the method that"

@@ -142,7 +142,18 @@ public final class WatchedDataSource {
     /** Returns whether the pool is known to lead to a replica of the database of this data source's participant. */
     boolean hasReplica(DataSource pool) throws SQLException {
         Owner own = owner;
-        return own != null && own.pools().isReplica(pool, replicas, own.participant());
+        // A wrapper must not receive the branch's connection, whose schema it could change.
+        TransactionContext.Scope context = TransactionContext.suspend();
+        TransactionContext.Scope unit = units.suspend();
+        try (context;
+                unit) {
+            return own != null && own.pools().isReplica(pool, replicas, own.participant());
+        }
+    }
+
+    /** Returns whether the selected data source is this one's pool, or a wrapper of it that shows the same data. */
+    boolean isEquivalent(DataSource selected, DataSource pool) throws SQLException {
+        return RoutedPools.isSame(selected, pool) || (RoutedPools.hasSamePool(selected, pool) && hasReplica(selected));
     }
 
     /** Checks a statement that runs on this data source although one of its replicas is selected. */

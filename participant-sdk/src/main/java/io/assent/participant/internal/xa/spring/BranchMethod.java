@@ -108,7 +108,7 @@ record BranchMethod(
                 spring.invoker(manager, definition, rollbackOn),
                 spring.invoker(manager, local, rollbackOn),
                 local,
-                new EnclosingMethod(qualifiedName, own != null, isolation != Isolation.DEFAULT),
+                new EnclosingMethod(qualifiedName, EnclosingTransaction.begins(own), isolation != Isolation.DEFAULT),
                 orm);
     }
 

@@ -172,8 +172,8 @@ public final class UnitOfWorkTracker {
         };
     }
 
-    /** Hides this thread's transaction and unit until the scope is closed. Spring must have suspended the unit. */
-    Scope suspend() {
+    /** Hides this thread's transaction and unit until the scope is closed. The unit must not be used meanwhile. */
+    public Scope suspend() {
         ThreadScope before = THREAD_SCOPE.get();
         THREAD_SCOPE.remove();
         return () -> THREAD_SCOPE.set(before);

@@ -11,23 +11,16 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Recognizes a replica of a participant's database. Thread-safe.
  *
  * <p>A connection that sees the participant's tables {@linkplain #mayBeReplica may} lead to a replica, which is enough to
  * reject a query. It may also lead to a tenant's copy, so running a query elsewhere needs proof that the primary's
- * changes arrive there. A PostgreSQL standby proves that by its identity. Any other database must show a random marker
- * that is written to the primary for this purpose.
+ * changes arrive there. That proof is a random marker, which is written to the primary for this purpose. A server's
+ * identity proves nothing, because all physical copies share it.
  */
 public final class ReplicaDetector {
-
-    private static final Logger LOG = LoggerFactory.getLogger(ReplicaDetector.class);
-
-    private static final String POSTGRES_IDENTITY =
-            "SELECT concat_ws(' ', system_identifier, current_database()) FROM pg_control_system()";
 
     private static final String MYSQL_READ_ONLY =
             "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('read_only', 'innodb_read_only') AND Value <> 'OFF'";
@@ -39,13 +32,10 @@ public final class ReplicaDetector {
         /** It is a copy or a replica, and lacks the primary's current marker. */
         UNMARKED,
         /** It has the primary's current marker, and is a replica unless it was copied after that was written. */
-        MARKED,
-        /** It is a physical standby. */
-        STANDBY
+        MARKED
     }
 
-    private record PrimaryDatabase(
-            TableLocation tables, String schemas, Optional<String> identity, DatabaseLedger ledger) {}
+    private record PrimaryDatabase(TableLocation tables, String schemas, DatabaseLedger ledger) {}
 
     /** The default catalog and schema of a connection. Another data source can reach the same tables from others. */
     private record Namespace(
@@ -73,8 +63,7 @@ public final class ReplicaDetector {
         }
         primaries.put(
                 participant,
-                new PrimaryDatabase(
-                        new TableLocation(namespace, tablePrefix), schemasOf(primary), identityOf(primary), ledger));
+                new PrimaryDatabase(new TableLocation(namespace, tablePrefix), schemasOf(primary), ledger));
     }
 
     /** Writes a new marker to the participant's database. */
@@ -88,14 +77,10 @@ public final class ReplicaDetector {
         if (!primary.schemas().equals(schemasOf(connection)) || !mayBeReplica(connection, participant::equals)) {
             return Finding.OTHER;
         }
-        if (isPostgres(connection)) {
-            if (isReadOnly(connection)) {
-                if (primary.identity().isPresent() && primary.identity().equals(identityOf(connection))) {
-                    return Finding.STANDBY;
-                }
-            } else if (Sql.text(connection, "SELECT 1 FROM pg_policy").isPresent()) {
-                return Finding.OTHER; // Row security can give each pool the rows of another tenant.
-            }
+        if (isPostgres(connection)
+                && !isReadOnly(connection)
+                && Sql.text(connection, "SELECT 1 FROM pg_policy").isPresent()) {
+            return Finding.OTHER; // Row security can give each pool the rows of another tenant.
         }
         TableLocation tables = primary.tables();
         // On MariaDB and MySQL, the prefix names the primary's database, which a tenant on its server can also read.
@@ -126,18 +111,6 @@ public final class ReplicaDetector {
         return isPostgres(connection)
                 ? Sql.text(connection, "SELECT current_schemas(false)::text").orElse("")
                 : Objects.toString(connection.getSchema(), "");
-    }
-
-    private static Optional<String> identityOf(Connection connection) throws SQLException {
-        try {
-            return isPostgres(connection) ? Sql.text(connection, POSTGRES_IDENTITY) : Optional.empty();
-        } catch (SQLException e) {
-            LOG.debug("Failed to identify the database, so a standby needs the marker too", e);
-            if (!connection.getAutoCommit()) {
-                connection.rollback();
-            }
-            return Optional.empty();
-        }
     }
 
     /** Returns whether the connection leads to the tables of one of these participants. */
