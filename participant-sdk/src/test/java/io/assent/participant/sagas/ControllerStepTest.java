@@ -14,6 +14,7 @@ import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.http.MediaType;
 import org.springframework.http.ResponseEntity;
 import org.springframework.web.client.RestClient;
@@ -21,6 +22,8 @@ import org.springframework.web.client.RestClient;
 /** Tests the steps of the {@link Desk}, which have several parameters and return a {@code ResponseEntity}. */
 @SystemTest
 class ControllerStepTest extends HotelFixture {
+
+    private static final String HASH = "\"[0-9a-f-]{36}\\.[0-9a-f]{64}\"";
 
     @Override
     String newDatabase() {
@@ -72,7 +75,48 @@ class ControllerStepTest extends HotelFixture {
         post(startSaga(), "/floors/2/stays");
 
         assertThat(hotel.queryForObject("SELECT argument_json FROM assent_saga_step", String.class))
-                .endsWith("&{\"floor\":2,\"stay\":{\"guest\":\"ada\",\"nights\":1},\"tip\":null,\"clerk\":\"eve\"}");
+                .endsWith("\"stay\":{\"guest\":\"ada\",\"nights\":1},\"tip\":null,\"clerk\":\"eve\"}")
+                .doesNotContainIgnoringCase("password");
+    }
+
+    @Test
+    void argumentThatTheCompensationDoesNotTakeIsStoredAsASaltedHash() {
+        Lra saga = startSaga();
+        register(saga, "opensesame");
+        register(startSaga(), "opensesame");
+
+        assertThat(hotel.queryForList("SELECT argument_json FROM assent_saga_step", String.class))
+                .hasSize(2)
+                .doesNotHaveDuplicates()
+                .allMatch(text -> text.matches("(?s).*&\\{\"name\":\"ada\",\"password#\":" + HASH + "}"));
+        assertComparedAndCompensated(saga);
+    }
+
+    /** These are all forms in which a release stores the password "opensesame". */
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "\"password\":\"opensesame\"",
+                "\"password#\":\"cb1467a46bfa54a252e845f7d947b745545dd743b3bcf9126153cc22f81e2421\"",
+ "\"password#\":\"3f2b8c1e-5d4a-4b6f-9e7d-0a1c2b3d4e5f." + "401636bbe8c4ea93abbe4d5e823e3d34aaeb8155201075caebe4809334baa586\""
+            })
+    void recordOfEveryReleaseIsComparedAndCompensated(String password) {
+        Lra saga = startSaga();
+        register(saga, "other");
+        hotel.update("UPDATE assent_saga_step SET argument_json = ?", "&{\"name\":\"ada\"," + password + "}");
+
+        assertComparedAndCompensated(saga);
+    }
+
+    private String register(Lra saga, String password) {
+        return sagas.call(saga.url, () -> service.getBean(Desk.class).register("ada", password));
+    }
+
+    private void assertComparedAndCompensated(Lra saga) {
+        assertThat(register(saga, "opensesame")).isEqualTo("ada");
+        assertFails("with a different argument", () -> register(saga, "other"));
+        sagas.cancel(saga.url);
+        assertThat(steps.compensated()).containsExactly("account ada");
     }
 
     @Test
@@ -129,7 +173,7 @@ class ControllerStepTest extends HotelFixture {
         in(saga, () -> desk.lockSafe(new Desk.Safe("ada", "4711")));
 
         assertThat(hotel.queryForObject("SELECT argument_json FROM assent_saga_step", String.class))
-                .endsWith("&{\"safe\":{\"guest\":\"ada\"}}");
+                .doesNotContain("code", "ada");
         assertFails("with a different argument", () -> in(saga, () -> desk.lockSafe(new Desk.Safe("bob", "4711"))));
         sagas.cancel(saga.url);
         assertThat(steps.compensated()).containsExactly("safe 4");
@@ -182,7 +226,7 @@ class ControllerStepTest extends HotelFixture {
         assertThat(wish(saga, "day", DayOfWeek.MONDAY)).containsEntry("day", DayOfWeek.MONDAY);
 
         assertThat(hotel.queryForObject("SELECT argument_json FROM assent_saga_step", String.class))
-                .endsWith("&{\"wishes#\":\"34fbae8ceb0385edb88d32e4099faab50b1c369dc6f8be5ec121dc5d3b57b8e3\"}");
+                .matches("(?s).*&\\{\"wishes#\":" + HASH + "}");
         assertFails("with a different argument", () -> wish(saga, "day", DayOfWeek.FRIDAY));
         assertFails("was not stored", () -> wish(saga, "day", DayOfWeek.MONDAY));
         sagas.cancel(saga.url);

@@ -157,6 +157,16 @@ class Desk {
                 .add(visitor + " " + nights + " " + response.getStatusCode().value() + " " + response.getBody());
     }
 
+    @SagaStep(value = "account", key = "#name")
+    String register(String name, String password) {
+        return name;
+    }
+
+    @Compensate("account")
+    void unregister(String name) {
+        steps.compensated().add("account " + name);
+    }
+
     /** The application no longer has this step. */
     @Compensate("cot")
     void removeCot(String guest, Optional<String> size, String booking) {

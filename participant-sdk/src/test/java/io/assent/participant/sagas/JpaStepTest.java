@@ -3,6 +3,7 @@ package io.assent.participant.sagas;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.assent.participant.action.ActionContext;
 import io.assent.participant.initiator.DistributedTransactional;
 import io.assent.participant.parity.InProcessCoordinator;
@@ -11,18 +12,24 @@ import io.assent.participant.saga.SagaCancelledException;
 import io.assent.participant.saga.SagaStep;
 import io.assent.participant.saga.Sagas;
 import io.assent.protocol.SystemTest;
+import jakarta.persistence.CascadeType;
 import jakarta.persistence.Entity;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
+import jakarta.persistence.GeneratedValue;
+import jakarta.persistence.GenerationType;
 import jakarta.persistence.Id;
 import jakarta.persistence.ManyToOne;
 import jakarta.persistence.OneToMany;
 import jakarta.persistence.PersistenceContext;
 import jakarta.persistence.Version;
 import java.io.IOException;
+import java.sql.Timestamp;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import org.hibernate.annotations.CreationTimestamp;
 import org.hibernate.annotations.TenantId;
 import org.hibernate.engine.spi.SessionImplementor;
 import org.junit.jupiter.api.AfterAll;
@@ -93,6 +100,27 @@ class JpaStepTest {
         Meal meal;
     }
 
+    /** The flush generates a time that JSON shortens, and values that the application's callers may not set. */
+    @Entity(name = "Bag")
+    static class Bag {
+        @Id
+        public String id;
+
+        @CreationTimestamp
+        public Timestamp created;
+
+        @OneToMany(cascade = CascadeType.ALL)
+        public List<Label> labels = new ArrayList<>();
+    }
+
+    @Entity(name = "Label")
+    static class Label {
+        @Id
+        @GeneratedValue(strategy = GenerationType.IDENTITY)
+        @JsonProperty(access = JsonProperty.Access.READ_ONLY)
+        public Long id;
+    }
+
     static class Seats {
 
         @PersistenceContext
@@ -116,6 +144,20 @@ class JpaStepTest {
         @Compensate("meal")
         public void remove(Meal meal, Meal saved) {
             entities.remove(entities.merge(saved));
+        }
+
+        @SagaStep("bag")
+        public Bag check(Bag bag) {
+            entities.persist(bag);
+            bag.labels.add(new Label());
+            return bag;
+        }
+
+        @Compensate("bag")
+        public void unload(Bag bag, Bag saved) {
+            Label label = entities.find(Label.class, saved.labels.getFirst().id);
+            entities.find(Bag.class, bag.id).labels.remove(label);
+            entities.remove(label);
         }
 
         @SagaStep("dish")
@@ -164,7 +206,12 @@ class JpaStepTest {
         @Bean
         PersistenceManagedTypes entities() {
             return PersistenceManagedTypes.of(
-                    Seat.class.getName(), Flight.class.getName(), Meal.class.getName(), Drink.class.getName());
+                    Seat.class.getName(),
+                    Flight.class.getName(),
+                    Meal.class.getName(),
+                    Drink.class.getName(),
+                    Bag.class.getName(),
+                    Label.class.getName());
         }
     }
 
@@ -284,6 +331,19 @@ class JpaStepTest {
         assertThat(log)
                 .containsOnlyOnce("\"serve\" has loaded a lazy collection")
                 .containsOnlyOnce("\"order\" has loaded a lazy collection");
+    }
+
+    @Test
+    void valuesThatTheFlushGeneratesDoNotFailTheStepAndItsCompensationReceivesTheIds() {
+        String saga = newSaga();
+        Bag bag = new Bag();
+        bag.id = "1A";
+
+        sagas.run(saga, () -> seats.check(bag));
+        assertThat(jdbc.queryForList("SELECT id FROM label")).hasSize(1);
+        sagas.cancel(saga);
+
+        assertThat(jdbc.queryForList("SELECT id FROM label")).isEmpty();
     }
 
     @Test

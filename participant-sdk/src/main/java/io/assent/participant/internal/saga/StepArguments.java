@@ -5,6 +5,8 @@ import io.assent.participant.internal.value.JsonCodec;
 import java.lang.reflect.Parameter;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
+import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -18,8 +20,9 @@ import tools.jackson.databind.JsonNode;
  * object with a property for each parameter. An earlier SDK cannot parse that, and leaves the step to an instance that
  * can. Named parameters also read the components of a single argument, so that they can replace a record.
  *
- * <p>An argument that the compensation does not take only distinguishes a retry from another call. If it cannot be
- * restored, its digest is stored under its name and "#", where no later compensation can mistake it for the value.
+ * <p>An argument that the compensation does not take only distinguishes a retry from another call, and may
+ * be a password. Only a salt, a dot and its hash are stored, under its name and "#", where no later compensation can
+ * mistake them for the value. Earlier releases stored the value itself, or a hash without a salt.
  *
  * @param byName whether the parameters are identified by their names
  */
@@ -28,26 +31,27 @@ record StepArguments(List<StoredParameter> values, boolean byName) {
     private static final String NAMES_MARK = "&";
     private static final String DIGEST_MARK = "#";
 
-    /** The parameter of a method at this index. */
-    record StoredParameter(int index, Parameter parameter, JsonCodec codec) {
+    /** The parameter of a method at this index. It is only compared if the compensation does not take it. */
+    record StoredParameter(int index, Parameter parameter, JsonCodec codec, boolean onlyCompared) {
 
         String name() {
             return parameter.getName();
         }
 
         StoredParameter forComparison() {
-            return new StoredParameter(index, parameter, codec.forComparison());
+            return new StoredParameter(index, parameter, codec, true);
         }
 
         boolean hasTypeOf(StoredParameter other) {
             return codec.type().equals(other.codec.type());
         }
 
-        /** Returns the JSON of the stored property with this parameter's name or one of its aliases. */
-        Optional<String> findIn(String stored) {
-            return findIn(stored, "");
+        /** Returns whether the stored arguments include this one, or its hash. */
+        boolean isIn(String stored) {
+            return findIn(stored, "").or(() -> findIn(stored, DIGEST_MARK)).isPresent();
         }
 
+        /** Returns the JSON of the stored property with this parameter's name or one of its aliases, and the suffix. */
         private Optional<String> findIn(String stored, String suffix) {
             JsonNode object = codec.json().readTree(hasNames(stored) ? stored.substring(NAMES_MARK.length()) : stored);
             JsonAlias aliases = parameter.getAnnotation(JsonAlias.class);
@@ -59,10 +63,12 @@ record StepArguments(List<StoredParameter> values, boolean byName) {
         }
 
         private String toProperty(@Nullable Object argument) {
-            Optional<String> json =
-                    codec.onlyCompared() ? codec.writeIfRestorable(argument) : Optional.of(codec.write(argument));
-            return codec.json().writeValueAsString(json.isPresent() ? name() : name() + DIGEST_MARK) + ":"
-                    + json.orElseGet(() -> '"' + codec.digest(argument) + '"');
+            return codec.json().writeValueAsString(onlyCompared ? name() + DIGEST_MARK : name()) + ":"
+                    + (onlyCompared ? digest(argument, UUID.randomUUID() + ".") : codec.write(argument));
+        }
+
+        private String digest(@Nullable Object argument, String salt) {
+            return '"' + salt + codec.digest(argument, salt) + '"';
         }
     }
 
@@ -85,17 +91,20 @@ record StepArguments(List<StoredParameter> values, boolean byName) {
         values.forEach(value -> arguments[value.index()] = value.codec().read(jsonOf(value, stored)));
     }
 
-    /** Returns whether two stored texts, possibly of different releases, stand for the same arguments. */
-    boolean isSame(String one, String other) {
-        return one.equals(other) || values.stream().allMatch(value -> isSame(value, one, other));
+    /** Returns whether a stored text, possibly of another release, stands for these arguments of the method. */
+    boolean isSame(String stored, @Nullable Object[] arguments) {
+        return values.stream().allMatch(value -> isSame(value, stored, arguments[value.index()]));
     }
 
-    private boolean isSame(StoredParameter value, String one, String other) {
-        Optional<String> digest = byName ? value.findIn(one, DIGEST_MARK) : Optional.empty();
-        Optional<String> otherDigest = byName ? value.findIn(other, DIGEST_MARK) : Optional.empty();
-        return (digest.isPresent() || otherDigest.isPresent())
-                ? digest.equals(otherDigest)
-                : value.codec().isSame(jsonOf(value, one), jsonOf(value, other));
+    private boolean isSame(StoredParameter value, String stored, @Nullable Object argument) {
+        String digest = hasNames(stored) ? value.findIn(stored, DIGEST_MARK).orElse(null) : null;
+        if (digest != null) {
+            return digest.equals(value.digest(argument, digest.substring(1, Math.max(1, digest.indexOf('.') + 1))));
+        }
+        JsonCodec codec = value.codec();
+        return value.onlyCompared()
+                ? codec.digest(codec.read(jsonOf(value, stored)), ".").equals(codec.digest(argument, "."))
+                : codec.isSame(jsonOf(value, stored), codec.write(argument));
     }
 
     /**
@@ -103,11 +112,15 @@ record StepArguments(List<StoredParameter> values, boolean byName) {
      *
      * @param isResult whether the compensation receives this JSON as the result
      */
-    Optional<String> findUnseenChange(String stored, @Nullable Object[] arguments, Predicate<String> isResult) {
+    Optional<String> findUnseenChange(
+            String stored,
+            @Nullable Object[] arguments,
+            BiFunction<JsonCodec, @Nullable Object, String> writer,
+            Predicate<String> isResult) {
         return values.stream()
-                .filter(value -> !value.codec().onlyCompared())
+                .filter(value -> !value.onlyCompared())
                 .filter(value -> {
-                    String now = value.codec().write(arguments[value.index()]);
+                    String now = writer.apply(value.codec(), arguments[value.index()]);
                     return !value.codec().isSame(jsonOf(value, stored), now) && !isResult.test(now);
                 })
                 .map(StoredParameter::name)
@@ -118,10 +131,8 @@ record StepArguments(List<StoredParameter> values, boolean byName) {
         if (!byName && !hasNames(stored)) {
             return stored;
         }
-        boolean mayBeNew = hasNames(stored)
-                && value.codec().type().hasRawClass(Optional.class)
-                && value.findIn(stored, DIGEST_MARK).isEmpty();
-        return value.findIn(stored)
+        boolean mayBeNew = hasNames(stored) && value.codec().type().hasRawClass(Optional.class) && !value.isIn(stored);
+        return value.findIn(stored, "")
                 .or(() -> mayBeNew ? Optional.of("null") : Optional.empty())
                 .orElseThrow(() -> new IllegalStateException(value.codec().description() + " is missing from the"
                         + " record of another release. Restore that release's parameters, or declare the earlier name"

@@ -2,6 +2,7 @@ package io.assent.participant.internal.saga;
 
 import io.assent.participant.internal.jdbc.WriteConfinement;
 import io.assent.participant.internal.value.CallerContext;
+import io.assent.participant.internal.value.JsonCodec;
 import io.assent.participant.saga.SagaContext;
 import io.assent.participant.saga.SagaException;
 import io.assent.protocol.saga.EquivalentStep;
@@ -9,6 +10,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
@@ -76,7 +78,7 @@ final class StepRecorder {
                 Object result = transaction.callWithRecord(
                         invocation, table, () -> insertAndJoin(call, table), () -> callMethod(call, invocation));
                 String stored = call.loads.watch(() -> call.step.result().write(result, takesResult(call)));
-                findUnseenChange(call, invocation, stored).ifPresent(message -> {
+                findUnseenChange(call, invocation, stored, JsonCodec::write).ifPresent(message -> {
                     throw new IllegalStateException(message);
                 });
                 storeResult(call, table, stored);
@@ -156,22 +158,27 @@ final class StepRecorder {
      */
     private void updateResult(
             StepCall call, MethodInvocation invocation, StepTable table, @Nullable Object result, String stored) {
-        String flushed = call.step.result().write(result, takesResult(call));
+        String flushed = call.step.result().rewrite(result, takesResult(call), stored);
         if (!flushed.equals(stored)) {
             storeResult(call, table, flushed);
         }
-        findUnseenChange(call, invocation, flushed)
+        findUnseenChange(call, invocation, flushed, JsonCodec::writeApproximately)
                 .filter(message -> warnedSteps.add(call.step.name()))
                 .ifPresent(message -> LOG.warn("A step received generated values when it flushed. {}", message));
     }
 
     /** The compensation receives an argument as it was before the step, so it sees a change only in the result. */
-    private static Optional<String> findUnseenChange(StepCall call, MethodInvocation invocation, String result) {
+    private static Optional<String> findUnseenChange(
+            StepCall call,
+            MethodInvocation invocation,
+            String result,
+            BiFunction<JsonCodec, @Nullable Object, String> writer) {
         return call.step
                 .arguments()
                 .findUnseenChange(
                         CallerContext.argumentOf(call.row.argument()),
                         invocation.getArguments(),
+                        writer,
                         json -> takesResult(call) && StepResult.hasValue(result, json))
                 .map(argument -> call + " changed its argument \"" + argument + "\", and its"
                         + " compensation would not see the change. Return the changed argument, and let the compensation"

@@ -3,6 +3,7 @@ package io.assent.participant.internal.saga;
 import io.assent.participant.internal.value.JsonCodec;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.ResponseEntity;
@@ -55,8 +56,28 @@ record StepResult(JsonCodec value, boolean isEntity) {
      * @param taken whether the compensation takes the result, which must then be restorable
      */
     String write(@Nullable Object result, boolean taken) {
+        return write(
+                result,
+                body -> taken
+                        ? value.write(body)
+                        : value.writeIfRestorable(body).orElse(OMITTED));
+    }
+
+    /** Returns the text to store once the flush has added generated values, which must not fail the step. */
+    String rewrite(@Nullable Object result, boolean taken, String stored) {
+        try {
+            return hasValue(stored, OMITTED) ? stored : write(result, value::writeApproximately);
+        } catch (IllegalArgumentException e) {
+            if (taken) {
+                throw e; // The earlier text may lack the IDs that the compensation needs.
+            }
+            return write(result, false);
+        }
+    }
+
+    private String write(@Nullable Object result, Function<@Nullable Object, String> writer) {
         if (!(result instanceof ResponseEntity<?> entity)) {
-            return writeValue(result, taken);
+            return writer.apply(result);
         }
         ObjectNode head = value.json()
                 .createObjectNode()
@@ -64,11 +85,7 @@ record StepResult(JsonCodec value, boolean isEntity) {
         for (String name : HEADERS) {
             Optional.ofNullable(entity.getHeaders().getFirst(name)).ifPresent(text -> head.put(name, text));
         }
-        return ENTITY_MARK + value.json().writeValueAsString(head) + "\n" + writeValue(entity.getBody(), taken);
-    }
-
-    private String writeValue(@Nullable Object result, boolean taken) {
-        return taken ? value.write(result) : value.writeIfRestorable(result).orElse(OMITTED);
+        return ENTITY_MARK + value.json().writeValueAsString(head) + "\n" + writer.apply(entity.getBody());
     }
 
     @Nullable

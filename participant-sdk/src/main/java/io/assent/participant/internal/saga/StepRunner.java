@@ -191,7 +191,7 @@ public final class StepRunner {
             observer.afterStep(name);
             confirmCommit(call, table);
         } catch (Repeated repeated) {
-            result = storedResult(call, repeated.table, repeated.rowId);
+            result = storedResult(call, invocation, repeated.table, repeated.rowId);
         } catch (RuntimeException | Error failure) {
             call.allowRetry();
             addDoubts(call, inner, failure);
@@ -235,12 +235,12 @@ public final class StepRunner {
     }
 
     /** Returns the stored result of a step that has already run. */
-    private @Nullable Object storedResult(StepCall call, StepTable table, String rowId) {
+    private @Nullable Object storedResult(StepCall call, MethodInvocation invocation, StepTable table, String rowId) {
         Step step = call.step;
         sessions.releaseConnections(); // Reading the record takes another connection.
         StepRecord stored = table.find(rowId)
                 .orElseThrow(() -> new SagaEndedException(call + " comes too late, because the saga has ended."));
-        requireRetry(call, stored);
+        requireRetry(call, invocation, stored);
         table.awaitReplication();
         // A step that has found the row of an equivalent has joined already.
         if (rowId.equals(call.row.id())) {
@@ -260,10 +260,9 @@ public final class StepRunner {
     }
 
     /** Throws if the call is meant to run the step a second time, instead of retrying the stored call. */
-    private static void requireRetry(StepCall call, StepRecord stored) {
+    private static void requireRetry(StepCall call, MethodInvocation invocation, StepRecord stored) {
         Step step = call.step;
-        boolean same = step.arguments()
-                .isSame(CallerContext.argumentOf(stored.argument()), CallerContext.argumentOf(call.row.argument()));
+        boolean same = step.arguments().isSame(CallerContext.argumentOf(stored.argument()), invocation.getArguments());
         boolean secondCall = step.key() == null
                 && (call.work.unkeyedSteps().contains(step.name())
                         || !stored.call().equals(call.row.call()));

@@ -59,7 +59,10 @@ record StepSignature(BeanMethod source, String step, List<StoredParameter> param
                     Parameter parameter = declared[index];
                     String description = "The argument \"" + parameter.getName() + "\"" + suffix;
                     return new StoredParameter(
-                            index, parameter, codec(source, parameter.getParameterizedType(), description, json));
+                            index,
+                            parameter,
+                            codec(source, parameter.getParameterizedType(), description, json),
+                            false);
                 })
                 .toList();
         JsonCodec result = codec(source, source.method().getGenericReturnType(), "The result" + suffix, json);
@@ -117,9 +120,7 @@ record StepSignature(BeanMethod source, String step, List<StoredParameter> param
         if (!StepArguments.hasNames(stored) && (parameters.size() == 1 || parameters.size() == 2)) {
             return bind(false, parameters.size() == 2);
         }
-        return bind(
-                true,
-                !parameters.isEmpty() && parameters.getLast().findIn(stored).isEmpty());
+        return bind(true, !parameters.isEmpty() && !parameters.getLast().isIn(stored));
     }
 
     private Binding bind(boolean byName, boolean takesResult) {

@@ -2,9 +2,7 @@ package io.assent.participant.internal.value;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
-import com.fasterxml.jackson.annotation.JsonProperty;
 import java.beans.PropertyDescriptor;
-import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
@@ -42,17 +40,10 @@ public final class DeepComparison {
     private final IdentityHashMap<Object, Object> assumedEqual = new IdentityHashMap<>();
 
     private final BiPredicate<Object, Object> tolerated;
-    private final boolean ignoresWriteOnly;
 
     /** Creates a comparison that also accepts the pairs of a value and its copy that the predicate selects. */
     public DeepComparison(BiPredicate<Object, Object> tolerated) {
-        this(tolerated, false);
-    }
-
-    /** Creates a comparison that can also ignore the properties that are declared as write-only. */
-    DeepComparison(BiPredicate<Object, Object> tolerated, boolean ignoresWriteOnly) {
         this.tolerated = tolerated;
-        this.ignoresWriteOnly = ignoresWriteOnly;
     }
 
     /** Describes the first difference, without the values themselves. */
@@ -176,18 +167,9 @@ public final class DeepComparison {
         JsonIgnoreProperties ignored = AnnotationUtils.findAnnotation(type, JsonIgnoreProperties.class);
         PropertyDescriptor property = BeanUtils.getPropertyDescriptor(type, field.getName());
         Method getter = property == null ? null : property.getReadMethod();
-        Method setter = property == null ? null : property.getWriteMethod();
-        if (ignoresWriteOnly && (isWriteOnly(field) || isWriteOnly(getter) || isWriteOnly(setter))) {
-            return false;
-        }
         return !field.isAnnotationPresent(JsonIgnore.class)
                 && (getter == null || AnnotationUtils.findAnnotation(getter, JsonIgnore.class) == null)
                 && (ignored == null || !List.of(ignored.value()).contains(field.getName()));
-    }
-
-    private static boolean isWriteOnly(@Nullable AnnotatedElement member) {
-        JsonProperty declared = member == null ? null : AnnotationUtils.findAnnotation(member, JsonProperty.class);
-        return declared != null && declared.access() == JsonProperty.Access.WRITE_ONLY;
     }
 
     /** The JDK's classes count as closed even if the JVM opens them, because their fields hold caches. */

@@ -17,6 +17,7 @@ import tools.jackson.core.json.JsonWriteFeature;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.JavaType;
 import tools.jackson.databind.MapperFeature;
+import tools.jackson.databind.ObjectWriter;
 import tools.jackson.databind.SerializationFeature;
 import tools.jackson.databind.cfg.DateTimeFeature;
 import tools.jackson.databind.exc.InvalidDefinitionException;
@@ -27,23 +28,12 @@ import tools.jackson.databind.module.SimpleModule;
  * Converts the argument or the result of one action or saga step to and from JSON. Values are read only as the declared type.
  *
  * @param description names the value in error messages
- * @param onlyCompared whether the application never receives the stored value, which may then lack write-only properties
  */
-public record JsonCodec(JsonMapper json, JavaType type, String description, boolean onlyCompared) {
+public record JsonCodec(JsonMapper json, JavaType type, String description) {
 
     static final int MAX_LENGTH = 65_536;
 
     private static final String BEFORE_PROBLEM = " of this release: ";
-
-    /** Creates a codec for a value that must be stored in full. */
-    public JsonCodec(JsonMapper json, JavaType type, String description) {
-        this(json, type, description, false);
-    }
-
-    /** Returns the codec for a value that is stored only to be compared with that of a repeated call. */
-    public JsonCodec forComparison() {
-        return new JsonCodec(json, type, description, true);
-    }
 
     /**
      * Creates a mapper that is independent of the application's, whose settings may change while actions are pending.
@@ -51,9 +41,7 @@ public record JsonCodec(JsonMapper json, JavaType type, String description, bool
     public static JsonMapper newMapper() {
         return JsonMapper.builder()
                 .annotationIntrospector(new LostProperties.Introspector())
-                .addModule(new SimpleModule()
-                        .addAbstractTypeMapping(Set.class, LinkedHashSet.class)
-                        .setSerializerModifier(new CachingGetterWarning()))
+                .addModule(new SimpleModule().addAbstractTypeMapping(Set.class, LinkedHashSet.class))
                 .addModule(new Jackson2Serializers())
                 .findAndAddModules()
                 .enable(JsonWriteFeature.ESCAPE_NON_ASCII) // Independent of the database's character set.
@@ -75,6 +63,15 @@ public record JsonCodec(JsonMapper json, JavaType type, String description, bool
      */
     public String write(@Nullable Object value) {
         return write(value, (one, other) -> false);
+    }
+
+    /** Returns as much of the value as JSON can hold. This is for values that the application has not chosen. */
+    public String writeApproximately(@Nullable Object value) {
+        try {
+            return write(value);
+        } catch (IllegalArgumentException e) {
+            return write(value, (one, other) -> true);
+        }
     }
 
     private String write(@Nullable Object value, BiPredicate<Object, Object> tolerated) {
@@ -101,8 +98,7 @@ public record JsonCodec(JsonMapper json, JavaType type, String description, bool
             Object copy = json.readerFor(type).withHandler(properties).readValue(text);
             // This comes first, because it lets the copy's getters initialize the same lazy fields as the value's.
             List<String> lost = findLost(properties, text, copy);
-            Optional<String> difference =
-                    new DeepComparison(tolerated, onlyCompared).findDifference(value, copy, type.getRawClass());
+            Optional<String> difference = new DeepComparison(tolerated).findDifference(value, copy, type.getRawClass());
             if (difference.isPresent() || !lost.isEmpty()) {
                 throw new IllegalArgumentException(description + " loses data in JSON: "
                         + difference.orElse("the properties " + lost + " would not be read back")
@@ -138,21 +134,26 @@ public record JsonCodec(JsonMapper json, JavaType type, String description, bool
         }
     }
 
-    /** Returns a hash of the value's JSON, which is the same for all values that have none. */
-    public String digest(@Nullable Object value) {
-        String text;
+    /**
+     * Returns a hash of the value's JSON, which is the same for all values that have none.
+     *
+     * @param salt empty for the hash that earlier releases stored
+     */
+    public String digest(@Nullable Object value, String salt) {
+        // The declared type names a subtype, and the actual class has that subtype's properties.
+        String text = salt.isEmpty()
+                ? textOf(value, ReadOnceMapper.INSTANCE.writer())
+                : textOf(value, CanonicalMapper.INSTANCE.writerFor(type))
+                        + textOf(value, CanonicalMapper.INSTANCE.writer());
+        return HexFormat.of().formatHex(Sha256.of(salt + text));
+    }
+
+    private String textOf(@Nullable Object value, ObjectWriter writer) {
         try {
-            text = isReadableOnce(value)
-                    ? ""
-                    : ReadOnceMapper.INSTANCE
-                            .writer()
-                            .with(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS)
-                            .without(SerializationFeature.FAIL_ON_EMPTY_BEANS)
-                            .writeValueAsString(value);
+            return isReadableOnce(value) ? "" : writer.writeValueAsString(value);
         } catch (JacksonException e) {
-            text = "";
+            return "";
         }
-        return HexFormat.of().formatHex(Sha256.of(text));
     }
 
     /** Writing such a value would take its content away from the application. */
@@ -196,7 +197,7 @@ public record JsonCodec(JsonMapper json, JavaType type, String description, bool
     }
 
     private JsonCodec fallback() {
-        return new JsonCodec(FallbackMapper.INSTANCE, type, description, onlyCompared);
+        return new JsonCodec(FallbackMapper.INSTANCE, type, description);
     }
 
     /** Returns whether two stored texts, possibly of different releases, stand for the same value. */

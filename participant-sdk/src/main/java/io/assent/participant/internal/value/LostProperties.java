@@ -1,6 +1,7 @@
 package io.assent.participant.internal.value;
 
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -9,6 +10,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
 import tools.jackson.databind.DeserializationContext;
@@ -24,12 +26,19 @@ public final class LostProperties extends DeserializationProblemHandler {
 
     private final Set<String> unknown = new TreeSet<>();
 
-    /** Overrides {@code ignoreUnknown}, which would hide a renamed property from the handler. */
+    /** Overrides {@code ignoreUnknown}, which would hide a renamed property from the handler, and {@code READ_ONLY}. */
     static class Introspector extends JacksonAnnotationIntrospector {
 
         @Override
         public JsonIgnoreProperties.Value findPropertyIgnoralByName(MapperConfig<?> config, Annotated element) {
             return super.findPropertyIgnoralByName(config, element).withoutIgnoreUnknown();
+        }
+
+        /** That mode protects IDs and versions from the application's callers, but a compensation needs them. */
+        @Override
+        public JsonProperty.@Nullable Access findPropertyAccess(MapperConfig<?> config, Annotated element) {
+            JsonProperty.Access declared = super.findPropertyAccess(config, element);
+            return declared == JsonProperty.Access.READ_ONLY ? JsonProperty.Access.AUTO : declared;
         }
     }
 
