@@ -49,7 +49,8 @@ public interface LocalBranches {
      * Waits until the current thread may initiate a transaction, so that threads remain for the requests that
      * complete transactions.
      *
-     * @throws org.springframework.transaction.CannotCreateTransactionException if the timeout expires
+     * @throws org.springframework.transaction.CannotCreateTransactionException if the timeout expires, or the service
+     *     is overloaded
      */
     default Scope admitInitiator(Duration timeout) {
         return () -> {};

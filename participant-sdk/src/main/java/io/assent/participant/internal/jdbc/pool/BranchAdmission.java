@@ -15,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Decides which branch gets the next connection, so that the pools of services that call each other do not deadlock.
@@ -37,6 +38,7 @@ public final class BranchAdmission {
     private final NavigableSet<Request> queue = new TreeSet<>(
             Comparator.<Request>comparingInt(request -> -request.permit().depth())
                     .thenComparingLong(Request::number));
+    private final AtomicInteger waitingInitiators = new AtomicInteger();
     private long requests;
 
     BranchAdmission(int limit) {
@@ -48,6 +50,8 @@ public final class BranchAdmission {
         Request request = enqueue(permit);
         permit.begin(reason -> request.result().complete(Optional.of(reason)));
         boolean acquired = false;
+        int initiators = permit.isOfInitiator() ? 1 : 0;
+        waitingInitiators.addAndGet(initiators);
         try {
             Optional<AbortReason> cancelled = request.result().get(timeout.toNanos(), TimeUnit.NANOSECONDS);
             if (cancelled.isPresent()) {
@@ -61,6 +65,7 @@ public final class BranchAdmission {
             Thread.currentThread().interrupt();
             throw new SQLTransientConnectionException("Interrupted while waiting for a connection for a branch", e);
         } finally {
+            waitingInitiators.addAndGet(-initiators);
             permit.end();
             if (!acquired) {
                 withdraw(request);
@@ -93,6 +98,11 @@ public final class BranchAdmission {
             granted.add(next.permit());
             next.result().complete(Optional.empty());
         }
+    }
+
+    /** Returns the number of this service's initiators that wait for a connection. */
+    public int waitingInitiators() {
+        return waitingInitiators.get();
     }
 
     public synchronized List<BranchPermit> granted() {

@@ -35,6 +35,7 @@ public final class BranchPermit {
 
     private final TransactionId transaction;
     private final int depth;
+    private final boolean initiating = isInitiating();
     private final long requestedAt = System.nanoTime();
     private final ReentrantLock lock = new ReentrantLock();
     private volatile @Nullable String session;
@@ -57,6 +58,16 @@ public final class BranchPermit {
 
     int depth() {
         return depth;
+    }
+
+    /** Returns whether this service has initiated the branch's transaction. */
+    boolean isOfInitiator() {
+        return initiating;
+    }
+
+    private static boolean isInitiating() {
+        TransactionContext context = TransactionContext.current();
+        return context != null && context.isInitiated();
     }
 
     /** A called service does not know the branches of concurrent calls. */
