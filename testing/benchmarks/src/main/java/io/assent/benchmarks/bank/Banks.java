@@ -28,7 +28,7 @@ public final class Banks implements AutoCloseable {
     public static final char ATOMIC = 'a';
 
     /** The ID prefix of the accounts used for pairs of local transactions, which are not atomic. */
-    static final char NON_ATOMIC = 't';
+    public static final char NON_ATOMIC = 't';
 
     private static final int BALANCE = 1_000_000;
     private static final Duration START = Duration.ofMinutes(4);

@@ -25,7 +25,9 @@ import org.jspecify.annotations.Nullable;
 public final class HttpCalls implements AutoCloseable {
 
     private static final Timeout CONNECT = Timeout.ofSeconds(2);
-    private static final Timeout RESPONSE_TIMEOUT = Timeout.ofSeconds(30);
+
+    /** How long a request waits for its response. */
+    public static final Timeout RESPONSE_TIMEOUT = Timeout.ofSeconds(30);
 
     private final CloseableHttpClient http;
 

@@ -26,7 +26,10 @@ import java.util.function.Function;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
-/** Offers a cluster twice its best rate, and measures goodput, rejections, health probes and leader changes. */
+/**
+ * Offers a cluster twice its best rate, and measures goodput, rejections, health probes and leader changes. It then
+ * runs {@link ServiceOverload}.
+ */
 public final class OverloadStage {
 
     /** The numbers of callers of which one reaches the best rate. */
@@ -44,7 +47,9 @@ public final class OverloadStage {
     /** The way in which the callers reach the coordinators. */
     public enum Client {
         REST("Plain REST"),
-        SDK("SDK");
+        SDK("SDK"),
+        /** A Spring service, which is overloaded instead of the coordinators. */
+        SPRING("Spring");
 
         private final String title;
 
@@ -75,14 +80,27 @@ public final class OverloadStage {
 
     /** Runs the measurements and adds them to the report. */
     public void run(Report report) throws IOException {
+        report.section("Overload");
+        List<Client> direct = settings.clients().stream()
+                .filter(client -> client != Client.SPRING)
+                .toList();
+        if (!direct.isEmpty()) {
+            overloadCluster(direct, report);
+        }
+        if (settings.clients().contains(Client.SPRING)) {
+            ServiceOverload.run(settings, pinning, directory, report);
+        }
+    }
+
+    private void overloadCluster(List<Client> clients, Report report) throws IOException {
         Map<Client, Rounds<Round>> results = new EnumMap<>(Client.class);
         try (BenchmarkFixture fixture =
                 BenchmarkFixture.start(settings, settings.cluster(pinning), directory, report)) {
-            for (Client client : settings.clients()) {
+            for (Client client : clients) {
                 results.put(client, measure(fixture, client, report));
             }
         }
-        report.section("Overload", table(results));
+        report.paragraph(table(results).toString());
         Rounds<Round> rest = results.get(Client.REST);
         if (rest != null) {
             report.target(Target.GOODPUT, rest.median(Round::percent));

@@ -23,7 +23,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param contended whether a comparison of builds also measures 16 callers on one row
  * @param bankLibrary the jar that adds the benchmark endpoints to the bank
  * @param engines the database engines to measure
- * @param clients the clients that overload the cluster
+ * @param clients the parts of the stage "overload"
  * @param peers the directory in which testing/benchmarks/run builds the other coordinators
  * @param nodes the number of coordinators
  * @param callers the caller counts of the comparisons with Seata and Narayana
@@ -55,7 +55,7 @@ public record Settings(
         Path bankLibrary,
 
         @DefaultValue("postgres") List<Engine> engines,
-        @DefaultValue({"rest", "sdk"}) List<OverloadStage.Client> clients,
+        @DefaultValue({"rest", "sdk", "spring"}) List<OverloadStage.Client> clients,
         @DefaultValue("testing/benchmarks/target/peers") Path peers,
         @DefaultValue("3") int nodes,
         @DefaultValue({"1", "16", "64", "256"}) List<Integer> callers,
