@@ -23,7 +23,14 @@ from django.urls import get_resolver
 from ._client import Assent
 from ._database.after_commit import wait_for_callbacks
 from ._database.forks import is_inherited, record_process, require_own_pool
-from ._database.interface import BlockingDatabase, LocalTransaction, discard, no_connection, require_postgresql
+from ._database.interface import (
+    BlockingDatabase,
+    LocalTransaction,
+    discard,
+    no_connection,
+    require_postgresql,
+    return_closed,
+)
 from ._database.statements import RawConnection, blocking_guard, ended_by_application, first_value
 from ._errors import RejectedError, UsageError
 from ._runtime import run_blocking
@@ -103,6 +110,7 @@ class _Transaction(LocalTransaction[BaseDatabaseWrapper]):
         self.db = connection
         self._scope = scope
         self._prepared = False
+        self._left_pool = False
         block = transaction.atomic(connection.alias)
         # Django lets `atomic(durable=True)` set a savepoint directly inside a block with this mark.
         block._from_testcase = True
@@ -120,6 +128,12 @@ class _Transaction(LocalTransaction[BaseDatabaseWrapper]):
     def _mark_outcome(self) -> None:
         """Makes `atomic` roll back the empty transaction that remains. A commit would run `on_commit` too early."""
         self.db.set_rollback(True)
+        # `atomic` then drops the connection, instead of returning it to the pool again.
+        self.db.closed_in_transaction |= self._left_pool
+
+    async def leave_pool(self) -> None:
+        if pool := getattr(self.db, "pool", None):
+            self._left_pool = return_closed(pool, self.db.connection)
 
     async def _discard(self) -> None:
         if not self._prepared:
@@ -189,6 +203,16 @@ class AssentMiddleware:
         except RejectedError as error:
             return _problem(error)
         _guard_connections()
+        try:
+            return self._serve(call, request)
+        except BaseException:
+            # Django releases a request's connections only after a response, and an interrupt prevents that.
+            for connection in connections.all(initialized_only=True):
+                if call.client and not connection.in_atomic_block:
+                    connection.close()
+            raise
+
+    def _serve(self, call: Call, request: HttpRequest) -> HttpResponseBase:
         try:
             with call.serving():
                 response = self._get_response(request)

@@ -13,7 +13,7 @@ from ._database.loans import take_loan, take_offer
 from ._database.statements import HAS_WORK, WRITTEN
 from ._errors import UsageError
 from ._psycopg.cursors import AsyncCursorGuard, BlockingCursorGuard, guard_cursors, raw_value
-from ._psycopg.transaction import ConnectionHandle, PsycopgTransaction
+from ._psycopg.transaction import ConnectionHandle, PsycopgTransaction, replaced
 from ._scopes.scope import Scope
 
 __all__ = ["AsyncPsycopg", "Psycopg"]
@@ -40,7 +40,10 @@ class Psycopg[C: Connection[Any]](BlockingDatabase[C]):
             return take_offer(pool) or guard_cursors(take(timeout), BlockingCursorGuard)
 
         def putconn(conn: C) -> None:
-            (conn.close() if isinstance(conn, ConnectionHandle) else put(conn))
+            if isinstance(conn, ConnectionHandle):
+                conn.close()
+            elif conn not in replaced:
+                put(conn)
 
         vars(pool).setdefault("getconn", getconn)
         vars(pool).setdefault("putconn", putconn)
@@ -99,7 +102,10 @@ class AsyncPsycopg[C: AsyncConnection[Any]](AsyncDatabase[C]):
             return take_offer(pool) or guard_cursors(await take(timeout), AsyncCursorGuard)
 
         async def putconn(conn: C) -> None:
-            await (conn.close() if isinstance(conn, ConnectionHandle) else put(conn))
+            if isinstance(conn, ConnectionHandle):
+                await conn.close()
+            elif conn not in replaced:
+                await put(conn)
 
         vars(pool).setdefault("getconn", getconn)
         vars(pool).setdefault("putconn", putconn)

@@ -14,7 +14,8 @@ from .._log import log
 from .._scopes.context import Context, context, using
 from .._scopes.scope import Scope
 from .._states import require_state
-from .interface import Database, LocalTransaction, literal, sqlstate
+from .expiry import Expiry
+from .interface import AsyncDatabase, Database, LocalTransaction, literal, sqlstate
 from .standby import require_standby
 
 _FAILED_TRANSACTION = "25P02"
@@ -23,6 +24,12 @@ _UNDEFINED_FUNCTION = "42883"
 _INSUFFICIENT_PRIVILEGE = "42501"
 # A deferred constraint, a serialization failure, a deadlock, or the exception of a trigger.
 _ROLLED_BACK = ("23", "40001", "40P01", "P0")
+# Makes a waiting statement notice that its connection has ended. PostgreSQL 13 and some systems cannot.
+_WATCH_CONNECTION = """
+    CASE WHEN pg_catalog.current_setting('client_connection_check_interval', true) = '0'
+        AND pg_catalog.version() ~ 'linux'
+    THEN pg_catalog.set_config('client_connection_check_interval', '1s', true) END
+"""
 _ROUTINE_ERROR = re.compile(r"assent:([a-z-]+): (.*)")
 
 
@@ -64,6 +71,7 @@ class LocalBranch[D]:
         self._participant = participant
         self._scope = scope
         self._cleanup = AsyncExitStack()
+        self._until_released = AsyncExitStack()
         # Both IDs have been validated, and can contain no quote.
         self._arguments = f"'{scope.id}', '{participant.id}'"
         self.commit_state = CommitState.UNCOMMITTED
@@ -77,6 +85,9 @@ class LocalBranch[D]:
         own = self._entry() if scope.distributed else None
         begin = participant.database.begin_in_test if participant.in_test else participant.database.begin
         self._local = await begin(scope, self._cleanup)
+        if own and not participant.in_test:
+            expiry = Expiry(scope, self._local, asynchronous=isinstance(participant.database, AsyncDatabase))
+            self._cleanup.push_async_exit(self._until_released).push_async_callback(expiry.stop)
         await self._enter()
         await self._local.start_work()
         if own:
@@ -92,7 +103,8 @@ class LocalBranch[D]:
             await self._local.query("COMMIT AND CHAIN")
             millis = math.ceil(self._scope.remaining * 1000)
             enter = f"{self._schema}.assent_enter({self._arguments}, {millis})"
-            self._role = await self._local.query(f"SELECT pg_catalog.current_setting('role') FROM {enter}")
+            columns = f"pg_catalog.current_setting('role'), {_WATCH_CONNECTION}"
+            self._role = await self._local.query(f"SELECT {columns} FROM {enter}")
         except Exception as error:
             if sqlstate(error) == _UNDEFINED_FUNCTION:
                 detail = (
@@ -116,7 +128,10 @@ class LocalBranch[D]:
             await self._local.flush()
 
     async def finish(self, enlist: Callable[[], Awaitable[None]] | None = None) -> None:
-        """Ends the scope, prepares unless it has failed, and releases the connection. An error fails the scope."""
+        """Ends the scope, prepares unless it has failed, and releases the connection. An error fails the scope.
+
+        An interrupt, such as a cancellation or SystemExit, also fails the scope, and is raised again.
+        """
         scope = self._scope
         try:
             await self._prepare(enlist)
@@ -127,6 +142,9 @@ class LocalBranch[D]:
                     "Call `rollback()` after the error, or use a savepoint around a statement that may fail."
                 )
             scope.fail(_rejection(error) or error)
+        except BaseException as interrupt:
+            scope.fail(interrupt)
+            raise
         finally:
             scope.end()
             try:

@@ -6,7 +6,7 @@ has opened, and each later one runs in a savepoint, so that its failure can leav
 
 import secrets
 from collections.abc import Awaitable, Callable
-from contextlib import AsyncExitStack
+from contextlib import AsyncExitStack, suppress
 from dataclasses import dataclass, replace
 
 from .._http.coordinators import base_url, origin_of
@@ -75,10 +75,11 @@ class HeldBranch[D]:
         except Exception as error:
             log.exception("The branch of transaction %s could not be prepared", self.scope.id)
             self.scope.fail(error)
-        try:
-            await self.cleanup.aclose()
-        except Exception:
-            log.warning("Could not release the connection of transaction %s", self.scope.id, exc_info=True)
+        finally:
+            try:
+                await self.cleanup.aclose()
+            except Exception:
+                log.warning("Could not release the connection of transaction %s", self.scope.id, exc_info=True)
 
 
 class _HeldCall[D](LocalBranch[D]):
@@ -95,6 +96,7 @@ class _FirstCall[D](_HeldCall[D]):
         # This fails after a caught SQL error, and if the application has ended the database transaction.
         await self._local.query("RELEASE assent_commit")
         self._local.hold(self._held.cleanup)
+        self._held.cleanup.push_async_exit(self._until_released.pop_all())
         self._held.first = self
 
     async def prepare(self) -> None:
@@ -118,11 +120,16 @@ class _LaterCall[D](_HeldCall[D]):
 
     async def finish(self, enlist: Callable[[], Awaitable[None]] | None = None) -> None:
         scope = self._scope
-        await super().finish(enlist)
+        # Unless the savepoint undoes a failed call, that call must vote NO.
+        try:
+            await super().finish(enlist)
+        except BaseException:
+            scope.shared = True
+            raise
         scope.shared |= scope.busy
         if scope.failure and not scope.shared:
-            try:
+            scope.shared = True
+            with suppress(Exception):
                 await self._first.query("ROLLBACK TO assent_call")
                 await self._first.query("RELEASE assent_call")
-            except Exception:
-                scope.shared = True  # The work of the earlier calls is lost, so the call must vote NO.
+                scope.shared = False

@@ -1,5 +1,6 @@
 """The interface that each database library implements."""
 
+import socket
 from abc import ABC, abstractmethod
 from collections.abc import Awaitable, Callable, Sequence
 from contextlib import AsyncExitStack
@@ -8,6 +9,9 @@ from typing import Any
 from .._errors import RejectedError, UsageError
 from .._scopes.savepoints import Callback
 from .._scopes.scope import Scope
+
+# A statement fails as soon as its socket is shut down, but an unfinished `stream` or `copy` keeps psycopg's lock.
+LOCK_PATIENCE = 2.0
 
 
 class LocalTransaction[D](ABC):
@@ -31,6 +35,14 @@ class LocalTransaction[D](ABC):
     @abstractmethod
     async def query_later(self, sql: str) -> Any:
         """Works like `query` after this transaction has ended, on any thread. It borrows a connection."""
+
+    @abstractmethod
+    async def leave_pool(self) -> None:
+        """Follows `disconnect`, and frees the connection's place in the pool although the application still has it."""
+
+    def disconnect(self) -> None:
+        """Makes the server roll back and end the session. Any thread can call this, even during a statement."""
+        shut_down(self.driver_connection)
 
     async def start_work(self) -> None:
         """Hands the open branch to the application."""
@@ -127,6 +139,30 @@ async def discard(query: Callable[[str], Awaitable[object]], disconnect: Callabl
         disconnect()
         if not isinstance(error, Exception):
             raise
+
+
+def shut_down(connection: Any) -> None:
+    """Ends the traffic of a driver's connection, without touching the driver's state."""
+
+    def fileno() -> int:
+        source = connection if hasattr(connection, "fileno") else connection._transport.get_extra_info("socket")
+        return int(source.fileno())
+
+    with socket.socket(fileno=socket.dup(number := fileno())) as duplicate:
+        if fileno() == number:  # Otherwise the driver has just closed it, and another socket may have the number.
+            duplicate.shutdown(socket.SHUT_RDWR)
+
+
+def return_closed(pool: Any, connection: Any) -> bool:
+    """Has a blocking psycopg pool replace a connection that another thread is using. Returns whether it could."""
+    if not connection.lock.acquire(timeout=LOCK_PATIENCE):
+        return False
+    try:
+        connection.pgconn.finish()
+    finally:
+        connection.lock.release()
+    pool.putconn(connection)
+    return True
 
 
 def require_postgresql(dialect: str) -> None:

@@ -91,6 +91,7 @@ class OwnTransactions:
         scope = self._scope
         if not scope.ended:
             with scope.operation():
+                scope.require_time()
                 await self._query(_MOVE)
                 scope.has_own_commit |= scope.savepoints.used
                 scope.savepoints.record_commit()

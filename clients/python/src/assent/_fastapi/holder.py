@@ -118,8 +118,7 @@ class Holder:
 
     def _create(self, call: Scope) -> _Slot:
         slot = self._slots[call.id] = _Slot(HeldBranch(self.participant, self._options, call))
-        reason = "The deadline has passed. Increase the timeout, or do less work."
-        slot.timer = asyncio.get_running_loop().call_later(call.remaining, self._discard, slot, reason)
+        slot.timer = asyncio.get_running_loop().call_later(call.remaining, self._expire, slot)
         if not self._watcher or self._watcher.done():
             self._watcher = asyncio.create_task(self._watch(), context=contextvars.Context())
         return slot
@@ -164,8 +163,18 @@ class Holder:
             del self._slots[slot.branch.scope.id]
             if slot.timer:
                 slot.timer.cancel()
-            if slot.has_place:
-                self._places.release()
+            self._free_place(slot)
+
+    def _free_place(self, slot: _Slot) -> None:
+        if slot.has_place:
+            slot.has_place = False
+            self._places.release()
+
+    def _expire(self, slot: _Slot) -> None:
+        """A running call may never end. It loses its connection (see `Expiry`), and so needs no place."""
+        self._discard(slot, "The deadline has passed. Increase the timeout, or do less work.")
+        self._free_place(slot)
+        slot.leave_gate()
 
     def _discard(self, slot: _Slot, reason: str) -> asyncio.Task[None]:
         """Rolls back once the running call has ended. A prepare that has started is left to the resolver."""

@@ -1,17 +1,22 @@
 """The database transaction of a branch on a psycopg connection."""
 
+import asyncio
 from collections.abc import AsyncIterator, Coroutine, Iterator
 from contextlib import AsyncExitStack, ExitStack, asynccontextmanager, contextmanager
 from typing import Any, Self, cast
+from weakref import WeakSet
 
 from psycopg import AsyncConnection
 
-from .._database.interface import LocalTransaction, discard
+from .._database.interface import LOCK_PATIENCE, LocalTransaction, discard, return_closed
 from .._database.own_transactions import OwnTransactions
 from .._database.statements import ended_by_application
 from .._runtime import run_blocking
 from .._scopes.scope import Scope
 from .cursors import owners, raw_value
+
+# The connections that their pool has already replaced. It would grow if it received one again.
+replaced: WeakSet[object] = WeakSet()
 
 
 class PsycopgTransaction[C](LocalTransaction[C]):
@@ -138,6 +143,16 @@ class PsycopgTransaction[C](LocalTransaction[C]):
                 return await raw_value(connection, sql)
         with self._pool.connection() as connection:
             return await raw_value(connection, sql)
+
+    async def leave_pool(self) -> None:
+        connection = self._connection
+        if self._asynchronous:
+            async with asyncio.timeout(LOCK_PATIENCE), connection.lock:
+                connection.pgconn.finish()
+            await self._pool.putconn(connection)
+        elif not return_closed(self._pool, connection):
+            return
+        replaced.add(connection)
 
     async def _discard(self) -> None:
         if self._block.force_rollback:

@@ -44,11 +44,11 @@ class SagaInitiation:
 
     async def finish(self, error: BaseException | None) -> None:
         """Ends the block, which has raised `error`. Without one, raises SagaCancelledError if the saga has failed."""
-        if error:
+        if error is not None:
             self._record(error)
         # A block that has joined a saga leaves its end to the initiator.
         failure = self.scope.failure if self._outer else await self._end_saga()
-        if error or not failure:
+        if error is not None or not failure:
             return
         if isinstance(failure, SagaCancelledError):
             raise failure

@@ -5,7 +5,7 @@ import time
 from collections.abc import Awaitable, Callable, Iterator
 from contextlib import contextmanager
 
-from .._errors import TransactionAbortedError, UsageError
+from .._errors import TransactionAbortedError, UsageError, describe
 from .._http.headers import MAX_TIMEOUT, Branch
 from .savepoints import Savepoints
 
@@ -69,7 +69,8 @@ class Scope:
 
     def fail[E: BaseException](self, error: E) -> E:
         """Prevents the commit, and returns the error for the caller to raise."""
-        self.failure = self.failure or error
+        # An exception that is also an empty collection is false, and would pass for the absence of a failure.
+        self.failure = self.failure or error or TransactionAbortedError(self.id, describe(error))
         self.on_failure(error)
         return error
 
@@ -88,7 +89,10 @@ class Scope:
 
     def require_time(self) -> None:
         if not self.remaining:
-            raise self.abort("The deadline has passed. Increase the timeout, or do less work.", "TIMEOUT")
+            raise self.expire()
+
+    def expire(self) -> TransactionAbortedError:
+        return self.abort("The deadline has passed. Increase the timeout, or do less work.", "TIMEOUT")
 
     @contextmanager
     def operation(self) -> Iterator[None]:

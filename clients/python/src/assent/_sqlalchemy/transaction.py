@@ -20,7 +20,7 @@ from sqlalchemy.ext.asyncio import AsyncEngine, AsyncSession
 from sqlalchemy.orm import Session
 from sqlalchemy.orm.attributes import instance_state
 
-from .._database.interface import LocalTransaction, discard, no_connection, require_postgresql
+from .._database.interface import LocalTransaction, discard, no_connection, require_postgresql, shut_down
 from .._database.statements import WRITTEN, RawConnection, ended_by_application
 from .._errors import UsageError
 from .._runtime import run_blocking
@@ -189,6 +189,18 @@ class SQLAlchemyTransaction[S](LocalTransaction[S]):
     @property
     def driver_connection(self) -> Any:
         return self._connection.connection.driver_connection
+
+    def disconnect(self) -> None:
+        # A connection that the application has closed may already serve another request.
+        if not (self._connection.closed or self._connection.invalidated):
+            driver = self.driver_connection
+            if not isinstance(self.db, AsyncSession):
+                self._connection.detach()  # A failing statement would otherwise release it at the same time.
+            shut_down(driver)
+
+    async def leave_pool(self) -> None:
+        if isinstance(self.db, AsyncSession) and not (self._connection.closed or self._connection.invalidated):
+            self._connection.detach()
 
     async def query(self, sql: str) -> Any:
         return await self._run(lambda _: raw_value(self._connection, sql))

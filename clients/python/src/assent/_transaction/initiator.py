@@ -118,16 +118,21 @@ class Initiation[D]:
     async def finish(self, error: BaseException | None) -> None:
         """Commits, or aborts if the block has raised `error` or the scope has failed."""
         scope = self.scope
-        if error:
+        if error is not None:
             scope.fail(error)
-        if self.branch:
-            await self.branch.finish()
-        scope.end()
+        try:
+            if self.branch:
+                await self.branch.finish()
+            scope.end()
+        except BaseException as interrupt:
+            scope.fail(interrupt)
+            await request_abort(self._coordinators, scope)
+            raise
         if not (failure := scope.failure):
             await self._commit()
             return
         await request_abort(self._coordinators, scope)
-        if error:
+        if error is not None:
             # The application's exception is often a consequence, such as a field that an error response lacks.
             if failure is not error and isinstance(failure, TransactionAbortedError):
                 error.add_note(str(failure))

@@ -221,9 +221,11 @@ class Call:
         elif self._branch and not successful:
             scope.abort(f"The handler responded with status {outcome}.")
         if self._branch:
-            await self._branch.finish()
-            if scope.failure and self._must_vote_no(scope, outcome):
-                await self._branch.vote_no()
+            try:
+                await self._branch.finish()
+            finally:
+                if scope.failure and self._must_vote_no(scope, outcome):
+                    await self._branch.vote_no()
         if scope.failure and scope.has_own_commit and self._on_undone_commit:
             self._on_undone_commit(self._request.route)
         # Later code, such as a teardown, has no branch. Only a caller's transaction still forbids its writes.
