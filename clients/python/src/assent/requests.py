@@ -12,7 +12,7 @@ from requests.structures import CaseInsensitiveDict
 from urllib3 import HTTPResponse, Retry, Timeout
 
 from ._client import Assent, AsyncAssent, current_propagation
-from ._http.propagation import Propagation, is_conflict, read_conflict
+from ._http.propagation import Propagation, is_problem, read_problem
 
 __all__ = ["AssentAdapter"]
 
@@ -71,9 +71,9 @@ class AssentAdapter(HTTPAdapter):
                 else:
                     response = stubbed
                 result = httpx.Response(response.status_code, headers=httpx.Headers(dict(response.headers), "latin-1"))
-                if is_conflict(result):
+                if is_problem(result):
                     result.headers.pop("Content-Encoding", None)  # requests has decoded the content.
-                    read_conflict(result, response.content)
+                    read_problem(result, response.content)
                 attempt = propagation.resend(attempt, result) if isinstance(request.body, str | bytes | None) else None
             record(result)
         _watch_body(response, propagation, call)

@@ -111,7 +111,10 @@ class Coordinators:
             node = self._preferred = (node + 1) % len(self.urls)
             if time.monotonic() + pause >= deadline:
                 causes = "; ".join(f"{url}: {failure}" for url, failure in failures.items())
-                remedy = "Check `coordinators`, and for https that SSL_CERT_FILE includes their CA."
+                remedy = (
+                    "Check that a majority of them is running, that `coordinators` has their URLs, "
+                    "and for https that SSL_CERT_FILE includes their CA."
+                )
                 raise CoordinatorUnavailableError(f"No coordinator is available ({causes}). {remedy}")
             await self.runtime.sleep(pause)
 

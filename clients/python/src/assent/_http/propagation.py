@@ -60,9 +60,9 @@ class PropagatingTransport(httpx.BaseTransport):
             attempt: httpx.Request | None = request
             while attempt:
                 response = self._transport.handle_request(attempt)
-                if is_conflict(response):
+                if is_problem(response):
                     with closing(_Body(self._propagation, request, response.stream)) as body:
-                        read_conflict(response, b"".join(body))
+                        read_problem(response, b"".join(body))
                 attempt = self._propagation.resend(attempt, response)
             record(response)
         response.stream = _Body(self._propagation, request, response.stream)
@@ -79,9 +79,9 @@ class AsyncPropagatingTransport(httpx.AsyncBaseTransport):
             attempt: httpx.Request | None = request
             while attempt:
                 response = await self._transport.handle_async_request(attempt)
-                if is_conflict(response):
+                if is_problem(response):
                     async with aclosing(_Body(self._propagation, request, response.stream)) as body:
-                        read_conflict(response, b"".join([chunk async for chunk in body]))
+                        read_problem(response, b"".join([chunk async for chunk in body]))
                 attempt = self._propagation.resend(attempt, response)
             record(response)
         response.stream = _Body(self._propagation, request, response.stream)
@@ -131,12 +131,12 @@ def describe_call(request: httpx.Request) -> str:
     return f"{request.method} {request.url.copy_with(userinfo=b'', query=None)}"
 
 
-def is_conflict(response: httpx.Response) -> bool:
+def is_problem(response: httpx.Response) -> bool:
     media_type: str = response.headers.get("Content-Type", "")
-    return response.status_code == 409 and media_type.startswith("application/problem+json")
+    return response.is_error and media_type.startswith("application/problem+json")
 
 
-def read_conflict(response: httpx.Response, body: bytes) -> None:
+def read_problem(response: httpx.Response, body: bytes) -> None:
     """Keeps the problem, and explains a second call in the reason phrase, which `raise_for_status` quotes."""
     response.stream = httpx.ByteStream(body)
     with suppress(ValueError, AttributeError, httpx.DecodingError):
@@ -147,6 +147,13 @@ def read_conflict(response: httpx.Response, body: bytes) -> None:
 
 
 def problem_of(response: httpx.Response, *kinds: str) -> dict[str, Any] | None:
-    """Returns the problem that `read_conflict` has found, if it is of one of these kinds."""
+    """Returns the problem that `read_problem` has found, if it is a conflict of one of these kinds."""
     problem: dict[str, Any] = response.extensions.get("assent_problem", {})
-    return problem if problem.get("type") in [f"urn:assent:problem:{kind}" for kind in kinds] else None
+    types = [f"urn:assent:problem:{kind}" for kind in kinds]
+    return problem if response.status_code == 409 and problem.get("type") in types else None
+
+
+def detail_of(response: httpx.Response) -> str:
+    """Returns the service's explanation of an error, after a space."""
+    detail = response.extensions.get("assent_problem", {}).get("detail")
+    return f" {detail[:400]}" if isinstance(detail, str) else ""

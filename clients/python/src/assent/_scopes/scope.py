@@ -28,6 +28,8 @@ class Scope:
         self.listed: dict[str, Branch] = {}
         self.savepoints = Savepoints()
         self.failure: BaseException | None = None
+        # The service and the failure by which the console groups the abort, if `failure` is that of a call.
+        self.cause: tuple[str, str] | None = None
         self.on_failure: Callable[[BaseException], object] = lambda _: None
         self.ended = False
         # Whether the `@branch` handler has returned, which is where a local route would have committed.
@@ -77,8 +79,12 @@ class Scope:
     def misuse(self, message: str) -> UsageError:
         return self.fail(UsageError(message))
 
-    def abort(self, message: str, reason: str = "INITIATOR") -> TransactionAbortedError:
-        return self.fail(TransactionAbortedError(self.id, message, reason))
+    def abort(
+        self, message: str, reason: str = "INITIATOR", cause: tuple[str, str] | None = None
+    ) -> TransactionAbortedError:
+        if (error := self.fail(TransactionAbortedError(self.id, message, reason))) is self.failure:
+            self.cause = cause
+        return error
 
     def require_open(self) -> None:
         if self.ended:

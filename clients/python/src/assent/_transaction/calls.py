@@ -13,6 +13,7 @@ from .._http.propagation import (
     Propagation,
     Recorder,
     describe_call,
+    detail_of,
     problem_of,
     remove_copied_headers,
 )
@@ -39,7 +40,7 @@ class TransactionPropagation(Propagation):
 
     def lose_body(self, request: httpx.Request) -> None:
         if request.method not in SAFE_METHODS and not self._scope.ended:
-            self._scope.abort(f"{describe_call(request)} received an incomplete response.")
+            _fail_call(self._scope, request, "no response", "received an incomplete response.")
 
 
 @contextmanager
@@ -66,15 +67,19 @@ def _call(scope: Scope, request: httpx.Request) -> Iterator[Recorder]:
         try:
             yield functools.partial(_record, scope, request, scope.savepoints.begin_call(describe_call(request)))
         except BaseException as error:
-            scope.abort(f"{describe_call(request)} received no response ({type(error).__name__}).")
+            _fail_call(scope, request, "no response", f"received no response ({type(error).__name__}).")
             raise
+
+
+def _fail_call(scope: Scope, request: httpx.Request, failure: object, message: str) -> None:
+    scope.abort(f"{describe_call(request)} {message}", cause=(request.url.netloc.decode(), str(failure)))
 
 
 def _record(scope: Scope, request: httpx.Request, joined: Callable[[], None], response: httpx.Response) -> None:
     if "Assent-Branch-Prepared" in response.headers:
         response.extensions["reason_phrase"] = SECOND_CALL.encode()
-    if problem := problem_of(response, "branch-lost", "branch-elsewhere"):
-        scope.abort(f"{describe_call(request)} did not reach its branch: {str(problem.get('detail'))[:400]}")
+    if problem_of(response, "branch-lost", "branch-elsewhere"):
+        _fail_call(scope, request, response.status_code, f"did not reach its branch:{detail_of(response)}")
     try:
         members = parse_list(response.headers.get("Assent-Branch", ""))
         branches = branches_of(members)
@@ -88,7 +93,9 @@ def _record(scope: Scope, request: httpx.Request, joined: Callable[[], None], re
         for branch in branches:
             joined()
             with scope.lock:
-                _merge(scope, branch, "" if is_optional(request) or branch.deadlock else f" {_OPTIONAL_REMEDY}")
+                _merge(
+                    scope, branch, response, "" if is_optional(request) or branch.deadlock else f" {_OPTIONAL_REMEDY}"
+                )
         if branches and "Assent-Undo" in request.headers:
             _require_undo(scope, request, response, members[-1][1].get("optional"))
     except ValueError as error:
@@ -100,34 +107,43 @@ def _record(scope: Scope, request: httpx.Request, joined: Callable[[], None], re
 def _require_undo(scope: Scope, request: httpx.Request, response: httpx.Response, result: str | None) -> None:
     """Checks that the status agrees with the service's report on the work, which is `undone`, `kept` or missing."""
     if response.is_error and result not in ("undone", "kept") and request.method not in SAFE_METHODS:
-        scope.abort(
-            f"{describe_call(request)} failed with status {response.status_code}, and the service has not undone its "
-            "work. Upgrade its SDK, and let gateways forward Assent-Optional and Assent-Undo."
+        message = (
+            f"failed with status {response.status_code}, and the service has not undone its work. "
+            "Upgrade its SDK, and let gateways forward Assent-Optional and Assent-Undo."
         )
+        _fail_call(scope, request, response.status_code, message)
     elif not response.is_error and result == "undone":
         scope.abort(f"{describe_call(request)} was undone, but a proxy or an error page has replaced its error status.")
 
 
 def _require_success(scope: Scope, request: httpx.Request, response: httpx.Response) -> None:
-    header = response.headers.get("Assent-Branch")
+    header, status = response.headers.get("Assent-Branch"), response.status_code
     if response.has_redirect_location:
-        scope.abort(f"{describe_call(request)} was redirected. Call the final URL, and check its trailing slash.")
+        _fail_call(scope, request, status, "was redirected. Call the final URL, and check its trailing slash.")
     elif request.method not in SAFE_METHODS:
         if not response.is_success:
-            hint = SECOND_CALL if response.reason_phrase == SECOND_CALL else _OPTIONAL_REMEDY
-            scope.abort(f"{describe_call(request)} failed with status {response.status_code}. {hint}")
+            hint = (
+                f" {SECOND_CALL}"
+                if response.reason_phrase == SECOND_CALL
+                else f"{detail_of(response)} {_OPTIONAL_REMEDY}"
+            )
+            _fail_call(scope, request, status, f"failed with status {status}.{hint}")
         elif not header:
-            scope.abort(
-                f"{describe_call(request)} responded without Assent-Branch, so its work may have committed separately. "
+            message = (
+                "responded without Assent-Branch, so its work may have committed separately. "
                 "Make the route a branch and let gateways pass the Assent headers. Use another HTTP client for a "
                 "service that does not take part. If the call need not write, make it in `with optional():`."
             )
+            _fail_call(scope, request, "no branch", message)
 
 
-def _merge(scope: Scope, branch: Branch, remedy: str) -> None:
+def _merge(scope: Scope, branch: Branch, response: httpx.Response, remedy: str) -> None:
     if branch.refused:
-        cause = branch.reason or "It gave no reason."
-        scope.abort(f"{branch.participant} rolled back: {cause}{remedy}", "DEADLOCK" if branch.deadlock else "VOTE_NO")
+        text, detail = branch.reason or "It gave no reason.", detail_of(response)
+        message = f"{branch.participant} rolled back: {text}{'' if detail.strip() in text else detail}{remedy}"
+        scope.abort(
+            message, "DEADLOCK" if branch.deadlock else "VOTE_NO", (branch.participant, str(response.status_code))
+        )
     known = scope.branches.setdefault(branch.participant, branch)
     if known is branch:
         return

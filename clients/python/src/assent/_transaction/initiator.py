@@ -2,6 +2,7 @@
 
 import functools
 import hashlib
+import re
 import time
 from collections.abc import Mapping
 from contextlib import suppress
@@ -33,6 +34,7 @@ _ABORT_PATIENCE = 2.0
 _GRACE = 5.0
 _VISIBILITY_PATIENCE = 60.0
 _MAX_ATTEMPTS = 100
+_NOT_IN_LABEL = re.compile(r"[\s\]]")
 
 
 class TransactionOptions(TypedDict, total=False):
@@ -65,6 +67,7 @@ class Initiation[D]:
             )
         if request_header.get()("Assent-Unpropagated") and context.get() is not INDEPENDENT:
             _warn_of_unpropagated_call(options.get("name"))
+        self._service = service or "initiator"
         timeout = _timeout(options)
         request = _begin_request(service, timeout, options)
         key = options.get("idempotency_key")
@@ -126,12 +129,12 @@ class Initiation[D]:
             scope.end()
         except BaseException as interrupt:
             scope.fail(interrupt)
-            await request_abort(self._coordinators, scope)
+            await request_abort(self._coordinators, scope, self._service)
             raise
         if not (failure := scope.failure):
             await self._commit()
             return
-        await request_abort(self._coordinators, scope)
+        await request_abort(self._coordinators, scope, self._service)
         if error is not None:
             # The application's exception is often a consequence, such as a field that an error response lacks.
             if failure is not error and isinstance(failure, TransactionAbortedError):
@@ -162,7 +165,7 @@ class Initiation[D]:
             raise TransactionAbortedError(scope.id, detail or "Nothing was committed.", reason.get("code", "PRESUMED"))
         # An earlier attempt may have arrived, so only a confirmed abort proves that nothing has committed.
         refusal = scope.abort(f"The commit request received status {reply.status}: {reply.body.get('detail')}")
-        if await request_abort(self._coordinators, scope):
+        if await request_abort(self._coordinators, scope, self._service):
             raise refusal
         raise self._unknown(refusal.detail)
 
@@ -204,10 +207,15 @@ def _warn_of_unpropagated_call(name: str | None) -> None:
     )
 
 
-async def request_abort(coordinators: Coordinators, scope: Scope) -> bool:
-    """Releases the branches' locks before the deadline would, and returns whether the abort is confirmed."""
+async def request_abort(coordinators: Coordinators, scope: Scope, service: str, status: int | None = None) -> bool:
+    """Releases the branches' locks before the deadline would, and returns whether the abort is confirmed.
+
+    `service` is the name of this service, and `status` is that of its error response, if it is known.
+    """
+    own = str(status or type(scope.failure).__name__) if scope.remaining else "TIMEOUT"
+    service, failure = scope.cause or (service, own)
     request = {
-        "message": describe(scope.failure),
+        "message": f"[{_NOT_IN_LABEL.sub('_', service)[:128]}: {failure[:64]}] {describe(scope.failure)}",
         "deadlock": getattr(scope.failure, "reason", None) == "DEADLOCK",
         "branches": [branch.to_json() for branch in list(scope.branches.values())],
     }

@@ -17,7 +17,7 @@ from .._log import log
 from .._scopes.context import Context, context, in_optional_block, on_begin, request_header, using
 from .._scopes.scope import LocalScope, Scope
 from .._states import require_state
-from .call_branch import CallBranch
+from .call_branch import CallBranch, explain_retry
 from .incoming import IncomingRequest
 
 PROBLEM_TYPE = "application/problem+json"
@@ -120,6 +120,7 @@ class Call:
 
     def reject(self, error: RejectedError) -> RejectedError:
         """Keeps the branch from opening. When the returned error is raised, it becomes the response."""
+        explain_retry(self.require_scope(), error)
         self._join_rejection = self.require_scope().fail(error)
         return error
 
@@ -187,7 +188,7 @@ class Call:
         except BaseException as error:
             if self.held and isinstance(error, RejectedError) and error.problem == "branch-prepared":
                 raise self.held.scope.fail(scope.fail(BranchElsewhereError())) from error
-            scope.fail(error)
+            explain_retry(scope, scope.fail(error))
             # The caller's error names only the status.
             if isinstance(error, RejectedError) and error.status >= 500:
                 log.error("No branch could open in transaction %s: %s", scope.id, error)
@@ -224,8 +225,9 @@ class Call:
             try:
                 await self._branch.finish()
             finally:
+                explain_retry(scope, scope.failure)
                 if scope.failure and self._must_vote_no(scope, outcome):
-                    await self._branch.vote_no()
+                    await self._branch.vote_no(outcome if isinstance(outcome, int) and is_error else None)
         if scope.failure and scope.has_own_commit and self._on_undone_commit:
             self._on_undone_commit(self._request.route)
         # Later code, such as a teardown, has no branch. Only a caller's transaction still forbids its writes.

@@ -1,5 +1,6 @@
 """The branch of an incoming call, as the caller and the coordinators learn of it."""
 
+from collections import OrderedDict
 from contextlib import suppress
 from dataclasses import replace
 from typing import Any
@@ -19,6 +20,10 @@ from .._scopes.scope import Scope
 from .._transaction.initiator import request_abort
 
 _ENLIST_PATIENCE = 5.0
+_MAX_VETOES = 1000
+
+# The explanations of this process's latest NO votes, by transaction ID.
+_vetoes: OrderedDict[str, str] = OrderedDict()
 
 
 class CallBranch:
@@ -45,7 +50,7 @@ class CallBranch:
         enlisted = held.entry.participant if held and held.entry.calls else None
         await _enlist(self.client, scope, [entry for entry in scope.branches.values() if entry.participant != enlisted])
 
-    async def vote_no(self) -> None:
+    async def vote_no(self, status: int | None = None) -> None:
         """Aborts the whole transaction, both through the response's header and at the coordinator."""
         client, scope = self.client, self._scope
         # A call that never entered the branch, such as a duplicate, must not vote for the call that did.
@@ -55,8 +60,18 @@ class CallBranch:
             deadlock = getattr(scope.failure, "reason", None) == "DEADLOCK"
             veto = replace(own, refused=True, reason=describe(scope.failure), deadlock=deadlock)
             self.header = format_branches([veto], scope.id)
+            response = f" with status {status}" if status else ""
+            _vetoes.setdefault(scope.id, f"An earlier call to {own.participant} has failed{response}. {veto.reason}")
+            if len(_vetoes) > _MAX_VETOES:
+                _vetoes.popitem(last=False)
             with suppress(HeuristicOutcomeError):  # A late call, whose work the transaction does not include.
-                await request_abort(client.coordinators, scope)
+                await request_abort(client.coordinators, scope, own.participant, status)
+
+
+def explain_retry(scope: Scope, error: BaseException | None) -> None:
+    """Names the first cause in the rejection of a call that follows a NO vote, because a retry hides its response."""
+    if isinstance(error, RejectedError) and error.problem in ("branch-lost", "transaction-over"):
+        error.detail = _vetoes.get(scope.id, error.detail)
 
 
 async def _enlist(client: Client[Any, Any], scope: Scope, branches: list[Branch]) -> None:
