@@ -40,7 +40,7 @@ def behind_asgi_middleware(statuses: Iterator[int | None]) -> Any:
     return middleware
 
 
-@pytest.mark.parametrize("status", [429, None], ids=["rejects", "throws"])
+@pytest.mark.parametrize("status", [429, None, 200], ids=["rejects", "throws", "responds with nothing"])
 @pytest.mark.parametrize(
     ("create", "serve"), [(behind_wsgi_middleware, serve_wsgi), (behind_asgi_middleware, serve_asgi)]
 )
