@@ -337,6 +337,7 @@ describe("The middleware", () => {
         "rejects it": (_, response) => void response.sendStatus(401),
         "limits its rate": (_, response) => void response.sendStatus(429),
         throws: () => assert.fail("Unavailable"),
+        "responds with an empty 200": (_, response) => void response.end(),
     })) {
         it(`receives a service's first callback again if an earlier middleware ${behavior}`, async () => {
             let callbacks = 0;
