@@ -64,10 +64,17 @@ final class RequestRouter {
             return call(group, limits, request);
         } catch (NoResponseException e) {
             String all = coordinators.known().stream().map(URI::toString).collect(Collectors.joining(", "));
-            throw new CoordinatorUnavailableException(
-                    "No coordinator could " + operation + " in time (tried " + all + "). Last error: " + e.getMessage(),
-                    e);
+            throw unavailable("No coordinator could " + operation + " in time (tried " + all + ")", e);
         }
+    }
+
+    /** Returns the exception for the application, with the remedy for the last error. */
+    static CoordinatorUnavailableException unavailable(String failure, NoResponseException last) {
+        String remedy = last.isUnreachable()
+                ? "Start the coordinators (for development, with \"assent dev\"), or correct assent.coordinators"
+                : "Check the cluster with \"assent status\", and retry later";
+        return new CoordinatorUnavailableException(
+                failure + ". " + remedy + ". Last error: " + last.getMessage(), last);
     }
 
     /** Records the leader that a response names. An unknown node is accepted only if the cluster lists it. */

@@ -53,10 +53,7 @@ public final class TextRequests {
                 return response.body();
             });
         } catch (NoResponseException e) {
-            throw new CoordinatorUnavailableException(
-                    "No coordinator of " + coordinators.configured() + " responded in time. Last error: "
-                            + e.getMessage(),
-                    e);
+            throw RequestRouter.unavailable("No coordinator of " + coordinators.configured() + " responded in time", e);
         }
     }
 }

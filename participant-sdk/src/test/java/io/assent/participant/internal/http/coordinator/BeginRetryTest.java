@@ -126,7 +126,7 @@ class BeginRetryTest extends TwoCoordinatorsFixture {
         assertThatThrownBy(() -> both.begin(BEGIN, shortDeadline()))
                 .isInstanceOf(CoordinatorUnavailableException.class)
                 .isInstanceOf(CannotCreateTransactionException.class)
-                .hasMessageContaining("begin");
+                .hasMessageContainingAll("begin", "assent status");
     }
 
     /** Without the limit for unreachable coordinators, the client would retry for a day. */
@@ -139,7 +139,8 @@ class BeginRetryTest extends TwoCoordinatorsFixture {
         assertThatThrownBy(() -> both.begin(BEGIN, Deadline.in(Duration.ofDays(1))))
                 .isInstanceOf(CoordinatorUnavailableException.class)
                 .hasMessageContaining(coordinator.url().toString())
-                .hasMessageContaining(second.url().toString());
+                .hasMessageContaining(second.url().toString())
+                .hasMessageContainingAll("assent dev", "assent.coordinators");
     }
 
     @Test
