@@ -54,6 +54,15 @@ public final class Rejections {
         };
     }
 
+    /** Returns the error for a call, such as a retry, whose branch is known to have rolled back. */
+    public static BranchRefusedException rolledBack(TransactionId transaction, String reason) {
+        return new BranchRefusedException(
+                ProblemType.BRANCH_LOST,
+                transaction,
+                "The branch was rolled back after an earlier failure (" + reason
+                        + "), so no further call can succeed. Abort the transaction and begin a new one.");
+    }
+
     /** Returns the error for a branch that another instance holds. The caller's SDK resends the call there. */
     public static BranchRefusedException heldAt(TransactionId transaction, String endpoint) {
         URI holder = URI.create(endpoint);

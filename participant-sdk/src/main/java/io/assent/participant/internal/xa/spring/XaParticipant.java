@@ -164,7 +164,10 @@ public final class XaParticipant {
             if (e.type() == ProblemType.NOT_READY) {
                 member.recordRejection();
             }
-            throw e;
+            throw member.abortReason()
+                    .filter(reason -> e.type() == ProblemType.BRANCH_LOST)
+                    .map(reason -> Rejections.rolledBack(transaction, reason))
+                    .orElse(e);
         }
         member.recordUnit(branch);
         if (firstUnit && member.isAskedForEarlyVote()) {

@@ -256,6 +256,21 @@ class BranchCallTest {
     }
 
     @Test
+    void retryOfAFailedCallIsRejectedWithTheFirstFailure() {
+        Member member = bank.call(
+                        transaction,
+                        () -> bank.work().branch(() -> {
+                            throw new IllegalStateException("no such voucher");
+                        }))
+                .member();
+
+        Bank.Response retry = bank.call(transaction, insertInBranch(), Bank.known(member));
+
+        assertProblem(retry, ProblemType.BRANCH_LOST);
+        assertThat(retry.body()).contains("no such voucher").doesNotContain("LastCall");
+    }
+
+    @Test
     void callIsResentToAnotherInstanceButNotToAnotherDatabaseWithTheSameParticipantId(@TempDir Path folder) {
         Member member = bank.call(transaction, insertInBranch()).member();
         String token = Objects.requireNonNull(member.token());
