@@ -5502,7 +5502,8 @@ components:
           - string
           - "null"
           description: "the initiator's explanation, which is included in the abort\
-            \ reason"
+            \ reason; a label at its start, such as [stock: 409], becomes the reason's\
+            \ cause"
         branches:
           type:
           - array
@@ -6080,7 +6081,7 @@ components:
         participants:
           type: array
           description: the ids of the participants at this endpoint that have a branch
-            in an open transaction
+            in an open or recently finished transaction
           items:
             type: string
         state:
@@ -6143,8 +6144,9 @@ components:
       properties:
         participants:
           type: array
-          description: "the endpoints that the coordinators send messages to or await\
-            \ replies from; unhealthy endpoints come first, then the order is by URL"
+          description: "the endpoints of open and recently finished transactions,\
+            \ and those that the coordinators send messages to; unhealthy endpoints\
+            \ come first, then the order is by URL"
           items:
             $ref: "#/components/schemas/ParticipantsEndpoint"
         missing:
@@ -6466,6 +6468,19 @@ components:
           description: the number of transactions
       required:
       - count
+    ActivityCauseCount:
+      type: object
+      properties:
+        cause:
+          type: string
+          description: "the cause, as in an abort reason"
+        count:
+          type: integer
+          format: int64
+          description: the number of transactions
+      required:
+      - cause
+      - count
     ActivityInterval:
       type: object
       properties:
@@ -6556,7 +6571,14 @@ components:
             nodes responded
           items:
             $ref: "#/components/schemas/MissingNodeView"
+        abortCauses:
+          type: array
+          description: "the most frequent causes of these aborts, at most 20, most\
+            \ frequent first; each node counts up to 20 different causes in an interval"
+          items:
+            $ref: "#/components/schemas/ActivityCauseCount"
       required:
+      - abortCauses
       - abortReasons
       - intervalSeconds
       - intervals
@@ -6930,7 +6952,7 @@ components:
       properties:
         code:
           $ref: "#/components/schemas/AbortCode"
-          description: the cause of the abort
+          description: the kind of the abort
         branch:
           type:
           - string
@@ -6943,6 +6965,12 @@ components:
           - "null"
           description: the explanation supplied by the participant or the initiator;
             absent if there is none
+        cause:
+          type:
+          - string
+          - "null"
+          description: "the service and the kind of its failure, such as stock: 409,\
+            \ or else the code; a text for operators, by which aborts can be grouped"
       required:
       - code
     TransactionState:

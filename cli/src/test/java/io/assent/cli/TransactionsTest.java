@@ -56,6 +56,23 @@ class TransactionsTest {
     }
 
     @Test
+    void listsAndShowsTheCauseOfAnAbortOrElseItsCode() {
+        Map<String, Object> labelled = new HashMap<>(TRANSACTION);
+        labelled.putAll(Map.of("state", "ABORTED", "reason", Map.of("code", "INITIATOR", "cause", "stock: 409")));
+        Map<String, Object> ofEarlierRelease = new HashMap<>(labelled);
+        ofEarlierRelease.put("reason", Map.of("code", "TIMEOUT"));
+        node.respond(
+                "GET /v1/transactions?limit=50",
+                200,
+                Map.of("transactions", List.of(labelled, ofEarlierRelease), "missing", List.of()));
+        node.respond("GET /v1/transactions/" + ID + "?consistency=local", 200, labelled);
+
+        assertThat(node.run("transactions list").expect(ExitCode.OK).out())
+                .containsSubsequence("CAUSE", "stock: 409", "TIMEOUT");
+        assertThat(node.run("transactions show --local", ID).out()).containsPattern("Cause +stock: 409");
+    }
+
+    @Test
     void encodesFiltersAndReportsAnIncompleteList() {
         node.respond(
                 "GET /v1/transactions?limit=50&attention=ANY&label=a%3Ab%26c",

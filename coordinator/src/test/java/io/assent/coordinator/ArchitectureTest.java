@@ -253,7 +253,7 @@ class ArchitectureTest {
     @ArchTest
     static final ArchRule ACTIVITY_USES_ONLY_ALLOWED_PACKAGES = HouseRules.arrow(
             "io.assent.coordinator.activity..",
-            "it samples meters and adds nothing to the commit path",
+            "it samples counts and adds nothing to the commit path",
             API,
             ROUTING,
             "io.assent.coordinator.operations");

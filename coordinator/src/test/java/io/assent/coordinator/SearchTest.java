@@ -197,6 +197,33 @@ class SearchTest {
         assertThat(reply.text("/participants/0/oldest/branch")).isEqualTo("bank-a");
     }
 
+    @Test
+    void listsAnEndpointThatReceivesNoMessagesOnlyWhileItsTransactionIsRecent() {
+        Transaction old = FakeGroup.transaction(
+                id, Transaction.State.COMMITTED, Outcome.COMMITTED, null, List.of(FakeGroup.branch("gone")));
+        long now = System.currentTimeMillis();
+        group.addEnded(old);
+        group.addEnded(new Transaction(
+                group.issue(),
+                old.state(),
+                old.outcome(),
+                null,
+                List.of(),
+                List.of(FakeGroup.branch("inline")),
+                old.description(),
+                old.term(),
+                now,
+                now,
+                now,
+                now));
+
+        Api.Reply reply = api.get("/v1/participants").expect(200);
+
+        assertThat(reply.body().at("/participants/0/participants")).hasToString("[\"inline\"]");
+        assertThat(reply.text("/participants/0/state")).isEqualTo("UNKNOWN");
+        assertThat(reply.body().at("/participants/0/oldest").isNull()).isTrue();
+    }
+
     private String scraped() {
         return api.get("/actuator/prometheus").expect(200).response().body();
     }

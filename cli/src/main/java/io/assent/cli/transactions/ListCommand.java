@@ -9,14 +9,17 @@ import io.assent.cli.output.Text;
 import io.assent.protocol.api.AttentionView;
 import io.assent.protocol.api.BranchView;
 import io.assent.protocol.api.FoundTransactionView;
+import io.assent.protocol.api.ReasonView;
 import io.assent.protocol.api.TransactionsView;
 import io.assent.protocol.wire.ApiPaths;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -47,7 +50,7 @@ public final class ListCommand implements Callable<Integer> {
     }
 
     private static List<String> lines(TransactionsView found) {
-        Table table = new Table("ID", "STATE", "PROTOCOL", "AGE", "ATTENTION", "PARTICIPANTS", "NAME");
+        Table table = new Table("ID", "STATE", "PROTOCOL", "AGE", "ATTENTION", "PARTICIPANTS", "NAME", "CAUSE");
         List<String> advice = new ArrayList<>();
         for (FoundTransactionView each : found.transactions()) {
             AttentionView attention = each.attention();
@@ -60,11 +63,17 @@ public final class ListCommand implements Callable<Integer> {
                             : Text.duration(Duration.parse(each.age()).truncatedTo(ChronoUnit.SECONDS)),
                     attention == null ? null : attention.code(),
                     each.branches().stream().map(BranchView::participant).toList(),
-                    each.name());
+                    each.name(),
+                    causeOf(each.reason()));
             if (attention != null) {
                 advice.addAll(List.of("", each.id() + ": " + attention.message(), "  " + attention.remedy()));
             }
         }
         return Stream.concat(table.lines().stream(), advice.stream()).toList();
+    }
+
+    /** A coordinator of an earlier release reports only the code. */
+    private static @Nullable String causeOf(@Nullable ReasonView reason) {
+        return reason == null ? null : Objects.requireNonNullElse(reason.cause(), reason.code());
     }
 }

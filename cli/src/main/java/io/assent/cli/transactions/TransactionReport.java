@@ -65,6 +65,9 @@ record TransactionReport(
         ReasonView reason = transaction.reason();
         if (reason != null) {
             table.row("Reason", reason.code());
+            if (reason.cause() != null && !reason.cause().equals(reason.code())) {
+                table.row("Cause", reason.cause());
+            }
             if (reason.branch() != null) {
                 table.row("Caused by", reason.branch());
             }

@@ -5,11 +5,13 @@ import static io.assent.coordinator.activity.ActivityRecorder.INTERVAL_MILLIS;
 import static io.assent.coordinator.activity.ActivityRecorder.INTERVAL_SECONDS;
 
 import io.assent.coordinator.activity.ActivityRecorder.NodeActivity;
+import io.assent.coordinator.operations.AbortCauseCounts;
 import io.assent.coordinator.operations.TransactionMetrics;
 import io.assent.coordinator.routing.IncomingRequest;
 import io.assent.coordinator.routing.OtherNodes;
 import io.assent.protocol.api.ActivityView;
 import io.assent.protocol.api.ActivityView.AbortCount;
+import io.assent.protocol.api.ActivityView.CauseCount;
 import io.assent.protocol.api.ActivityView.Interval;
 import io.assent.protocol.api.ActivityView.Latency;
 import io.assent.protocol.api.Headers;
@@ -20,6 +22,7 @@ import jakarta.servlet.http.HttpServletRequest;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -63,6 +66,7 @@ final class ActivityController {
         long lastEnd = (now - SAMPLING_GRACE_MILLIS) / INTERVAL_MILLIS * INTERVAL_MILLIS;
         List<Interval> intervals = new ArrayList<>();
         Map<String, Long> aborted = Map.of();
+        Map<String, Long> causes = new HashMap<>();
         for (int age = INTERVALS - 1; age >= 0; age--) {
             long end = lastEnd - age * INTERVAL_MILLIS;
             List<Sample> samples = nodes.stream()
@@ -70,6 +74,7 @@ final class ActivityController {
                     .toList();
             Sample sum = samples.stream().reduce(Sample.EMPTY, Sample::plus);
             aborted = Counts.sum(aborted, sum.aborted());
+            sum.knownCauses().forEach((cause, count) -> causes.merge(cause, count, Long::sum));
             intervals.add(new Interval(
                     Instant.ofEpochMilli(end).toString(),
                     samples.size(),
@@ -80,7 +85,18 @@ final class ActivityController {
                     toLatency(sum.decision()),
                     toLatency(sum.acknowledgement())));
         }
-        return new ActivityView(INTERVAL_SECONDS, nodes.size() + missing.size(), intervals, rank(aborted), missing);
+        return new ActivityView(
+                INTERVAL_SECONDS,
+                nodes.size() + missing.size(),
+                intervals,
+                rank(aborted)
+                        .map(reason -> new AbortCount(toCode(reason.getKey()), reason.getValue()))
+                        .toList(),
+                missing,
+                rank(causes)
+                        .limit(AbortCauseCounts.MAX_CAUSES)
+                        .map(cause -> new CauseCount(cause.getKey(), cause.getValue()))
+                        .toList());
     }
 
     private static @Nullable Latency toLatency(Histogram histogram) {
@@ -89,11 +105,9 @@ final class ActivityController {
                 : new Latency(histogram.quantileMillis(0.5), histogram.quantileMillis(0.99));
     }
 
-    private static List<AbortCount> rank(Map<String, Long> aborted) {
-        return aborted.entrySet().stream()
-                .sorted(Map.Entry.<String, Long>comparingByValue().reversed().thenComparing(Map.Entry::getKey))
-                .map(reason -> new AbortCount(toCode(reason.getKey()), reason.getValue()))
-                .toList();
+    private static Stream<Map.Entry<String, Long>> rank(Map<String, Long> counts) {
+        return counts.entrySet().stream()
+                .sorted(Map.Entry.<String, Long>comparingByValue().reversed().thenComparing(Map.Entry::getKey));
     }
 
     private static @Nullable String toCode(String tag) {

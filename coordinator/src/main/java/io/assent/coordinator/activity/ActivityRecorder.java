@@ -1,5 +1,6 @@
 package io.assent.coordinator.activity;
 
+import io.assent.coordinator.operations.AbortCauseCounts;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -25,6 +26,7 @@ final class ActivityRecorder {
     private static final int CAPACITY = INTERVALS + 1;
 
     private final MeterRegistry meters;
+    private final AbortCauseCounts causes;
     private final LinkedHashMap<Long, Sample> samples = new LinkedHashMap<>();
     private Sample previousTotals = Sample.EMPTY;
 
@@ -35,8 +37,9 @@ final class ActivityRecorder {
      */
     record NodeActivity(Map<Long, Sample> samples) {}
 
-    ActivityRecorder(MeterRegistry meters) {
+    ActivityRecorder(MeterRegistry meters, AbortCauseCounts causes) {
         this.meters = meters;
+        this.causes = causes;
     }
 
     @Scheduled(cron = "*/" + INTERVAL_SECONDS + " * * * * *")
@@ -48,7 +51,7 @@ final class ActivityRecorder {
     synchronized void sampleAt(long epochMillis) {
         long end = (epochMillis + INTERVAL_MILLIS / 2) / INTERVAL_MILLIS * INTERVAL_MILLIS;
         Sample totals = Sample.read(meters);
-        samples.merge(end, totals.minus(previousTotals), Sample::plus);
+        samples.merge(end, totals.since(previousTotals, causes.take()), Sample::plus);
         previousTotals = totals;
         if (samples.size() > CAPACITY) {
             samples.pollFirstEntry();

@@ -11,24 +11,27 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The transaction counts and commit durations of a period. Nodes send samples to each other as JSON.
  *
  * @param aborted the number of aborts by the value of the meter's {@code reason} tag
+ * @param causes the number of aborts by cause, or null in the sample of a node that does not count them
  */
 record Sample(
         long committed,
         Map<String, Long> aborted,
+        @Nullable Map<String, Long> causes,
         Histogram commit,
         Histogram voting,
         Histogram decision,
         Histogram acknowledgement) {
 
     static final Sample EMPTY =
-            new Sample(0, Map.of(), Histogram.EMPTY, Histogram.EMPTY, Histogram.EMPTY, Histogram.EMPTY);
+            new Sample(0, Map.of(), Map.of(), Histogram.EMPTY, Histogram.EMPTY, Histogram.EMPTY, Histogram.EMPTY);
 
-    /** Reads this node's totals since it started. */
+    /** Reads this node's totals since it started, without causes. */
     static Sample read(MeterRegistry meters) {
         long committed = meters.find(TransactionMetrics.TRANSACTIONS).tag("outcome", "committed").counters().stream()
                 .mapToLong(counter -> (long) counter.count())
@@ -43,6 +46,7 @@ record Sample(
         return new Sample(
                 committed,
                 aborted,
+                Map.of(),
                 sum(meters.find(TransactionMetrics.COMMIT_LATENCY).timers().stream()),
                 readPhases(meters, "preparing", "delegated"),
                 readPhases(meters, "deciding", "delegating", "recording"),
@@ -80,16 +84,23 @@ record Sample(
         return new Sample(
                 committed + other.committed,
                 Counts.sum(aborted, other.aborted),
+                Counts.sum(knownCauses(), other.knownCauses()),
                 commit.plus(other.commit),
                 voting.plus(other.voting),
                 decision.plus(other.decision),
                 acknowledgement.plus(other.acknowledgement));
     }
 
-    Sample minus(Sample earlier) {
+    Map<String, Long> knownCauses() {
+        return causes == null ? Map.of() : causes;
+    }
+
+    /** Returns the sample of the period since the earlier totals, in which the given causes were counted. */
+    Sample since(Sample earlier, Map<String, Long> causesOfPeriod) {
         return new Sample(
                 committed - earlier.committed,
                 Counts.increase(earlier.aborted, aborted),
+                causesOfPeriod,
                 commit.minus(earlier.commit),
                 voting.minus(earlier.voting),
                 decision.minus(earlier.decision),

@@ -273,9 +273,9 @@ final class TransactionTable implements LeaderTable {
         recentCommitted.clear();
     }
 
-    /** Streams the transactions that recently left the table, newest first within each outcome. */
+    /** Streams the transactions that recently left the table: commits before aborts, and each newest first. */
     Stream<Entry> recent() {
-        return Stream.concat(recentAborted.newestFirst(), recentCommitted.newestFirst());
+        return Stream.concat(recentCommitted.newestFirst(), recentAborted.newestFirst());
     }
 
     int size() {

@@ -1,5 +1,6 @@
 package io.assent.coordinator.operations;
 
+import io.assent.coordinator.leader.AbortCause;
 import io.assent.coordinator.leader.Observer;
 import io.assent.coordinator.leader.Transaction;
 import io.assent.protocol.coordinator.Phase;
@@ -33,6 +34,7 @@ public final class TransactionMetrics implements Observer {
     public static final String NONE = "none";
 
     private final MeterRegistry meters;
+    private final AbortCauseCounts causes;
     private final Map<OutcomeTags, Counter> outcomeCounters = new ConcurrentHashMap<>();
     private final Map<Phase, Timer> phases = new ConcurrentHashMap<>();
     private final Timer commitLatency;
@@ -41,8 +43,9 @@ public final class TransactionMetrics implements Observer {
     /** The tag values of one outcome counter. Their cardinality is low. */
     private record OutcomeTags(String protocol, String outcome, String reason) {}
 
-    TransactionMetrics(MeterRegistry meters) {
+    TransactionMetrics(MeterRegistry meters, AbortCauseCounts causes) {
         this.meters = meters;
+        this.causes = causes;
         this.commitLatency = withHistogram(Timer.builder(COMMIT_LATENCY)
                 .description("Time from a commit request until every participant has acknowledged the commit."
                         + " After a failover, it starts when the new leader adopts the transaction"));
@@ -53,6 +56,9 @@ public final class TransactionMetrics implements Observer {
 
     @Override
     public void ended(Transaction transaction) {
+        if (transaction.reason() != null) {
+            causes.add(AbortCause.of(transaction.reason(), transaction));
+        }
         String outcome = transaction.outcome() == null ? NONE : tag(transaction.outcome());
         String reason =
                 transaction.reason() == null ? NONE : tag(transaction.reason().code());

@@ -172,7 +172,7 @@ final class TransactionResponses {
                                 "Cannot enlist a branch because commit or abort has already been"
                                         + " requested (the transaction is " + transaction.state()
                                         + causeOf(transaction) + "). Begin a new transaction for further work.")
-                        .because(Views.of(transaction.reason()));
+                        .because(Views.reasonOf(transaction));
             case BRANCH_CONFLICT ->
                 Problem.of(
                         ProblemType.BRANCH_CONFLICT,
@@ -229,8 +229,7 @@ final class TransactionResponses {
             return ok(
                     transaction.outcome() == null ? HttpStatus.ACCEPTED : HttpStatus.OK, Views.of(transaction), group);
         }
-        Problem other =
-                requested == Outcome.ABORTED ? ALREADY_COMMITTED : ABORTED.because(Views.of(transaction.reason()));
+        Problem other = requested == Outcome.ABORTED ? ALREADY_COMMITTED : ABORTED.because(Views.reasonOf(transaction));
         return problem(other.about(transaction.id()), group, path);
     }
 }

@@ -1,5 +1,6 @@
 package io.assent.coordinator.rest;
 
+import io.assent.coordinator.leader.AbortCause;
 import io.assent.coordinator.leader.Timeline;
 import io.assent.coordinator.leader.Transaction;
 import io.assent.protocol.AbortReason;
@@ -37,7 +38,7 @@ public final class Views {
                 id.protocol().name(),
                 transaction.state().name(),
                 transaction.outcome() == null ? null : transaction.outcome().name(),
-                of(transaction.reason()),
+                reasonOf(transaction),
                 transaction.heuristics().stream()
                         .map(h -> new HeuristicView(h.participant(), h.kind().name(), h.resolved() ? true : null))
                         .toList(),
@@ -78,8 +79,12 @@ public final class Views {
         return new EventView(at, node, event.type().name(), event.branch(), event.detail());
     }
 
-    static @Nullable ReasonView of(@Nullable AbortReason reason) {
-        return reason == null ? null : new ReasonView(reason.code().name(), reason.branch(), messageOf(reason));
+    static @Nullable ReasonView reasonOf(Transaction transaction) {
+        AbortReason reason = transaction.reason();
+        return reason == null
+                ? null
+                : new ReasonView(
+                        reason.code().name(), reason.branch(), messageOf(reason), AbortCause.of(reason, transaction));
     }
 
     /** Returns the reason's own message, or else explains a code that no client or participant has supplied. */

@@ -10,6 +10,7 @@ import io.assent.coordinator.routing.ClusterLayout;
 import io.assent.coordinator.routing.HostedGroups;
 import io.assent.protocol.api.ParticipantsView;
 import io.assent.protocol.api.ParticipantsView.Owed;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -20,11 +21,16 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.stereotype.Component;
 
 /**
- * Builds this node's view of the participant endpoints from its delivery status and from the open transactions that it
- * leads.
+ * Builds this node's view of the participant endpoints from its delivery status and from the transactions that it leads.
+ * The finished ones reveal a service that only commits inline, and therefore receives no messages.
  */
 @Component
 final class LocalParticipantIndex {
+
+    private static final Duration MAX_AGE_OF_FINISHED = Duration.ofMinutes(15);
+
+    /** Limits the cost of a request, which every open console repeats. */
+    private static final int MAX_FINISHED_PER_GROUP = 2_000;
 
     private final ClusterLayout layout;
     private final HostedGroups groups;
@@ -38,7 +44,7 @@ final class LocalParticipantIndex {
         this.limiter = limiter;
     }
 
-    /** The participants that open transactions have at one endpoint, and the oldest branch awaiting a response. */
+    /** The participants that transactions have at one endpoint, and the oldest branch awaiting a response. */
     private static final class Enlisted {
         private final SortedSet<String> participants = new TreeSet<>();
         private @Nullable Position oldest;
@@ -72,9 +78,14 @@ final class LocalParticipantIndex {
 
     private List<ParticipantsView.Endpoint> scan() {
         Map<String, Enlisted> enlisted = new TreeMap<>();
+        long earliest = System.currentTimeMillis() - MAX_AGE_OF_FINISHED.toMillis();
         for (Group group : groups.all()) {
             if (group.isLedHere()) {
                 group.open().forEach(listed -> addBranches(listed, enlisted));
+                group.ended()
+                        .filter(listed -> listed.bornAt() >= earliest)
+                        .limit(MAX_FINISHED_PER_GROUP)
+                        .forEach(listed -> addBranches(listed, enlisted));
             }
         }
         Map<String, Endpoints.Endpoint> statuses = new HashMap<>();

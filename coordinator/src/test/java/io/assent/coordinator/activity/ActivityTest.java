@@ -4,8 +4,11 @@ import static io.assent.coordinator.activity.ActivityRecorder.INTERVALS;
 import static io.assent.coordinator.activity.ActivityRecorder.INTERVAL_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.assent.coordinator.activity.ActivityRecorder.NodeActivity;
+import io.assent.coordinator.operations.AbortCauseCounts;
 import io.assent.protocol.api.ActivityView;
 import io.assent.protocol.api.ActivityView.AbortCount;
+import io.assent.protocol.api.ActivityView.CauseCount;
 import io.assent.protocol.api.ActivityView.Interval;
 import io.assent.protocol.api.ActivityView.Latency;
 import io.assent.protocol.api.MissingNodeView;
@@ -18,6 +21,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Tests how the transaction counts and latencies of each node are sampled and merged into one time series for the
@@ -32,7 +36,8 @@ class ActivityTest {
 
     private static final class Node {
         private final MeterRegistry meters = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
-        private final ActivityRecorder recorder = new ActivityRecorder(meters);
+        private final AbortCauseCounts causes = new AbortCauseCounts();
+        private final ActivityRecorder recorder = new ActivityRecorder(meters, causes);
 
         void finish(int count, String outcome, String reason) {
             meters.counter("assent.transactions", "outcome", outcome, "reason", reason)
@@ -78,6 +83,40 @@ class ActivityTest {
                 .endsWith(new Interval("2026-01-01T12:00:00Z", 2, 10, 6, null, null, null, null));
         assertThat(view.abortReasons())
                 .containsExactly(new AbortCount("VOTE_NO", 3), new AbortCount("TIMEOUT", 2), new AbortCount(null, 1));
+    }
+
+    @Test
+    void ranksTheCausesOfAllNodesAndIntervalsAndLimitsTheirNumber() {
+        first.causes.add("stock: 409");
+        first.recorder.sampleAt(START - INTERVAL_MILLIS);
+        first.causes.add("stock: 409");
+        for (int order = 0; order < 1_000; order++) {
+            first.causes.add("shop: order " + order);
+        }
+        first.causes.add("stock: 409");
+        second.causes.add("stock: 409");
+        second.causes.add("depot: no response");
+        first.recorder.sampleAt(START);
+        second.recorder.sampleAt(START);
+
+        assertThat(first.recorder.snapshot().samples().get(START).causes()).hasSize(AbortCauseCounts.MAX_CAUSES);
+        assertThat(mergeAt(START + 1_000).abortCauses())
+                .hasSize(AbortCauseCounts.MAX_CAUSES)
+                .startsWith(new CauseCount("stock: 409", 4), new CauseCount("depot: no response", 1));
+    }
+
+    @Test
+    void countsTheAbortsOfANodeThatReportsNoCauses() {
+        String none = "{\"counts\":{}}";
+        NodeActivity earlierRelease = JsonMapper.shared().readValue("""
+                {"samples": {"%d": {"committed": 0, "aborted": {"initiator": 2},
+                    "commit": %s, "voting": %<s, "decision": %<s, "acknowledgement": %<s}}}
+                """.formatted(START, none), NodeActivity.class);
+
+        ActivityView view = ActivityController.merge(List.of(earlierRelease), List.of(), START + 1_000);
+
+        assertThat(view.abortReasons()).containsExactly(new AbortCount("INITIATOR", 2));
+        assertThat(view.abortCauses()).isEmpty();
     }
 
     @Test

@@ -6,7 +6,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The request body of {@code POST /v1/transactions/{id}/abort}. The body and all of its fields are optional.
  *
- * @param message the initiator's explanation, which is included in the abort reason
+ * @param message the initiator's explanation, which is included in the abort reason; a label at its start, such as
+ *     {@code [stock: 409]}, becomes the reason's cause
  * @param branches the branches known to the initiator, in the same format as in a commit request; listed branches are
  *     sent ABORT even if they are not enlisted
  * @param deadlock whether the transaction is the victim of a deadlock, which then becomes the abort reason

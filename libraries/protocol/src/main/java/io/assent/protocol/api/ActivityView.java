@@ -11,13 +11,26 @@ import org.jspecify.annotations.Nullable;
  * @param intervals the consecutive intervals of the last 15 minutes, oldest first
  * @param abortReasons the number of aborts in these intervals by reason, most frequent first
  * @param missing the nodes that did not contribute their data; empty if all nodes responded
+ * @param abortCauses the most frequent causes of these aborts, at most 20, most frequent first; each node counts up to
+ *     20 different causes in an interval
  */
 public record ActivityView(
         int intervalSeconds,
         int nodes,
         List<Interval> intervals,
         List<AbortCount> abortReasons,
-        List<MissingNodeView> missing) {
+        List<MissingNodeView> missing,
+        List<CauseCount> abortCauses) {
+
+    /** Creates a view without causes. */
+    public ActivityView(
+            int intervalSeconds,
+            int nodes,
+            List<Interval> intervals,
+            List<AbortCount> abortReasons,
+            List<MissingNodeView> missing) {
+        this(intervalSeconds, nodes, intervals, abortReasons, missing, List.of());
+    }
 
     /**
      * The activity of the cluster in one interval.
@@ -57,4 +70,12 @@ public record ActivityView(
      * @param count the number of transactions
      */
     public record AbortCount(@Nullable String code, long count) {}
+
+    /**
+     * The number of aborts with one cause.
+     *
+     * @param cause the cause, as in an abort reason
+     * @param count the number of transactions
+     */
+    public record CauseCount(String cause, long count) {}
 }

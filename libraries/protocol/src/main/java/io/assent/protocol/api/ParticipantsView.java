@@ -6,8 +6,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The response body of {@code GET /v1/participants}.
  *
- * @param participants the endpoints that the coordinators send messages to or await replies from; unhealthy endpoints
- *     come first, then the order is by URL
+ * @param participants the endpoints of open and recently finished transactions, and those that the coordinators send
+ *     messages to; unhealthy endpoints come first, then the order is by URL
  * @param missing the nodes that did not contribute their data; empty if the response is complete
  */
 public record ParticipantsView(List<Endpoint> participants, List<MissingNodeView> missing) {
@@ -16,7 +16,8 @@ public record ParticipantsView(List<Endpoint> participants, List<MissingNodeView
      * The status of a participant endpoint, as seen by the node that reports the worst status for it.
      *
      * @param endpoint the endpoint URL
-     * @param participants the ids of the participants at this endpoint that have a branch in an open transaction
+     * @param participants the ids of the participants at this endpoint that have a branch in an open or recently
+     *     finished transaction
      * @param state UP; SLOW while a request is awaiting its response; DOWN if the last request failed; or UNKNOWN if no
      *     request was sent recently
      * @param waiting the number of messages pending for this endpoint, summed over all nodes
