@@ -97,6 +97,24 @@ public final class BranchField {
         return value + ";unchanged";
     }
 
+    /** Adds why the SDK has rejected the request's work to the end marker, unless the value would be too long. */
+    public static String withRejection(String value, String message) {
+        Map<String, @Nullable Object> parameters = new LinkedHashMap<>();
+        putReason(parameters, message);
+        String extended = value + Parameters.valueOf(parameters).serialize();
+        return extended.length() > BRANCH_LIMIT ? value : extended;
+    }
+
+    /** Returns the message that {@link #withRejection} has added to a well-formed header, or null. */
+    public static @Nullable String readRejection(List<String> lines) {
+        for (ListElement<?> element : elements(lines)) {
+            if (element instanceof TokenItem end && end.getParams().get("reason") instanceof StringItem reason) {
+                return readReason(end.getParams(), reason.get());
+            }
+        }
+        return null;
+    }
+
     /** Adds the transaction to the last item of a header value that is not empty. */
     public static String withSubject(String value, TransactionId transaction) {
         return value + ";transaction=\"" + transaction + "\"";

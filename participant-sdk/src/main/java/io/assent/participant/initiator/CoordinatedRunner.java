@@ -123,7 +123,8 @@ final class CoordinatedRunner implements TransactionRunner {
     private <T extends @Nullable Object> T runAndComplete(
             TransactionContext context, TransactionSettings settings, DistributedTransactions.Work<T> work)
             throws Throwable {
-        TransactionCompletion completion = new TransactionCompletion(coordinators, local, observations, context);
+        TransactionCompletion completion =
+                new TransactionCompletion(coordinators, local, observations, context, initiator);
         TransactionContext.Scope bound = context.bind();
         try {
             T result;

@@ -12,6 +12,7 @@ import io.assent.participant.LocalBranches;
 import io.assent.participant.OutcomeUnknownException;
 import io.assent.participant.TransactionAbortedException;
 import io.assent.participant.TransactionContext;
+import io.assent.participant.internal.context.FailedCall;
 import io.assent.protocol.AbortReason;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.TransactionId;
@@ -19,6 +20,7 @@ import io.assent.protocol.api.BranchView;
 import io.assent.protocol.api.HeuristicView;
 import io.assent.protocol.api.ProblemType;
 import io.assent.protocol.api.TransactionView;
+import io.assent.protocol.wire.AbortLabel;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationRegistry;
 import java.time.Duration;
@@ -32,6 +34,7 @@ import org.springframework.core.NestedExceptionUtils;
 import org.springframework.core.OrderComparator;
 import org.springframework.transaction.HeuristicCompletionException;
 import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.util.ClassUtils;
 
 /** Commits or aborts one transaction that this service has initiated, and runs its callbacks. */
 final class TransactionCompletion {
@@ -46,6 +49,7 @@ final class TransactionCompletion {
     private final ObservationRegistry observations;
     private final TransactionContext context;
     private final ContextState state;
+    private final String initiator;
     private int status = TransactionSynchronization.STATUS_UNKNOWN;
     private boolean completing;
 
@@ -56,7 +60,9 @@ final class TransactionCompletion {
             CoordinatorClient coordinators,
             LocalBranches local,
             ObservationRegistry observations,
-            TransactionContext context) {
+            TransactionContext context,
+            @Nullable String initiator) {
+        this.initiator = initiator == null || initiator.isEmpty() ? "initiator" : initiator;
         this.coordinators = coordinators;
         this.local = local;
         this.observations = observations;
@@ -70,7 +76,8 @@ final class TransactionCompletion {
         abortIfEndedByDeadline(failure);
         try {
             if (rollbackOn.test(failure)) {
-                abort(failure.toString());
+                abort(abortMessage(failure));
+                attachFirstCause(failure);
             } else {
                 complete();
             }
@@ -93,7 +100,7 @@ final class TransactionCompletion {
         AbortReason reason = context.rollbackOnlyReason().orElse(null);
         TransactionId transaction = context.idIfBegun().orElse(null);
         if (reason != null) {
-            abort(reason.message());
+            abort(abortMessage(null));
             if (!state.isRollbackDeliberate()) {
                 throw new TransactionAbortedException(transaction, reason);
             }
@@ -108,7 +115,7 @@ final class TransactionCompletion {
     private void abortIfVictim(@Nullable Throwable failure) {
         if (state.isDeadlockVictim()) {
             String message = context.rollbackOnlyReason().orElseThrow().message();
-            abort(message);
+            abort(abortMessage(null));
             throw new DistributedDeadlockException(
                     message + ". The transaction has aborted and can be retried.", failure);
         }
@@ -120,8 +127,43 @@ final class TransactionCompletion {
         if (reason != null
                 && reason.code() == AbortReason.Code.TIMEOUT
                 && NestedExceptionUtils.getRootCause(failure) instanceof BranchRefusedException) {
-            abort(reason.message());
+            abort(abortMessage(null));
             throw new TransactionAbortedException(context.idIfBegun().orElse(null), reason, failure);
+        }
+    }
+
+    /**
+     * Names the first failure, which is that of a call to another service or else this service's own.
+     *
+     * @param thrown the exception that aborts the transaction, or null if it is only marked rollback-only
+     */
+    private String abortMessage(@Nullable Throwable thrown) {
+        AbortReason reason = context.rollbackOnlyReason().orElse(AbortReason.of(AbortReason.Code.INITIATOR));
+        String text = thrown == null ? reason.message() : thrown.toString();
+        FailedCall call = state.outgoing().causeOfAbort(thrown).orElse(null);
+        if (call != null) {
+            return call.label().before(call.explanation() != null ? call.explanation() : text);
+        }
+        String failure = reason.code() == AbortReason.Code.INITIATOR
+                ? "rollback-only"
+                : reason.code().name();
+        if (thrown != null && reason.code() != AbortReason.Code.TIMEOUT) {
+            failure = ClassUtils.getShortName(thrown.getClass());
+        }
+        return new AbortLabel(initiator, failure).before(text);
+    }
+
+    /**
+     * Adds a called service's explanation to the application's exception, which may only report a retry or a status. An
+     * exception that is thrown repeatedly must not grow.
+     */
+    private void attachFirstCause(Throwable thrown) {
+        FailedCall call = state.outgoing().causeOfAbort(thrown).orElse(null);
+        if (call != null && call.explanation() != null && thrown.getSuppressed().length == 0) {
+            thrown.addSuppressed(new TransactionAbortedException(
+                    context.idIfBegun().orElse(null),
+                    new AbortReason(
+                            AbortReason.Code.INITIATOR, null, call.label().before(call.explanation()))));
         }
     }
 
@@ -141,7 +183,7 @@ final class TransactionCompletion {
             }
         } catch (RuntimeException | Error e) {
             abortIfVictim(e);
-            abort(e.toString());
+            abort(abortMessage(e));
             throw e;
         }
     }
@@ -168,7 +210,7 @@ final class TransactionCompletion {
     /** Aborts after a failure that has kept the completion from requesting any outcome. */
     void abortUnlessRequested(Throwable failure) {
         if (!requested && status == TransactionSynchronization.STATUS_UNKNOWN) {
-            abort(failure.toString());
+            abort(abortMessage(failure));
         }
     }
 
@@ -224,7 +266,11 @@ final class TransactionCompletion {
     /** An earlier commit request may have succeeded although its response was lost. The abort request reveals that. */
     private Outcome abortAfterRejection(TransactionId transaction, Deadline until) {
         try {
-            return coordinators.abort(transaction, "the commit request was rejected", state.commitMembers(), until);
+            return coordinators.abort(
+                    transaction,
+                    new AbortLabel(initiator, "commit rejected").before("the commit request was rejected"),
+                    state.commitMembers(),
+                    until);
         } catch (CoordinatorRefusedException e) {
             throw new OutcomeUnknownException(
                     transaction,
@@ -282,7 +328,7 @@ final class TransactionCompletion {
     }
 
     /** Aborts on a best-effort basis. Anything that cannot be reached aborts when the transaction times out. */
-    private void abort(@Nullable String message) {
+    private void abort(String message) {
         beforeCompletion();
         try {
             local.rollBack(context);

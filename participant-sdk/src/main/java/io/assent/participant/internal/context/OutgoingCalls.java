@@ -1,5 +1,8 @@
 package io.assent.participant.internal.context;
 
+import io.assent.protocol.AbortReason;
+import io.assent.protocol.wire.AbortLabel;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
@@ -21,6 +24,10 @@ public final class OutgoingCalls {
 
     private volatile boolean closed;
     private volatile @Nullable String lostCall;
+    private volatile @Nullable FailedCall lastFailure;
+
+    /** The call that has marked the transaction rollback-only, if the mark is due to a call. */
+    private volatile @Nullable FailedCall fatalFailure;
 
     /**
      * Creates the tracker of a new context.
@@ -109,5 +116,27 @@ public final class OutgoingCalls {
     /** Returns the last call whose {@linkplain #lostResponse response was lost}, or null. */
     public @Nullable String lostCall() {
         return lostCall;
+    }
+
+    /** Records a failed call, after which the application may still commit. */
+    public void failed(FailedCall call) {
+        lastFailure = call;
+    }
+
+    /** Marks the transaction rollback-only because of a failed call. Only the first reason is kept. */
+    public void abort(AbortReason reason, AbortLabel label) {
+        if (rollback.set(reason)) {
+            fatalFailure = new FailedCall(label, reason.message(), null);
+        }
+    }
+
+    /**
+     * Returns the call that is the first cause of an abort, if a call is.
+     *
+     * @param thrown the exception that has ended the application's work, or null
+     */
+    public Optional<FailedCall> causeOfAbort(@Nullable Throwable thrown) {
+        return Optional.ofNullable(fatalFailure)
+                .or(() -> Optional.ofNullable(lastFailure).filter(call -> thrown != null && call.hasLedTo(thrown)));
     }
 }

@@ -15,11 +15,13 @@ public final class RollbackMark {
     private volatile @Nullable AbortReason reason;
     private volatile boolean deliberate;
 
-    /** Marks the transaction rollback-only. Only the first reason is kept. */
-    public synchronized void set(AbortReason cause) {
-        if (reason == null) {
+    /** Marks the transaction rollback-only, and returns whether this is the first reason. Only that one is kept. */
+    public synchronized boolean set(AbortReason cause) {
+        boolean first = reason == null;
+        if (first) {
             reason = cause;
         }
+        return first;
     }
 
     /** Marks the transaction rollback-only, with a reason that names no participant. */

@@ -11,6 +11,7 @@ import java.io.OutputStream;
 import java.net.URI;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpHeaders;
+import org.springframework.http.HttpStatus;
 import org.springframework.http.MediaType;
 
 /**
@@ -51,18 +52,31 @@ public record ProblemResponse(
 
     /** Writes this problem as the complete response. Nothing must have been written to the response before. */
     public void write(HttpServletRequest request, HttpServletResponse response) throws IOException {
-        byte[] body = WireJson.API.writeValueAsBytes(new ProblemView(
-                type.urn(),
-                type.title(),
-                type.status(),
-                detail,
-                request.getRequestURI(),
-                transaction == null ? null : transaction.toString(),
-                null,
-                null,
-                null,
-                holder == null ? null : holder.toString()));
-        response.setStatus(type.status());
+        write(
+                response,
+                new ProblemView(
+                        type.urn(),
+                        type.title(),
+                        type.status(),
+                        detail,
+                        request.getRequestURI(),
+                        transaction == null ? null : transaction.toString(),
+                        null,
+                        null,
+                        null,
+                        holder == null ? null : holder.toString()));
+    }
+
+    /** Like {@link #write}, for status 500, which has no problem type. */
+    public static void writeServerError(HttpServletRequest request, HttpServletResponse response, String detail)
+            throws IOException {
+        HttpStatus status = HttpStatus.INTERNAL_SERVER_ERROR;
+        write(response, ProblemView.blank(status.value(), status.getReasonPhrase(), detail, request.getRequestURI()));
+    }
+
+    private static void write(HttpServletResponse response, ProblemView problem) throws IOException {
+        byte[] body = WireJson.API.writeValueAsBytes(problem);
+        response.setStatus(problem.status());
         response.setContentType(MediaType.APPLICATION_PROBLEM_JSON_VALUE);
         response.setContentLength(body.length);
         try (OutputStream out = response.getOutputStream()) {

@@ -48,7 +48,12 @@ public final class RejectedWork {
 
     /** Returns whether any exception has escaped from the handler. */
     public static boolean hasHandlerFailed(ServletRequest request) {
-        return request.getAttribute(FAILED) != null;
+        return handlerFailure(request) != null;
+    }
+
+    /** Returns the exception that has escaped from the handler, or null. */
+    public static @Nullable Throwable handlerFailure(ServletRequest request) {
+        return (Throwable) request.getAttribute(FAILED);
     }
 
     /** Sees the exceptions of Spring MVC's handlers before the application's exception handlers do. */
@@ -62,7 +67,7 @@ public final class RejectedWork {
         @Override
         public @Nullable ModelAndView resolveException(
                 HttpServletRequest request, HttpServletResponse response, @Nullable Object handler, Exception failure) {
-            request.setAttribute(FAILED, true);
+            request.setAttribute(FAILED, failure);
             // If the response has been sent, the handler has succeeded, and only an interceptor has failed.
             if (!response.isCommitted()) {
                 Stream.<Throwable>iterate(failure, Objects::nonNull, Throwable::getCause)

@@ -1,6 +1,8 @@
 package io.assent.participant.internal.propagation;
 
+import io.assent.participant.WorkOutsideBranchException;
 import io.assent.participant.internal.http.InterceptedResponse;
+import io.assent.participant.internal.http.ProblemResponse;
 import io.assent.participant.internal.http.RejectedWork;
 import io.assent.participant.internal.http.Routes;
 import io.assent.protocol.api.Headers;
@@ -17,6 +19,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.core.NestedExceptionUtils;
 
 /**
  * Logs {@link RejectedWork} once for each route, and keeps an exception handler from reporting it as a success.
@@ -42,9 +45,35 @@ public final class RejectedWorkFilter implements Filter {
         try {
             chain.doFilter(request, wrap ? checked : response);
             checked.beforeSending(checked.getStatus());
+        } catch (ServletException | RuntimeException e) {
+            if (!explain(NestedExceptionUtils.getMostSpecificCause(e), http, (HttpServletResponse) response)) {
+                throw e;
+            }
         } finally {
             RejectedWork.raised(request).ifPresent(message -> warn(http, message));
         }
+    }
+
+    /**
+     * Responds to a call in a transaction whose rejection the application has not handled, because the container's error
+     * page would hide the explanation. The headers stay, since they report the call's branches.
+     */
+    private static boolean explain(Throwable failure, HttpServletRequest request, HttpServletResponse response)
+            throws IOException {
+        if (!(failure instanceof WorkOutsideBranchException)
+                || request.getHeader(Headers.TRANSACTION) == null
+                || response.isCommitted()) {
+            return false;
+        }
+        try {
+            response.getOutputStream();
+        } catch (IllegalStateException writerInUse) {
+            return false;
+        }
+        LOG.error("Rejected work of a call in a transaction", failure);
+        response.resetBuffer();
+        ProblemResponse.writeServerError(request, response, String.valueOf(failure.getMessage()));
+        return true;
     }
 
     private void warn(HttpServletRequest request, String message) {

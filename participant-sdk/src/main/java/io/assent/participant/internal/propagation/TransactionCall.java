@@ -6,6 +6,7 @@ import io.assent.participant.CarriedTransaction;
 import io.assent.participant.ContextState;
 import io.assent.participant.MalformedBranchFieldException;
 import io.assent.participant.TransactionContext;
+import io.assent.participant.internal.context.FailedCall;
 import io.assent.participant.internal.context.OptionalWork;
 import io.assent.participant.internal.http.ConnectFailures;
 import io.assent.participant.internal.http.SafeMethods;
@@ -13,12 +14,14 @@ import io.assent.protocol.AbortReason;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.Headers;
 import io.assent.protocol.api.ProblemType;
+import io.assent.protocol.wire.AbortLabel;
 import io.assent.protocol.wire.HeaderValues;
 import java.net.URI;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpHeaders;
@@ -39,6 +42,8 @@ import org.springframework.util.Assert;
  * whole of {@link #onResponse}.
  */
 final class TransactionCall extends OutgoingCall {
+
+    private static final String NO_RESPONSE = "no response";
 
     /** How far the request has come. A resend returns to {@code AWAITING_RESPONSE}. */
     private enum Phase {
@@ -144,7 +149,10 @@ final class TransactionCall extends OutgoingCall {
         TransactionId transaction = context.idIfBegun().orElseGet(context::id);
         Duration left = context.timeLeft().truncatedTo(ChronoUnit.MILLIS);
         if (left.isZero()) {
-            abort(AbortReason.Code.TIMEOUT, "the transaction timed out before a call to " + host + " was sent");
+            state.setRollbackOnly(new AbortReason(
+                    AbortReason.Code.TIMEOUT,
+                    null,
+                    "the transaction timed out before a call to " + host + " was sent"));
             throw new TransactionTimedOutException(
                     "Transaction " + transaction + " has timed out. The call to " + host + " was not sent.");
         }
@@ -178,6 +186,7 @@ final class TransactionCall extends OutgoingCall {
 
     @Override
     synchronized ErrorHandling onFailure(Throwable failure) {
+        state.outgoing().failed(new FailedCall(label(NO_RESPONSE), null, failure));
         if (ConnectFailures.isConnectFailure(failure)) {
             return resend.onConnectFailure();
         }
@@ -193,8 +202,11 @@ final class TransactionCall extends OutgoingCall {
         phase = Phase.ABANDONED;
         state.outgoing().lostResponse(request.path());
         if (needsResponse()) {
-            state.abort("A " + method + " request to " + host + " ended without a response (" + failure + "). Retry the"
-                    + " whole transaction, or leave a host that takes no part out of assent.propagation.hosts");
+            abort(
+                    AbortReason.Code.INITIATOR,
+                    NO_RESPONSE,
+                    "A " + method + " request to " + host + " ended without a response (" + failure + "). Retry the"
+                            + " whole transaction, or leave a host that takes no part out of assent.propagation.hosts");
         }
     }
 
@@ -206,8 +218,11 @@ final class TransactionCall extends OutgoingCall {
 
     /** The call is already counted, so its work would commit although the application has seen a failure. */
     private void onBodyFailure() {
-        state.abort("The response to " + request.path()
-                + " broke off in its body, after the call had done its work. Retry the whole transaction");
+        abort(
+                AbortReason.Code.INITIATOR,
+                NO_RESPONSE,
+                "The response to " + request.path()
+                        + " broke off in its body, after the call had done its work. Retry the whole transaction");
     }
 
     private boolean mayWrite() {
@@ -223,6 +238,10 @@ final class TransactionCall extends OutgoingCall {
         phase = Phase.RESPONDED;
         List<String> lines = headers.getOrEmpty(Headers.BRANCH);
         BranchField.Answer header = lines.isEmpty() ? null : readBranches(lines);
+        if (status >= HttpStatus.MULTIPLE_CHOICES.value()) {
+            String rejection = header == null ? null : BranchField.readRejection(lines);
+            state.outgoing().failed(new FailedCall(label(String.valueOf(status)), rejection, null));
+        }
         if (header != null && isOfAnotherTransaction(header)) {
             onReplayedResponse(header);
             return ResponseHandling.PASS_ON;
@@ -255,7 +274,7 @@ final class TransactionCall extends OutgoingCall {
 
     /** Makes the work that a response reports part of the transaction. */
     private void count(BranchField.Answer header, int status) {
-        recordBranches(header, HttpStatusCode.valueOf(status).isError());
+        recordBranches(header, status);
         rememberPath(header);
         // After a redirect, the response to a write can be that of a query.
         if (header.unchanged() && !mayWrite()) {
@@ -272,18 +291,34 @@ final class TransactionCall extends OutgoingCall {
         }
     }
 
-    private void recordBranches(BranchField.Answer header, boolean failed) {
-        if (header.refusal() != null) {
-            state.setRollbackOnly(failed && !request.optional() ? withRemedy(header.refusal()) : header.refusal());
+    private void recordBranches(BranchField.Answer header, int status) {
+        boolean failed = HttpStatusCode.valueOf(status).isError();
+        AbortReason refusal = header.refusal();
+        if (refusal != null) {
+            String service = Objects.requireNonNullElse(refusal.branch(), host);
+            state.outgoing()
+                    .abort(
+                            failed && !request.optional() ? withRemedy(refusal) : refusal,
+                            new AbortLabel(
+                                    service,
+                                    failed
+                                            ? String.valueOf(status)
+                                            : refusal.code().name()));
         }
         state.answered(host, header.members());
         if (failed && request.optional() && reportsWork(header) && mayWrite() && header.optional() == null) {
-            state.abort("The optional call " + request.path()
-                    + " failed, and the service has not undone its work. Upgrade its SDK, and configure gateways to forward "
-                    + Headers.OPTIONAL + " and " + Headers.UNDO);
+            abort(
+                    AbortReason.Code.INITIATOR,
+                    String.valueOf(status),
+                    "The optional call " + request.path()
+                            + " failed, and the service has not undone its work. Upgrade its SDK, and configure gateways to forward "
+                            + Headers.OPTIONAL + " and " + Headers.UNDO);
         } else if (!failed && header.optional() == OptionalWork.Result.UNDONE) {
-            state.abort("The optional call " + request.path()
-                    + " was undone, but a proxy or an error page has replaced its error status");
+            abort(
+                    AbortReason.Code.INITIATOR,
+                    "status replaced",
+                    "The optional call " + request.path()
+                            + " was undone, but a proxy or an error page has replaced its error status");
         }
     }
 
@@ -302,7 +337,9 @@ final class TransactionCall extends OutgoingCall {
         try {
             return BranchField.readAnswer(lines);
         } catch (MalformedBranchFieldException e) {
-            state.abort(
+            abort(
+                    AbortReason.Code.INITIATOR,
+                    "invalid header",
                     "The response from " + host + " has an invalid " + Headers.BRANCH + " header: " + e.getMessage());
             return null;
         }
@@ -318,6 +355,7 @@ final class TransactionCall extends OutgoingCall {
         if (mayWrite() && (reportsWork(header) || request.expectsHeader())) {
             abort(
                     AbortReason.Code.BRANCH_MISMATCH,
+                    "replayed response",
                     "The response to " + request.path()
                             + " belongs to another transaction, so a cache or a gateway has replayed it."
                             + " Let every request with the header " + Headers.TRANSACTION
@@ -341,6 +379,7 @@ final class TransactionCall extends OutgoingCall {
             propagator.paths().remove(request.path());
             abort(
                     AbortReason.Code.BRANCH_MISMATCH,
+                    "no branch",
                     "The response to " + request.path() + " lacks the header " + Headers.BRANCH
                             + ", which earlier responses had. A proxy now removes headers, or a cache or another service"
                             + " responded. If the request lost its headers, the called service may have committed its work"
@@ -356,6 +395,7 @@ final class TransactionCall extends OutgoingCall {
         if (problem.type() == ProblemType.BRANCH_LOST) {
             abort(
                     AbortReason.Code.BRANCH_MISMATCH,
+                    "branch lost",
                     host + " has lost its branch, including the changes of earlier calls");
         }
         return phase.isCounted() ? ErrorHandling.PASS_ON : resend.onProblem(problem, request.path(), sent);
@@ -368,7 +408,11 @@ final class TransactionCall extends OutgoingCall {
         }
     }
 
-    private void abort(AbortReason.Code code, String message) {
-        state.setRollbackOnly(new AbortReason(code, null, message));
+    private void abort(AbortReason.Code code, String failure, String message) {
+        state.outgoing().abort(new AbortReason(code, null, message), label(failure));
+    }
+
+    private AbortLabel label(String failure) {
+        return new AbortLabel(host.substring(host.indexOf("://") + "://".length()), failure);
     }
 }

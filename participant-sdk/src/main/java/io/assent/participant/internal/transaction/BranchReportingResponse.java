@@ -5,6 +5,7 @@ import io.assent.participant.BranchMember;
 import io.assent.participant.ContextState;
 import io.assent.participant.LocalBranches;
 import io.assent.participant.TransactionContext;
+import io.assent.participant.internal.context.FailedCall;
 import io.assent.participant.internal.context.OptionalWork;
 import io.assent.participant.internal.http.InterceptedResponse;
 import io.assent.participant.internal.http.ProblemResponse;
@@ -13,6 +14,7 @@ import io.assent.protocol.AbortReason;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.Vote;
 import io.assent.protocol.api.Headers;
+import io.assent.protocol.wire.AbortLabel;
 import io.assent.protocol.wire.HeaderValues;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
@@ -124,13 +126,13 @@ final class BranchReportingResponse extends InterceptedResponse {
         List<BranchMember> members = members();
         if (isCommitted()) {
             if (!headerValue(members).equals(reportedValue)
-                    || enlistOrAbort(members).isPresent()) {
+                    || enlistOrAbort(status, members).isPresent()) {
                 state.abort("the response was committed before the request's work had finished");
-                enlistment.abort();
+                enlistment.abort(abortMessage(status));
             }
             return;
         }
-        Optional<ProblemResponse> problem = enlistOrAbort(members);
+        Optional<ProblemResponse> problem = enlistOrAbort(status, members);
         if (problem.isPresent()) {
             rollBackAndReject(status, problem.get());
         } else {
@@ -138,13 +140,28 @@ final class BranchReportingResponse extends InterceptedResponse {
         }
     }
 
-    private Optional<ProblemResponse> enlistOrAbort(List<BranchMember> members) {
+    private Optional<ProblemResponse> enlistOrAbort(int status, List<BranchMember> members) {
         if (context.isRollbackOnly()
                 || members.stream().anyMatch(branch -> branch.member().vote() == Vote.NO)) {
-            return enlistment.abort();
+            return enlistment.abort(abortMessage(status));
         }
         // A call that is undone has left no work that a commit could miss.
         return optionalResult == OptionalWork.Result.UNDONE ? Optional.empty() : enlistment.complete();
+    }
+
+    /** Names the first failure, which is that of a call to another service or else this service's own. */
+    private String abortMessage(int status) {
+        Optional<AbortReason> reason = context.rollbackOnlyReason();
+        Optional<FailedCall> call = state.outgoing().causeOfAbort(RejectedWork.handlerFailure(request));
+        String service = reason.map(AbortReason::branch)
+                .or(() -> state.ownMembers().stream().findFirst().map(BranchMember::participant))
+                .orElseGet(() -> request.getServerName() + ":" + request.getServerPort());
+        return call.map(FailedCall::label)
+                .orElseGet(() ->
+                        new AbortLabel(service, status >= SC_BAD_REQUEST ? String.valueOf(status) : "rollback-only"))
+                .before(call.map(FailedCall::explanation)
+                        .or(() -> reason.map(AbortReason::message))
+                        .orElse("A branch was rolled back"));
     }
 
     /** The status that the caller sees decides, even if the request fails after sending it. */
@@ -165,12 +182,20 @@ final class BranchReportingResponse extends InterceptedResponse {
         if (!value.isEmpty()) {
             // Callers of earlier releases retry after 429 only if the header is exactly the end marker.
             boolean bare = members.isEmpty() && status == HttpStatus.TOO_MANY_REQUESTS.value();
-            setHeader(Headers.BRANCH, bare ? BranchField.ended("") : withUnchanged(value));
+            setHeader(Headers.BRANCH, bare ? BranchField.ended("") : withRejection(status, withUnchanged(value)));
         }
         if (!members.isEmpty()) {
             setHeader(HttpHeaders.CACHE_CONTROL, "no-store");
         }
         reportedValue = value;
+    }
+
+    /** Explains rejected work to the caller, even if an exception handler has written a body that does not. */
+    private String withRejection(int status, String value) {
+        return RejectedWork.escaped(request)
+                .filter(message -> expectsEndMarker && status >= SC_INTERNAL_SERVER_ERROR)
+                .map(message -> BranchField.withRejection(value, message))
+                .orElse(value);
     }
 
     /** Tells a service in the middle of a chain that it need not enlist the branches of this query (L9). */

@@ -9,7 +9,6 @@ import io.assent.participant.ReceivedCall;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.concurrent.BackgroundThreads;
 import io.assent.participant.internal.http.ProblemResponse;
-import io.assent.protocol.AbortReason;
 import io.assent.protocol.Member;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.TransactionId;
@@ -173,14 +172,12 @@ final class Enlistment {
     }
 
     /** Requests abort, at most once. Otherwise an initiator that misses the NO vote could commit other branches. */
-    Optional<ProblemResponse> abort() {
+    Optional<ProblemResponse> abort(String message) {
         if (aborted) {
             return Optional.empty();
         }
         aborted = true;
         try {
-            String message =
-                    context.rollbackOnlyReason().map(Enlistment::describe).orElse("A branch was rolled back");
             List<Member> members = ContextState.of(context).answerMembers().stream()
                     .map(BranchMember::member)
                     .toList();
@@ -193,11 +190,6 @@ final class Enlistment {
             String detail = "The transaction is rollback-only, but the abort request failed: " + e.getMessage();
             return Optional.of(rolledBack(ProblemType.NOT_READY, detail));
         }
-    }
-
-    private static String describe(AbortReason reason) {
-        String message = reason.message() == null ? reason.code().name() : reason.message();
-        return reason.branch() == null ? message : reason.branch() + ": " + message;
     }
 
     private Deadline requestDeadline() {

@@ -9,6 +9,7 @@ import com.github.tomakehurst.wiremock.client.WireMock;
 import com.github.tomakehurst.wiremock.http.Fault;
 import io.assent.participant.BranchField;
 import io.assent.participant.ContextState;
+import io.assent.participant.WorkOutsideBranchException;
 import io.assent.protocol.AbortReason;
 import io.assent.protocol.SystemTest;
 import io.assent.protocol.Vote;
@@ -16,6 +17,7 @@ import io.assent.protocol.api.ProblemType;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.URI;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.List;
@@ -251,8 +253,35 @@ class EnlistBeforeResponseTest extends MiddleServiceFixture {
 
         assertThat(answer.statusCode()).isEqualTo(422);
         assertThat(coordinatorRequests()).containsExactly("abort");
-        assertThat(COORDINATOR.abortBody().path("message").asString()).isEqualTo("middle: no money");
+        assertThat(COORDINATOR.abortBody().path("message").asString()).isEqualTo("[middle: 422] no money");
         assertThat(COORDINATOR.abortBody().path("branches")).hasSize(2);
+    }
+
+    @Test
+    void abortAfterAFailedCallNamesTheServiceBehindThisOne() throws Exception {
+        DOWNSTREAM.respond(WireMock.aResponse().withStatus(400));
+        behaviour.work = response -> ContextState.of(current()).reportOwn(LOCAL_BRANCH.withVote(Vote.NO));
+
+        assertThat(withProof("/behind").statusCode()).isEqualTo(500);
+
+        assertThat(COORDINATOR.abortBody().path("message").asString())
+                .startsWith("[" + URI.create(DOWNSTREAM.url()).getAuthority() + ": 400] ");
+    }
+
+    @Test
+    void rejectedWorkIsExplainedInTheBodyAndTheHeaderWithoutAnAbort() throws Exception {
+        behaviour.work = response -> {
+            throw new WorkOutsideBranchException("\"update café\"\r\nneeds @Branch");
+        };
+
+        HttpResponse<String> answer = withProof("/work");
+
+        assertThat(answer.statusCode()).isEqualTo(500);
+        assertThat(answer.headers().firstValue("Content-Type")).hasValue("application/problem+json");
+        assertThat(answer.body()).contains("needs @Branch");
+        assertThat(BranchField.readRejection(answer.headers().allValues("Assent-Branch")))
+                .startsWith("\"update café\" needs @Branch");
+        assertThat(coordinatorRequests()).isEmpty();
     }
 
     @ParameterizedTest
