@@ -1,23 +1,13 @@
 /** The activity section of the overview: throughput, abort reasons and commit latency. */
 
+import { describeAbortCause } from "./abort-cause.js";
 import { renderChart } from "./chart.js";
 import { formatCount, renderMissingData } from "./components.js";
 import { h } from "./dom.js";
 import { formatPreciseDuration, formatTime } from "./time.js";
 
-const MAX_ABORT_REASONS = 5;
+const MAX_ABORT_CAUSES = 5;
 const MIN_CHART_SECONDS = 120;
-
-const ABORT_REASONS = {
-  INITIATOR: "The initiator or a called service requested the abort",
-  VOTE_NO: "A participant voted NO",
-  TIMEOUT: "No commit request before the deadline",
-  UNREACHABLE: "A participant was lost, or did not vote in time",
-  BRANCH_MISMATCH: "The commit request listed different branches",
-  COORDINATOR_LOST: "The leader failed before the decision",
-  PRESUMED: "The leader had no record of the transaction",
-  DEADLOCK: "The transaction was the victim of a deadlock",
-};
 
 /** The fields of an interval that hold the latencies of phases, with their titles. */
 const PHASES = {
@@ -34,7 +24,7 @@ export function renderActivity(activity) {
     h("h2", { id: "activity-title" }, "Last 15 minutes"),
     activity.failure
       ? renderMissingData(activity)
-      : [renderCoverage, renderThroughput, renderAbortReasons, renderLatency].map(render => render(trim(activity))),
+      : [renderCoverage, renderThroughput, renderAbortCauses, renderLatency].map(render => render(trim(activity))),
   );
 }
 
@@ -94,22 +84,28 @@ function renderThroughput(activity) {
   );
 }
 
-function renderAbortReasons({ abortReasons }) {
-  const renderReason = ({ code, count }) =>
+/** "Other" has the rarer causes, and the aborts whose cause a node has not counted. */
+function renderAbortCauses({ abortReasons, abortCauses }) {
+  const sum = counts => counts.reduce((total, { count }) => total + count, 0);
+  const top = abortCauses.slice(0, MAX_ABORT_CAUSES);
+  const others = sum(abortReasons) - sum(top);
+  const causes = others > 0 ? [...top, { cause: "Other", count: others }] : top;
+  const largest = Math.max(...causes.map(({ count }) => count));
+  const renderCause = ({ cause, count }) =>
     h(
       "li",
-      { "data-key": code ?? "unknown" },
-      h("div", { class: "heading" }, h("code", {}, code ?? "Unknown"), h("strong", {}, count.toLocaleString("en"))),
-      h("div", { class: "bar", style: { width: `${(100 * count) / abortReasons[0].count}%` } }),
-      h("div", { class: "secondary" }, ABORT_REASONS[code]),
+      { "data-key": cause },
+      h("div", { class: "heading" }, h("code", {}, cause), h("strong", {}, count.toLocaleString("en"))),
+      h("div", { class: "bar", style: { width: `${(100 * count) / largest}%` } }),
+      h("div", { class: "secondary" }, describeAbortCause(cause)),
     );
   return h(
     "section",
     { class: "card abort-reasons", "data-key": "abort-reasons" },
-    h("h3", {}, "Top abort reasons"),
-    abortReasons.length === 0
+    h("h3", {}, h("a", { href: "#/transactions?state=ABORTED" }, "Top abort reasons")),
+    causes.length === 0
       ? h("p", { class: "secondary" }, "No transactions aborted.")
-      : h("ol", {}, abortReasons.slice(0, MAX_ABORT_REASONS).map(renderReason)),
+      : h("ol", {}, causes.map(renderCause)),
   );
 }
 

@@ -11,7 +11,7 @@ const TONES = {
   DOWN: "bad",
   SLOW: "warn",
   COMMITTED: "good",
-  ABORTED: "neutral",
+  ABORTED: "bad",
   LEADER: "good",
   OPEN: "bad",
   HALF_OPEN: "warn",

@@ -93,14 +93,8 @@ export function render(data, cluster, route, staleSince) {
 
 /** Returns a one-line summary, which is also the title of the browser tab. */
 export function getTitle(data, cluster) {
-  const count = data.transactions.length;
-  if (count > 0) {
-    return data.next
-      ? `More than ${count} transactions need attention`
-      : `${formatCount(count, "transaction")} ${count === 1 ? "needs" : "need"} attention`;
-  }
-  if (hasTroubledSagas(data.sagas)) {
-    return formatTroubledSagas(data.sagas);
+  if (data.transactions.length > 0 || hasTroubledSagas(data.sagas)) {
+    return formatTroubled(data);
   }
   const hasFailure = cluster.failure || data.participants.failure || data.actions.failure;
   if (data.missing.length > 0 || hasFailure || findSagasGap(data.sagas, cluster)) {
@@ -120,12 +114,17 @@ function hasTroubledSagas({ sagas = [], next }) {
   return sagas.length > 0 || Boolean(next);
 }
 
-function formatTroubledSagas({ sagas, next }) {
-  if (sagas.length === 0) {
-    return "Some sagas need attention";
-  }
-  const text = `${formatCount(sagas.length, "saga")} ${sagas.length === 1 ? "needs" : "need"} attention`;
-  return next ? `At least ${text}` : text;
+/** Counts the transactions and the sagas that need attention, as in "2 transactions and 1 saga need attention". */
+function formatTroubled({ transactions, next, sagas: { sagas = [], next: nextSagas } }) {
+  const subject = [
+    transactions.length > 0 && `${next ? "more than " : ""}${formatCount(transactions.length, "transaction")}`,
+    sagas.length > 0 && `${nextSagas ? "at least " : ""}${formatCount(sagas.length, "saga")}`,
+    sagas.length === 0 && nextSagas && "some sagas",
+  ]
+    .filter(Boolean)
+    .join(" and ");
+  const verb = /^\D*1 (transaction|saga)$/.test(subject) ? "needs" : "need";
+  return `${subject[0].toUpperCase()}${subject.slice(1)} ${verb} attention`;
 }
 
 /** Returns why sagas may be missing, if they may. A cluster of an earlier version has none. */

@@ -5,6 +5,8 @@ import { formatCount, renderBadge, renderMissingData, renderProperties } from ".
 import { h } from "./dom.js";
 import { renderInstant } from "./time.js";
 
+const NO_CONTACT = "No message was sent here recently. An initiator that commits inline needs none.";
+
 export async function load() {
   return request("participants");
 }
@@ -17,7 +19,7 @@ export function render(data) {
   return [
     h("h1", { tabindex: -1 }, getTitle()),
     renderMissingData(data),
-    data.participants.length === 0 && h("p", {}, "The coordinators have not contacted any participants recently."),
+    data.participants.length === 0 && h("p", {}, "No participant has taken part in a recent transaction."),
     data.participants.map(renderEndpoint),
   ];
 }
@@ -26,9 +28,10 @@ function renderEndpoint({ endpoint, participants, state, waiting, lastError, bre
   return h(
     "section",
     { class: "card", "data-key": endpoint },
-    h("h2", {}, participants.join(", ") || "No open transactions", " ", renderBadge(state)),
+    h("h2", {}, participants.join(", ") || "No recent transactions", " ", renderBadge(state)),
     renderProperties([
       ["Endpoint", endpoint],
+      ["Contact", state === "UNKNOWN" && NO_CONTACT],
       ["Last error", lastError],
       [
         "Longest wait",

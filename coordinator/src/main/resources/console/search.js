@@ -23,6 +23,13 @@ export function renderInput(query, name, label, placeholder) {
   );
 }
 
+/** Renders the input of an instant, which it shows in UTC like the rest of the console. */
+export function renderTimeInput(query, name, label) {
+  const millis = Date.parse(query.get(name));
+  const value = Number.isNaN(millis) ? null : new Date(millis).toISOString().slice(0, 16);
+  return h("label", {}, `${label} (UTC)`, h("input", { type: "datetime-local", name, value }));
+}
+
 export function renderSelect(query, name, label, values, valueLabels = {}) {
   const selected = query.get(name);
   const options = selected && !values.includes(selected) ? [selected, ...values] : values;
@@ -47,7 +54,8 @@ export function renderAgeSelect(query, label) {
 export function readFilters(form) {
   const filters = [...new FormData(form)]
     .map(([name, value]) => [name, value.trim()])
-    .filter(([, value]) => value !== "");
+    .filter(([, value]) => value !== "")
+    .map(([name, value]) => [name, form.elements[name].type === "datetime-local" ? `${value}:00Z` : value]);
   return new URLSearchParams(filters);
 }
 

@@ -1,5 +1,6 @@
 /** The table of transactions on the overview and the search page. */
 
+import { formatAbortCause } from "./abort-cause.js";
 import {
   formatAttention,
   formatLabels,
@@ -35,7 +36,7 @@ function renderName(transaction) {
 function renderState({ state, attention, reason }, showAttention) {
   return [
     renderBadge(state),
-    reason && h("div", { class: "secondary" }, [reason.code, reason.branch].filter(Boolean).join(" · ")),
+    reason && h("div", { class: "cause", title: reason.message }, formatAbortCause(reason)),
     showAttention && attention && h("div", {}, renderBadge(formatAttention(attention), "bad")),
   ];
 }

@@ -1,5 +1,6 @@
 /** The page of one transaction: its state, timeline and branches. */
 
+import { renderAbortReason } from "./abort-cause.js";
 import { request, requestOptional } from "./api.js";
 import {
   formatAttention,
@@ -89,6 +90,7 @@ export function render(data) {
       ),
     renderMissingData(data),
     transaction.attention && renderAttention(transaction),
+    transaction.reason && renderAbortReason(transaction.reason),
     renderTimeline(data.history, isInProgress(transaction)),
     h("h2", {}, "Branches"),
     h(
@@ -156,14 +158,13 @@ function renderTimes(transaction) {
 }
 
 function renderDetails(transaction) {
-  const { outcome, reason, initiator, protocol, group, term } = transaction;
+  const { outcome, initiator, protocol, group, term } = transaction;
   return h(
     "section",
     { class: "card" },
     h("h2", {}, "Details"),
     renderProperties([
       ["Outcome", outcome ?? "undecided"],
-      ["Abort reason", reason && [reason.code, reason.branch, reason.message].filter(Boolean).join(" · ")],
       ["Initiator", initiator],
       ["Labels", formatLabels(transaction)],
       ["Protocol", protocol],

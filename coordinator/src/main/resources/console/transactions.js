@@ -3,7 +3,15 @@
 import { request } from "./api.js";
 import { renderMissingData } from "./components.js";
 import { h } from "./dom.js";
-import { readFilters, renderAgeSelect, renderInput, renderPaging, renderSearchForm, renderSelect } from "./search.js";
+import {
+  readFilters,
+  renderAgeSelect,
+  renderInput,
+  renderPaging,
+  renderSearchForm,
+  renderSelect,
+  renderTimeInput,
+} from "./search.js";
 import { renderTransactionTable } from "./transaction-table.js";
 
 const STATES = ["ACTIVE", "PREPARING", "PRE_COMMITTING", "COMMITTING", "ABORTING", "COMMITTED", "ABORTED"];
@@ -52,6 +60,8 @@ function renderForm(query) {
     renderInput(query, "initiator", "Initiator", "shop"),
     renderInput(query, "label", "Label", "order:17"),
     renderAgeSelect(query, "Older than"),
+    renderTimeInput(query, "from", "Started from"),
+    renderTimeInput(query, "to", "Started before"),
   );
 }
 

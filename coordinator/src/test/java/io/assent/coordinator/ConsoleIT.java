@@ -10,6 +10,7 @@ import io.assent.protocol.SystemTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
@@ -151,6 +152,7 @@ class ConsoleIT {
             browser.tabTo("Overview");
             browser.press("Enter");
             browser.awaitText("1 transaction needs attention");
+            assertHeadlineAlsoCountsSagas();
             assertListLeadsToLanes();
         }
     }
@@ -186,7 +188,8 @@ class ConsoleIT {
         browser.awaitText("No participant reports a waiting transaction.");
         browser.tabTo(victimLink);
         browser.press("Enter");
-        browser.awaitText("DEADLOCK · <b>cycle</b>");
+        browser.awaitText("Timeline");
+        assertThat(browser.textOf("[data-key=abort-reason]")).containsSubsequence("DEADLOCK", "<b>cycle</b>");
         browser.open(follower.url() + "/console/#/");
         browser.awaitText("The transaction was the victim of a deadlock");
     }
@@ -223,6 +226,51 @@ class ConsoleIT {
         browser.awaitText("No participant reports an action");
     }
 
+    @Test
+    @FullTierTest
+    void followerGroupsAbortsByCauseAndFindsThemByTime() throws IOException {
+        startAll();
+        Api follower = nodes.api(findFollower());
+        for (String message :
+                List.of("[stock: 409] No tea", "[<i>shop</i>: <b>Bug</b>] <u>17</u>", "[stock: 409] No jam")) {
+            String id = follower.post("/v1/transactions", "{'name':'order'}", BEARER)
+                    .expect(201)
+                    .text("/id");
+            follower.post("/v1/transactions/" + id + "/abort", "{'message':'" + message + "'}", BEARER)
+                    .expect(200);
+        }
+        browser.open(follower.url() + "/console/");
+        enter(SECRET);
+        browser.awaitText("Top abort reasons");
+        await().atMost(TIMEOUT)
+                .untilAsserted(() -> assertThat(browser.textOf(".abort-reasons"))
+                        .containsPattern("stock: 409\\s+2\\s+<i>shop</i>: <b>Bug</b>\\s+1\\s*$"));
+
+        browser.tabTo("Top abort reasons");
+        browser.press("Enter");
+        browser.awaitText("Started before");
+        assertThat(browser.textOf("tbody")).containsSubsequence("ABORTED", "stock: 409", "<i>shop</i>: <b>Bug</b>");
+        browser.saveScreenshots("aborts");
+        searchWith("to", "2020-01-31T12:00");
+        browser.awaitText("No open or recently finished transactions match.");
+        assertThat(browser.read("document.querySelector('[name=to]').value")).isEqualTo("2020-01-31T12:00");
+        searchWith("to", "2999-01-31T12:00");
+        browser.awaitText("stock: 409");
+
+        browser.tabTo("order");
+        browser.press("Enter");
+        browser.awaitText("Timeline");
+        assertThat(browser.textOf("[data-key=abort-reason]")).containsPattern("stock: 409\\s+INITIATOR\\s+No jam");
+        browser.saveScreenshots("abort");
+    }
+
+    /** Sets the value directly, because the keys of a date field depend on the browser's locale. */
+    private void searchWith(String field, String value) {
+        browser.read("document.querySelector('[name=" + field + "]').value = '" + value + "'");
+        browser.tabTo("Search");
+        browser.press("Enter");
+    }
+
     /** Finishes two transactions with two branches each: "order" commits, and "sold out" aborts on a NO vote. */
     private void finishOrders(ScriptedParticipant participant) {
         participant.replyWith("depot", "PREPARE", "{'type':'VOTE','vote':'NO','reason':'<i>empty</i>'}");
@@ -242,7 +290,7 @@ class ConsoleIT {
         await().atMost(TIMEOUT)
                 .untilAsserted(() -> assertThat(browser.textOf(".activity"))
                         .containsPattern("[1-9]\\d* commits?, 1 abort")
-                        .containsSubsequence("Top abort reasons", "VOTE_NO", "A participant voted NO")
+                        .containsSubsequence("Top abort reasons", "depot: VOTE_NO", "A participant voted NO")
                         .containsSubsequence(
                                 "Commit latency",
                                 "Median",
@@ -260,6 +308,15 @@ class ConsoleIT {
                             .getContext('2d').getImageData(0, 0, canvas.width, canvas.height).data
                             .some((red, i, data) => i % 4 === 0 && data[i + 3] > 30 && Math.abs(data[i + 1] - red) > 60))""")).isEqualTo("true,true,true,true,true"));
         browser.assertFitsANarrowWindow();
+    }
+
+    private void assertHeadlineAlsoCountsSagas() {
+        browser.read("""
+                window.originalFetch = fetch,
+                window.fetch = (url, options) => url.pathname.endsWith('/sagas')
+                    ? Promise.resolve(Response.json({sagas: [{}, {}]})) : originalFetch(url, options)""");
+        awaitAfterRefresh("h1", "1 transaction and 2 sagas need attention");
+        browser.read("window.fetch = originalFetch");
     }
 
     private void assertListLeadsToLanes() throws IOException {
