@@ -136,7 +136,7 @@ class TutorialIT {
                         "--disable-background-networking",
                         "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
                         "--user-data-dir=" + directory.resolve("browser"),
-                        "--window-size=800,650",
+                        "--window-size=800,792",
                         "--virtual-time-budget=1500",
                         "--screenshot=" + file,
                         COORDINATOR_URL + "/console/#/transactions/" + id)
