@@ -44,9 +44,9 @@ public final class CallbackFilter extends OncePerRequestFilter {
     @Override
     protected void doFilterInternal(HttpServletRequest request, HttpServletResponse response, FilterChain chain)
             throws ServletException, IOException {
-        // The default status would report a success for a filter that does not pass the request on.
-        response.setStatus(HttpServletResponse.SC_SERVICE_UNAVAILABLE);
         if (!endpoint.hasCredentials(request)) {
+            // The default status would report a success for a filter that does not pass the request on.
+            response.setStatus(HttpServletResponse.SC_SERVICE_UNAVAILABLE);
             chain.doFilter(request, response);
             return;
         }
@@ -60,8 +60,9 @@ public final class CallbackFilter extends OncePerRequestFilter {
         if (muted.reached) {
             return;
         }
-        int status = muted.rejection;
+        int status = response.getStatus();
         if (status >= 500 || status == 408 || status == 429 || response.containsHeader(HttpHeaders.RETRY_AFTER)) {
+            response.setStatus(HttpServletResponse.SC_SERVICE_UNAVAILABLE);
             response.getWriter().write("A servlet filter of the application responded with status " + status + ".");
             return;
         }
@@ -91,28 +92,15 @@ public final class CallbackFilter extends OncePerRequestFilter {
     private static final class MutedResponse extends InterceptedResponse {
 
         private boolean reached;
-        private int rejection = SC_OK;
-
+Keeps the status and discards the body until
         MutedResponse(HttpServletResponse response) {
             super(response);
         }
 
         @Override
         protected boolean beforeSending(int status) {
-            rejection = status;
+            setStatus(status);
             return reached;
-        }
-
-        @Override
-        public int getStatus() {
-            return reached ? super.getStatus() : rejection;
-        }
-
-        @Override
-        public void setStatus(int status) {
-            if (beforeSending(status)) {
-                super.setStatus(status);
-            }
         }
     }
 }
