@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import com.baomidou.dynamic.datasource.DynamicRoutingDataSource;
 import com.baomidou.dynamic.datasource.toolkit.DynamicDataSourceContextHolder;
 import com.zaxxer.hikari.HikariDataSource;
 import io.assent.participant.Branch;
@@ -17,7 +16,6 @@ import io.assent.protocol.FullTierTest;
 import io.assent.protocol.SystemTest;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
-import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -36,7 +34,6 @@ import org.springframework.context.annotation.Primary;
 import org.springframework.core.env.Environment;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceUtils;
-import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
@@ -56,7 +53,7 @@ import org.springframework.transaction.annotation.Transactional;
 @Timeout(300)
 class RoutedTenantsTest {
 
-    private static final String ITEMS = "CREATE TABLE item (id VARCHAR(40));";
+    static final String ITEMS = "CREATE TABLE item (id VARCHAR(40));";
     private static final String META =
             "CREATE TABLE assent_meta AS SELECT 'participant' AS meta_key, 'shop' AS meta_value";
 
@@ -106,6 +103,7 @@ class RoutedTenantsTest {
             pool.setJdbcUrl(settings.getProperty("spring.datasource.dynamic.datasource." + name + ".url"));
             pool.setUsername(DatabaseServer.USER);
             pool.setPassword(DatabaseServer.PASSWORD);
+            pool.setSchema(settings.getProperty("spring.datasource.dynamic.datasource." + name + ".hikari.schema"));
             pool.setMinimumIdle(1);
             return pool;
         }
@@ -132,21 +130,21 @@ class RoutedTenantsTest {
                 .withPropertyValues(routed("other", other));
     }
 
-    private static WebApplicationContextRunner dynamic(String master, String other) {
+    static WebApplicationContextRunner dynamic(String master, String other) {
         return runner(master, other).withConfiguration(DataSourceSetup.starters(List.of(DataSourceSetup.ROUTER)));
     }
 
-    private static WebApplicationContextRunner spring(String master, String other) {
+    static WebApplicationContextRunner spring(String master, String other) {
         return runner(master, other)
                 .withUserConfiguration(SpringRouting.class)
                 .withPropertyValues("assent.participant.data-source=master");
     }
 
-    private static JdbcTemplate connect(String url) {
+    static JdbcTemplate connect(String url) {
         return new JdbcTemplate(new DriverManagerDataSource(url, DatabaseServer.USER, DatabaseServer.PASSWORD));
     }
 
-    private static <T> T on(String key, Callable<T> work) throws Exception {
+    static <T> T on(String key, Callable<T> work) throws Exception {
         DynamicDataSourceContextHolder.push(key);
         try {
             return work.call();
@@ -213,71 +211,6 @@ class RoutedTenantsTest {
             assertThat(service.items()).isEmpty();
             on("other", () -> service.jdbc().update("DELETE FROM item"));
         });
-    }
-
-    @Test
-    void transactionThatTheApplicationBeginsDoesNotNeedThePoolThatSpringsRouterSelectsLater() {
-        spring(Arrangement.newH2Database(), "jdbc:h2:mem:absent;IFEXISTS=TRUE").run(application -> {
-            JdbcService service = JdbcService.of(application);
-            Work work = application.getBean(Work.class);
-            Callable<List<String>> query = () -> on("other", service::items);
-
-            service.distributed(() ->
-                    work.declaredBranch(() -> service.insert("a") + query.call().size()));
-
-            assertThat(service.distributedAndLocal(query)).containsExactly("a");
-            assertThat(service.distributed(() -> service.local(query))).containsExactly("a");
-        });
-    }
-
-    /** Takes its connections from the primary's pool. */
-    private static DataSource tenant(DataSource pool, String schema) {
-        return new DelegatingDataSource(pool) {
-            @Override
-            public Connection getConnection() throws SQLException {
-                Connection connection = super.getConnection();
-                connection.setSchema(schema);
-                return connection;
-            }
-        };
-    }
-
-    @Test
-    void wrapperOfThePrimarysPoolKeepsItsTenant() {
-        String master = DatabaseServer.postgres().newDatabase();
-        JdbcTemplate south = connect(master + "?currentSchema=south");
-        south.execute("CREATE SCHEMA south;" + ITEMS);
-
-        dynamic(master, master).run(application -> {
-            DynamicRoutingDataSource router = application.getBean(DynamicRoutingDataSource.class);
-            router.addDataSource("south", tenant(router.getDataSource("master"), "south"));
-            router.addDataSource("logged", new DelegatingDataSource(router.getDataSource("master")));
-            assertTenantIsKept(JdbcService.of(application), south);
-        });
-        spring(master, master).run(application -> {
-            AbstractRoutingDataSource router = application.getBean(AbstractRoutingDataSource.class);
-            DataSource pool = application.getBean("master", DataSource.class);
-            router.setTargetDataSources(
-                    Map.of("master", pool, "south", tenant(pool, "south"), "logged", new DelegatingDataSource(pool)));
-            router.initialize();
-            assertTenantIsKept(JdbcService.of(application), south);
-        });
-    }
-
-    private static void assertTenantIsKept(JdbcService service, JdbcTemplate south) throws Exception {
-        service.jdbc().execute("DELETE FROM public.item; DELETE FROM south.item");
-
-        service.inBranch(() -> on("logged", () -> service.insert("logged")));
-        service.distributed(() -> on("south", () -> service.branch(() -> service.insert("tenant"))));
-        assertThatThrownBy(() -> service.inBranch(() -> on("south", () -> service.insert("rejected"))))
-                .hasStackTraceContaining("propagation = NOT_SUPPORTED");
-        assertThatThrownBy(() -> service.distributed(() ->
-                        on("south", () -> service.branch(() -> on("master", () -> service.insert("rejected"))))))
-                .hasStackTraceContaining("cannot switch");
-
-        assertThat(south.queryForList("SELECT id FROM item", String.class)).containsExactly("tenant");
-        assertThat(south.queryForList("SELECT id FROM public.item", String.class))
-                .containsExactly("logged");
     }
 
     /** A standby that no longer receives the primary's changes is as good as the standby of another shard. */

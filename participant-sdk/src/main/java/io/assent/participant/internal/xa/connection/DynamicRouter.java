@@ -159,18 +159,14 @@ final class DynamicRouter {
         if (RoutedPools.isSame(selected, actual)) {
             return;
         }
-        if (!own.isEquivalent(actual, primaryPool())) {
+        if (!RoutedPools.hasSamePool(actual, primaryPool())) {
             throw new WorkOutsideBranchException("The transaction runs on the data source \"" + openedWith
                     + "\", and cannot switch to another. Remove @DS(\"" + openedWith
                     + "\") from the method that begins it.");
         }
-        if (own.isEquivalent(selected, primaryPool())) {
-            return;
-        }
-        if (!own.hasReplica(selected)) {
+        if (!own.canReplace(selected, actual, connection, sql)) {
             throw otherDatabase(key, own);
         }
-        own.checkInPlaceOf(selected, sql);
     }
 
     /** Returns whether a write made now would have to be part of a branch or of a step that is beginning. */

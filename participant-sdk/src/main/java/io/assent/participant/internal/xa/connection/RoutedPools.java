@@ -2,12 +2,14 @@ package io.assent.participant.internal.xa.connection;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.assent.participant.Deadline;
+import io.assent.participant.TransactionContext;
 import io.assent.participant.WorkOutsideBranchException;
 import io.assent.participant.internal.jdbc.EnclosingTransaction;
 import io.assent.participant.internal.jdbc.pool.DataSourceChain;
 import io.assent.participant.internal.jdbc.pool.PoolSettings;
 import io.assent.participant.internal.jdbc.sql.DruidFilters;
 import io.assent.participant.internal.xa.spring.InterceptedDataSource;
+import io.assent.participant.internal.xa.spring.UnitOfWorkTracker;
 import io.assent.participant.internal.xa.store.ReplicaDetector;
 import io.assent.participant.internal.xa.store.ReplicaDetector.Finding;
 import java.sql.Connection;
@@ -46,14 +48,13 @@ final class RoutedPools {
     /** The end of the wait for the marker that was last written for each pool. */
     private final Map<DataSource, Deadline> markerWaits = new WeakHashMap<>();
 
+    private final Map<DataSource, String> lastTenants = Collections.synchronizedMap(new WeakHashMap<>());
+
     private final ReentrantLock marking = new ReentrantLock();
 
     /** Returns whether both are the same, or are pools that connect alike. A wrapper may select another tenant. */
     static boolean isSame(DataSource one, DataSource other) {
-        DataSource first = unproxied(one);
-        DataSource second = unproxied(other);
-        return first.equals(second)
-                || (first.equals(poolOf(one)) && second.equals(poolOf(other)) && hasSamePool(one, other));
+        return unproxied(one).equals(unproxied(other)) || (isPool(one) && isPool(other) && hasSamePool(one, other));
     }
 
     /** Returns whether the pools behind any wrappers are the same, or connect to the same database in the same way. */
@@ -63,9 +64,35 @@ final class RoutedPools {
         return first.equals(second) || PoolSettings.of(first).connectsLike(PoolSettings.of(second));
     }
 
-    /** Returns whether the selected data source is known to show the data of the participant. */
+    /** Returns whether the selected entry would use the connection's schemas, if it or the opened one is a wrapper. */
+    boolean hasSameTenant(DataSource selected, DataSource opened, Connection connection, UnitOfWorkTracker units)
+            throws SQLException {
+        if (isPool(selected) && isPool(opened)) {
+            return true;
+        }
+        String actual = tenantOf(connection);
+        if (actual.equals(lastTenants.get(selected))) {
+            return true;
+        }
+        // A wrapper must not receive the branch's connection, whose schema it could change.
+        TransactionContext.Scope context = TransactionContext.suspend();
+        TransactionContext.Scope unit = units.suspend();
+        try (context;
+                unit;
+                Connection other = selected.getConnection()) {
+            String wanted = tenantOf(other);
+            lastTenants.put(selected, wanted);
+            return wanted.equals(actual);
+        }
+    }
+
+    private static String tenantOf(Connection connection) throws SQLException {
+        return connection.getCatalog() + " " + ReplicaDetector.schemasOf(DruidFilters.bypass(connection));
+    }
+
+    /** Returns whether the pool behind the selected entry is known to lead to a replica of the participant. */
     boolean isReplica(DataSource selected, ReplicaDetector detector, String participant) throws SQLException {
-        DataSource pool = unproxied(selected);
+        DataSource pool = poolOf(selected);
         if (replicas.contains(pool)) {
             return true;
         }
@@ -133,6 +160,10 @@ final class RoutedPools {
     private static DataSource poolOf(DataSource dataSource) {
         DataSource end = DataSourceChain.end(dataSource);
         return unproxied(Objects.requireNonNullElse(DataSourceChain.unwrap(end, HikariDataSource.class), end));
+    }
+
+    private static boolean isPool(DataSource entry) {
+        return unproxied(entry).equals(poolOf(entry));
     }
 
     private static DataSource unproxied(DataSource dataSource) {

@@ -81,26 +81,16 @@ final class SpringRouter {
             return; // The router may spread these queries over several replicas.
         }
         DataSource selected = selectedPool();
-        if (selected == null
-                || selected.equals(opened)
-                || PoolSettings.of(selected).url() == null) {
-            return;
-        }
-        boolean samePool = RoutedPools.hasSamePool(selected, actual.target());
-        if (samePool
-                && (opened == null
-                        || (actual.isEquivalent(opened, actual.target())
-                                && actual.isEquivalent(selected, actual.target())))) {
-            return;
-        }
-        if (samePool || !actual.hasReplica(selected)) {
+        if (selected != null
+                && !selected.equals(opened)
+                && PoolSettings.of(selected).url() != null
+                && !actual.canReplace(selected, opened, connection, sql)) {
             throw new WorkOutsideBranchException("The router \"" + name + "\" selects another database, but the"
                     + " transaction runs on \"" + actual.name() + "\" and cannot switch. For queries, and for writes"
                     + " that may survive an abort, add @Transactional(propagation = NOT_SUPPORTED) to the method that"
                     + " selects it. To change both databases, declare the other in assent.participant.databases, and"
                     + " use it without the router. " + RoutedPools.REPLICA_HINT);
         }
-        actual.checkInPlaceOf(selected, sql);
     }
 
     /** Returns the pool that the application selects by a key, whatever Spring's read-only flag says, or null. */

@@ -142,25 +142,26 @@ public final class WatchedDataSource {
     /** Returns whether the pool is known to lead to a replica of the database of this data source's participant. */
     boolean hasReplica(DataSource pool) throws SQLException {
         Owner own = owner;
-        // A wrapper must not receive the branch's connection, whose schema it could change.
-        TransactionContext.Scope context = TransactionContext.suspend();
-        TransactionContext.Scope unit = units.suspend();
-        try (context;
-                unit) {
-            return own != null && own.pools().isReplica(pool, replicas, own.participant());
-        }
+        return own != null && own.pools().isReplica(pool, replicas, own.participant());
     }
 
-    /** Returns whether the selected data source is this one's pool, or a wrapper of it that shows the same data. */
-    boolean isEquivalent(DataSource selected, DataSource pool) throws SQLException {
-        return RoutedPools.isSame(selected, pool) || (RoutedPools.hasSamePool(selected, pool) && hasReplica(selected));
-    }
-
-    /** Checks a statement that runs on this data source although one of its replicas is selected. */
-    void checkInPlaceOf(DataSource replica, String sql) throws SQLException {
-        if (SqlEffect.of(sql) == SqlEffect.CHANGES) {
-            Objects.requireNonNull(owner).pools().checkWrite(replica);
+    /**
+     * Returns whether a statement may run on this data source's connection although a router selects another one.
+     *
+     * @param opened the router's entry that has opened the connection, or null if that is unknown
+     */
+    boolean canReplace(DataSource selected, @Nullable DataSource opened, Connection connection, String sql)
+            throws SQLException {
+        Owner own = owner;
+        if (!RoutedPools.hasSamePool(selected, target)) {
+            if (own == null || !hasReplica(selected)) {
+                return false;
+            }
+            if (SqlEffect.of(sql) == SqlEffect.CHANGES) {
+                own.pools().checkWrite(selected);
+            }
         }
+        return own == null || opened == null || own.pools().hasSameTenant(selected, opened, connection, units);
     }
 
     /** Returns whether the connection comes from a data source that is no participant's. */

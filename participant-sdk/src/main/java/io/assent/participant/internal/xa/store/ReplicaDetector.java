@@ -107,7 +107,8 @@ public final class ReplicaDetector {
         return connection.getMetaData().getDatabaseProductName().equals("PostgreSQL");
     }
 
-    private static String schemasOf(Connection connection) throws SQLException {
+    /** Returns the schemas in which the connection finds a table. */
+    public static String schemasOf(Connection connection) throws SQLException {
         return isPostgres(connection)
                 ? Sql.text(connection, "SELECT current_schemas(false)::text").orElse("")
                 : Objects.toString(connection.getSchema(), "");
