@@ -5,11 +5,14 @@ import java.lang.reflect.Modifier;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import org.springframework.beans.BeanUtils;
 import org.springframework.util.ReflectionUtils;
 import tools.jackson.core.JsonGenerator;
 import tools.jackson.databind.BeanDescription;
+import tools.jackson.databind.ObjectWriter;
 import tools.jackson.databind.SerializationConfig;
 import tools.jackson.databind.SerializationContext;
+import tools.jackson.databind.introspect.BeanPropertyDefinition;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.module.SimpleModule;
 import tools.jackson.databind.ser.BeanPropertyWriter;
@@ -34,7 +37,7 @@ final class CanonicalMapper {
 
     private CanonicalMapper() {}
 
-    /** If every field has a property of its name, the other properties can only be computed. */
+    /** If every field has a property, the other properties can only be computed. */
     private static final class OnlyFields extends ValueSerializerModifier {
 
         @Override
@@ -44,9 +47,13 @@ final class CanonicalMapper {
             ReflectionUtils.doWithFields(
                     bean.getBeanClass(),
                     field -> fields.add(field.getName()),
-                    field -> !Modifier.isStatic(field.getModifiers()));
-            if (properties.stream().map(BeanPropertyWriter::getName).toList().containsAll(fields)) {
-                properties.removeIf(property -> !fields.contains(property.getName()));
+                    field -> (field.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT)) == 0);
+            List<String> stored = bean.get().findProperties().stream()
+                    .filter(property -> fields.contains(property.getInternalName()))
+                    .map(BeanPropertyDefinition::getName)
+                    .toList();
+            if (stored.size() == fields.size()) {
+                properties.removeIf(property -> !stored.contains(property.getName()));
             }
             return properties;
         }
@@ -60,9 +67,19 @@ final class CanonicalMapper {
 
         @Override
         public void serialize(Set<?> set, JsonGenerator output, SerializationContext context) {
+            // Each element is written from scratch, so a cycle through nested sets would never reach the depth limit.
+            ObjectWriter elements = INSTANCE.writer().withAttribute(SortedElements.class, true);
+            boolean sortable = context.getAttribute(SortedElements.class) == null
+                    || set.stream()
+                            .allMatch(element -> element == null || BeanUtils.isSimpleValueType(element.getClass()));
             context.writeValue(
                     output,
-                    set.stream().map(INSTANCE::writeValueAsString).sorted().toList());
+                    sortable
+                            ? set.stream()
+                                    .map(elements::writeValueAsString)
+                                    .sorted()
+                                    .toList()
+                            : set.toArray());
         }
     }
 }

@@ -2,7 +2,11 @@ package io.assent.participant.internal.value;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.annotation.JsonIdentityInfo;
+import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.annotation.ObjectIdGenerators;
 import java.time.DayOfWeek;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -23,7 +27,14 @@ class CanonicalMapperTest {
             Set<String> tags, List<String> stops, @Nullable String coupon) {}
 
     static class Offer {
+        @JsonProperty("net_price")
         private int price;
+
+        private final transient long created = System.nanoTime();
+
+        public long getCreated() {
+            return created;
+        }
 
         public int getPrice() {
             return price;
@@ -68,6 +79,34 @@ class CanonicalMapperTest {
 
         assertThat(Stream.of(new Card(1), new Card(2), new Cash(1)).map(payment -> codec.digest(payment, "salt")))
                 .doesNotHaveDuplicates();
+    }
+
+    @JsonIdentityInfo(generator = ObjectIdGenerators.IntSequenceGenerator.class)
+    static class Node {
+        public int value;
+        public final Set<Node> neighbours = new HashSet<>();
+    }
+
+    static class Loop {
+        public final Set<Loop> next = new HashSet<>();
+    }
+
+    private static Node cycle(int value) {
+        Node parent = new Node();
+        Node child = new Node();
+        child.value = value;
+        parent.neighbours.add(child);
+        child.neighbours.add(parent);
+        return parent;
+    }
+
+    @Test
+    void cycleThroughASetHasAHash() {
+        Loop loop = new Loop();
+        loop.next.add(loop);
+
+        assertThat(hash(cycle(1))).isEqualTo(hash(cycle(1))).isNotEqualTo(hash(cycle(2)));
+        assertThat(hash(loop)).hasSize(64);
     }
 
     @Test
