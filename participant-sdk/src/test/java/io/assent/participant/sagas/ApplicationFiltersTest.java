@@ -86,10 +86,6 @@ class ApplicationFiltersTest extends HotelFixture {
                 Named.of(
                         "a redirect",
                         (request, response, chain) -> ((HttpServletResponse) response).sendRedirect("/login")),
-                Named.of(
-                        "a forward",
-                        (request, response, chain) ->
-                                request.getRequestDispatcher("/login").forward(request, response)),
                 Named.of("nothing", (request, response, chain) -> {}),
                 Named.of("a consumed body", (request, response, chain) -> {
                     request.getInputStream().readAllBytes();
@@ -160,6 +156,10 @@ class ApplicationFiltersTest extends HotelFixture {
                     ((HttpServletResponse) response).setHeader("Retry-After", "1");
                     ((HttpServletResponse) response).sendError(403);
                 }),
+                Named.of(
+                        "a forward",
+                        (request, response, chain) ->
+                                request.getRequestDispatcher("/error").forward(request, response)),
                 Named.of("an exception", (request, response, chain) -> {
                     throw new IllegalStateException("the registry is down");
                 }));

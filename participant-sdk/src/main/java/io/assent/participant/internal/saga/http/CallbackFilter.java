@@ -52,11 +52,7 @@ public final class CallbackFilter extends OncePerRequestFilter {
         }
         MutedResponse muted = new MutedResponse(response);
         request.setAttribute(RESPONSE, muted);
-        try {
-            chain.doFilter(new UnforwardedRequest(request), muted);
-        } catch (Forwarded e) {
-            LOG.debug("A filter of the application has forwarded a saga callback", e);
-        }
+        chain.doFilter(new UnforwardedRequest(request), muted);
         if (muted.reached) {
             return;
         }
@@ -73,9 +69,7 @@ public final class CallbackFilter extends OncePerRequestFilter {
         endpoint.service(request, response);
     }
 
-    private static final class Forwarded extends IllegalStateException {}
-
-    /** Prevents a forward to a login page, after which the container would close the response. */
+    /** Prevents a forward to a login or error page, after which the container would close the response. */
     private static final class UnforwardedRequest extends HttpServletRequestWrapper {
 
         UnforwardedRequest(HttpServletRequest request) {
@@ -84,7 +78,7 @@ public final class CallbackFilter extends OncePerRequestFilter {
 
         @Override
         public RequestDispatcher getRequestDispatcher(String path) {
-            throw new Forwarded();
+            throw new IllegalStateException("A filter must let the paths below /assent/ pass, not forward to " + path);
         }
     }
 
@@ -92,7 +86,7 @@ public final class CallbackFilter extends OncePerRequestFilter {
     private static final class MutedResponse extends InterceptedResponse {
 
         private boolean reached;
-Keeps the status and discards the body until
+
         MutedResponse(HttpServletResponse response) {
             super(response);
         }
