@@ -43,10 +43,12 @@ class Customer(Base):
 
 
 ALL = select(Customer)
+JOINED = ALL.join(Customer.invoices).options(contains_eager(Customer.invoices))
 QUERIES = {
-    "join": (ALL.join(Customer.invoices).where(~Invoice.paid).options(contains_eager(Customer.invoices)), [11]),
+    "join": (JOINED.where(~Invoice.paid), [11]),
     "and": (ALL.options(selectinload(Customer.invoices.and_(~Invoice.paid))), [11]),
     "criteria": (ALL.options(selectinload(Customer.invoices), with_loader_criteria(Invoice, ~Invoice.paid)), [11]),
+    "sorted": (JOINED.order_by(Invoice.number.desc()), [11, 51, 70]),
     "selectin": (ALL.options(selectinload(Customer.invoices)), [11, 51, 70]),
     "joined": (ALL.options(joinedload(Customer.invoices)), [11, 51, 70]),
 }

@@ -74,7 +74,8 @@ def _reloadable(session: Session, instance: object) -> set[str]:
         value, members = state.dict[key], state.attrs[key].history.sum()
         with suppress(exc.InvalidRequestError):  # The row has been deleted.
             session.refresh(instance, [key])
-        if state.attrs[key].history.sum() != members:
-            set_committed_value(instance, key, members if getattr(mapper.attrs[key], "uselist", False) else value)
+        fresh, is_collection = state.attrs[key].history.sum(), getattr(mapper.attrs[key], "uselist", False)
+        if ({*map(id, fresh)} != {*map(id, members)}) if is_collection else fresh != members:
+            set_committed_value(instance, key, members if is_collection else value)
             keys.remove(key)
     return keys
