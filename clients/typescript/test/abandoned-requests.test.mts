@@ -65,16 +65,6 @@ for (const [name, framework] of Object.entries(frameworks)) {
             );
             await assertEnded(/not executed.*closed the connection/);
         });
-
-        it("rolls its local transaction back if it stays idle after its client has gone", async (t) => {
-            const { url, written, assertEnded } = await startWaiting(t);
-            const { mock } = t.mock.method(globalThis, "setInterval");
-            await disconnect(url, written);
-            const findTick = () => mock.calls.find(({ arguments: [, delay] }) => delay === 1000)?.arguments[0];
-            await eventually(async () => assert.ok(findTick()));
-            for (let second = 0; second < 30; second++) findTick()!();
-            await assertEnded(/not executed.*no progress/);
-        });
     });
 }
 
@@ -106,9 +96,16 @@ describe("A controller whose client has gone", SLOW, () => {
         return { id, failure: failure.promise };
     }
 
-    it("rolls back as soon as its async handler has settled without a response", async (t) => {
+    it("rolls back if it stays idle after its handler has settled without a response", async (t) => {
+        const { mock } = t.mock.method(globalThis, "setInterval");
         const { id, failure } = await run(t, "local", (work) => work());
-        assert.match(String(await failure), /closed the connection/);
+        const findTick = () => mock.calls.findLast(({ arguments: [, delay] }) => delay === 1000)?.arguments[0];
+        let error: unknown;
+        void failure.then((reported) => (error = reported));
+        await eventually(async () => {
+            for (let second = 0; second < 30; second++) findTick()?.();
+            assert.match(String(error), /no progress/);
+        });
         await site.assertAbsent(id);
     });
 
@@ -116,6 +113,9 @@ describe("A controller whose client has gone", SLOW, () => {
         await site.assertPresent((await run(t, "local", (work, response) => work().then(() => response.end()))).id);
         await site.assertPresent(
             (await run(t, "local", (work, response) => void work().then(() => response.end()))).id,
+        );
+        await site.assertPresent(
+            (await run(t, "local", async (work, response) => void work().then(() => response.end()))).id,
         );
     });
 

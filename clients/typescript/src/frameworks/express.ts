@@ -1,4 +1,3 @@
-import { types } from "node:util";
 import type { Request, RequestHandler, Response } from "express";
 import { BranchRejectedError, messageOf, UsageError } from "../api/errors.js";
 import type { BranchOptions } from "../api/options.js";
@@ -8,7 +7,7 @@ import { onClose } from "../http/responses.js";
 import type { Transaction } from "../service/service.js";
 import { replace } from "../support/intercept.js";
 import { runMiddleware } from "../support/request-context.js";
-import { abandonBranch, failBranch } from "../transaction/participant.js";
+import { failBranch, limitIdleTime } from "../transaction/participant.js";
 import { markHeaders } from "./failure.js";
 import { HeldResponse } from "./held-response.js";
 import { isResponse, unpack } from "./web-response.js";
@@ -27,7 +26,7 @@ const PASSED_ON =
 /**
  * Adapts ordinary handlers with `(req, res, next)` for {@link branch}. They reach the branch through `assent.db`.
  * The branch ends when one has responded and their promises have settled, or when one fails. It rolls back if the
- * client has gone, and async handlers have settled without a response.
+ * client has gone, the promises have settled, and no query or response follows for 30 seconds.
  *
  * @example
  * app.post("/accounts/:id", branch(assent, controller(validate, openAccount)));
@@ -38,15 +37,12 @@ export function controller<Params = Record<string, string>>(
     return (request, _, { response }) =>
         new Promise((resolve, reject) => {
             const running: Promise<unknown>[] = [];
-            let responded = false;
-            /** Whether the last handler has returned a promise. Any other can still be working when it has returned. */
-            let isAsync = false;
-            const abandonOnceSettled = async () => {
+            // A handler can go on in a callback after its promise has settled.
+            const limitOnceSettled = async () => {
                 for (let seen = 0; seen < running.length; seen++) await running[seen];
-                if (isAsync && !responded) abandonBranch(response);
+                if (!response.writableEnded) limitIdleTime(response);
             };
             replace(response, "end", (end) => (...args) => {
-                responded = true;
                 // A handler can respond before it has returned its promise.
                 queueMicrotask(() => void Promise.all(running).then(() => resolve()));
                 return end.apply(response, args);
@@ -56,12 +52,8 @@ export function controller<Params = Record<string, string>>(
                 reject(error);
             };
             const remaining = [...handlers];
-            const run = (handler: RequestHandler<Params>): unknown => {
-                const later = remaining.length;
-                const result = runMiddleware(request, next, (bound) => handler(request, response, bound));
-                if (later === 0) isAsync = types.isPromise(result);
-                return result;
-            };
+            const run = (handler: RequestHandler<Params>): unknown =>
+                runMiddleware(request, next, (bound) => handler(request, response, bound));
             const next = (error?: unknown): void => {
                 const handler = remaining.shift();
                 if (error && error !== "route" && error !== "router") fail(error as Error);
@@ -69,7 +61,7 @@ export function controller<Params = Record<string, string>>(
                 else running.push(new Promise((settle) => settle(run(handler))).catch(fail));
             };
             next();
-            onClose(response, () => void abandonOnceSettled());
+            onClose(response, () => void limitOnceSettled());
         });
 }
 

@@ -33,14 +33,15 @@ export function failBranch(response: ServerResponse, error: Error): void {
     scope?.onLateWork?.(messageOf(error));
 }
 
-/** Rolls back the branch or local transaction of a closed response at once, unless its callback has ended. */
-export function abandonBranch(response: ServerResponse): void {
+/** Lets the local transaction of a closed response roll back if it stays idle. A branch has its deadline. */
+export function limitIdleTime(response: ServerResponse): void {
     const scope = scopes.get(response);
-    if (scope) abandon(scope);
+    if (scope?.inProgress) scope.stalls?.recordWait();
 }
 
+/** Failing a shared scope would abort the transaction, which a caller that gives up a query can still commit. */
 function abandon(scope: Scope): void {
-    if (!scope.opening && !scope.active) return;
+    if (scope.shared || (!scope.opening && !scope.active)) return;
     const error = scope.failure ?? scope.abort("VOTE_NO", GONE);
     // A branch that is opening checks for the failure before its callback, and can then reuse its connection.
     if (!scope.opening) scope.interrupt(error);
@@ -90,19 +91,12 @@ async function runInLocalTransaction<Db, T>(
     const initialStatus = response.statusCode;
     const succeeded = () => response.statusCode < 400 || response.statusCode === initialStatus;
     scope.limitStalls(PLAIN);
-    // An ordinary route completes its work for a client that has gone, so only a handler that stays idle is stopped.
-    let endWait: (() => void) | undefined;
-    const unwatch = onClose(response, () => {
-        if (!response.writableEnded || response.statusCode >= 400) endWait = scope.stalls?.recordWait();
-    });
     try {
         return await service.runLocally(scope, options.isolation, work, succeeded);
     } catch (error) {
         if (!response.headersSent && response.statusCode < 400) response.statusCode = 500;
         throw error;
     } finally {
-        unwatch();
-        endWait?.();
         if (scope.committedInside && !scope.complete && !warned.has(options)) {
             warned.add(options);
             const route = JSON.stringify(routeOf(response.req).slice(0, 200));
