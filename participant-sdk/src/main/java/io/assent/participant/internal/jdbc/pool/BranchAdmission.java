@@ -100,7 +100,7 @@ public final class BranchAdmission {
         }
     }
 
-    /** Returns the number of this service's initiators that wait for a connection. */
+    /** Returns the number of initiating requests that wait for a connection. */
     public int waitingInitiators() {
         return waitingInitiators.get();
     }

@@ -8,6 +8,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.springframework.web.context.request.RequestContextHolder;
 
 /** A branch's claim on a connection of the pool, and the wait in which that branch may be blocked. Thread-safe. */
 public final class BranchPermit {
@@ -60,14 +61,14 @@ public final class BranchPermit {
         return depth;
     }
 
-    /** Returns whether this service has initiated the branch's transaction. */
+    /** Returns whether a request to this service has initiated the transaction. Background jobs do not count. */
     boolean isOfInitiator() {
         return initiating;
     }
 
     private static boolean isInitiating() {
         TransactionContext context = TransactionContext.current();
-        return context != null && context.isInitiated();
+        return context != null && context.isInitiated() && RequestContextHolder.getRequestAttributes() != null;
     }
 
     /** A called service does not know the branches of concurrent calls. */
