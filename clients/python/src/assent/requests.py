@@ -71,7 +71,7 @@ class AssentAdapter(HTTPAdapter):
                 else:
                     response = stubbed
                 result = httpx.Response(response.status_code, headers=httpx.Headers(dict(response.headers), "latin-1"))
-                if is_problem(result):
+                if is_problem(result, call.method):
                     result.headers.pop("Content-Encoding", None)  # requests has decoded the content.
                     read_problem(result, response.content)
                 attempt = propagation.resend(attempt, result) if isinstance(request.body, str | bytes | None) else None

@@ -60,7 +60,7 @@ class PropagatingTransport(httpx.BaseTransport):
             attempt: httpx.Request | None = request
             while attempt:
                 response = self._transport.handle_request(attempt)
-                if is_problem(response):
+                if is_problem(response, request.method):
                     with closing(_Body(self._propagation, request, response.stream)) as body:
                         read_problem(response, b"".join(body))
                 attempt = self._propagation.resend(attempt, response)
@@ -79,7 +79,7 @@ class AsyncPropagatingTransport(httpx.AsyncBaseTransport):
             attempt: httpx.Request | None = request
             while attempt:
                 response = await self._transport.handle_async_request(attempt)
-                if is_problem(response):
+                if is_problem(response, request.method):
                     async with aclosing(_Body(self._propagation, request, response.stream)) as body:
                         read_problem(response, b"".join([chunk async for chunk in body]))
                 attempt = self._propagation.resend(attempt, response)
@@ -131,9 +131,11 @@ def describe_call(request: httpx.Request) -> str:
     return f"{request.method} {request.url.copy_with(userinfo=b'', query=None)}"
 
 
-def is_problem(response: httpx.Response) -> bool:
+def is_problem(response: httpx.Response, method: str) -> bool:
+    """Returns whether the body can explain an abort. Reading any other could turn a harmless error into one."""
     media_type: str = response.headers.get("Content-Type", "")
-    return response.is_error and media_type.startswith("application/problem+json")
+    relevant = response.status_code == 409 or (response.is_error and method not in SAFE_METHODS)
+    return relevant and media_type.startswith("application/problem+json")
 
 
 def read_problem(response: httpx.Response, body: bytes) -> None:
