@@ -205,7 +205,9 @@ public final class TransactionFilter extends OncePerRequestFilter {
             ProblemResponse.of(rejection).writeWithRetryAfter(request, response);
             return true;
         }
-        if (failure instanceof WorkOutsideBranchException && response.containsHeader(HttpHeaders.CONTENT_LENGTH)) {
+        if (failure instanceof WorkOutsideBranchException
+                && response.isCommitted()
+                && response.containsHeader(HttpHeaders.CONTENT_LENGTH)) {
             // The container would close the connection, which the caller may already be using for another request.
             LOG.error("Rejected work after the response had been sent", failure);
             return true;
