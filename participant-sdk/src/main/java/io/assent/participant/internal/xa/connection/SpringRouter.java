@@ -3,13 +3,14 @@ package io.assent.participant.internal.xa.connection;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.WorkOutsideBranchException;
 import io.assent.participant.internal.jdbc.EnclosingTransaction;
+import io.assent.participant.internal.jdbc.WriteConfinement;
 import io.assent.participant.internal.jdbc.pool.DataSourceChain;
 import io.assent.participant.internal.jdbc.pool.PoolSettings;
-import io.assent.participant.saga.SagaContext;
 import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicReference;
 import javax.sql.DataSource;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.jspecify.annotations.Nullable;
@@ -51,21 +52,22 @@ final class SpringRouter {
             // A lazy proxy asks for the connection only when its transaction is already active.
             boolean atBegin = !TransactionSynchronizationManager.isActualTransactionActive();
             Connection connection = WatchedDataSource.proceed(call);
-            DataSource opened = guard.openedPool();
+            // Outside a transaction or a step, the key is not read, because it may change with every call.
+            AtomicReference<@Nullable DataSource> opened =
+                    new AtomicReference<>(TransactionContext.current() == null ? null : guard.currentEntry());
             return RoutedConnection.of(connection, guard, sql -> {
+                if (TransactionContext.current() == null && WriteConfinement.awaitsFirstWrite()) {
+                    opened.set(guard.currentEntry()); // A step is about to write its record.
+                }
                 // Without the SDK, the application's own transaction would also keep this connection.
                 if (!atBegin || !EnclosingTransaction.isBegunByApplication()) {
-                    guard.check(connection, opened, sql);
+                    guard.check(connection, opened.get(), sql);
                 }
             });
         });
     }
 
-    /** Returns null outside a transaction or saga, because a router's key may change with every call. */
-    private @Nullable DataSource openedPool() {
-        if (TransactionContext.current() == null && SagaContext.current() == null) {
-            return null;
-        }
+    private @Nullable DataSource currentEntry() {
         DataSource selected = selectedPool();
         return selected == null ? router.getResolvedDefaultDataSource() : selected;
     }
