@@ -98,7 +98,8 @@ class ControllerStepTest extends HotelFixture {
             strings = {
                 "\"password\":\"opensesame\"",
                 "\"password#\":\"cb1467a46bfa54a252e845f7d947b745545dd743b3bcf9126153cc22f81e2421\"",
- "\"password#\":\"3f2b8c1e-5d4a-4b6f-9e7d-0a1c2b3d4e5f." + "401636bbe8c4ea93abbe4d5e823e3d34aaeb8155201075caebe4809334baa586\""
+                "\"password#\":\"3f2b8c1e-5d4a-4b6f-9e7d-0a1c2b3d4e5f."
+                        + "401636bbe8c4ea93abbe4d5e823e3d34aaeb8155201075caebe4809334baa586\""
             })
     void recordOfEveryReleaseIsComparedAndCompensated(String password) {
         Lra saga = startSaga();
