@@ -19,7 +19,6 @@ import jakarta.persistence.EntityManagerFactory;
 import jakarta.persistence.GeneratedValue;
 import jakarta.persistence.GenerationType;
 import jakarta.persistence.Id;
-import jakarta.persistence.ManyToOne;
 import jakarta.persistence.OneToMany;
 import jakarta.persistence.PersistenceContext;
 import jakarta.persistence.Version;
@@ -86,18 +85,6 @@ class JpaStepTest {
         public int version;
 
         public String dish;
-
-        @OneToMany(mappedBy = "meal")
-        public List<Drink> drinks;
-    }
-
-    @Entity(name = "Drink")
-    static class Drink {
-        @Id
-        public String id;
-
-        @ManyToOne
-        Meal meal;
     }
 
     /** The flush generates a time that JSON shortens, and values that the application's callers may not set. */
@@ -166,17 +153,6 @@ class JpaStepTest {
         @Compensate("dish")
         public void keepChanges(Meal meal) {}
 
-        @SagaStep("order")
-        public void order(Meal meal) {}
-
-        @SagaStep("serve")
-        public Meal serve(String id) {
-            return entities.find(Meal.class, id);
-        }
-
-        @Compensate({"order", "serve"})
-        public void keepMeal() {}
-
         @SagaStep("seat")
         public void reserve(String id) {
             Seat seat = new Seat();
@@ -209,7 +185,6 @@ class JpaStepTest {
                     Seat.class.getName(),
                     Flight.class.getName(),
                     Meal.class.getName(),
-                    Drink.class.getName(),
                     Bag.class.getName(),
                     Label.class.getName());
         }
@@ -314,23 +289,6 @@ class JpaStepTest {
 
         assertThat(jdbc.queryForList("SELECT id FROM meal")).isEmpty();
         assertThat(log).containsOnlyOnce("when it flushed").contains("The step \"dish\"");
-    }
-
-    @Test
-    @ExtendWith(OutputCaptureExtension.class)
-    void storingAValueWarnsOnceIfItLoadsACollectionOfTheRequest(CapturedOutput log) {
-        jdbc.update("INSERT INTO meal (id, version) VALUES ('1A', 0)");
-        sagas.run(newSaga(), () -> seats.serve("1A"));
-        assertThat(log).doesNotContain("lazy collection");
-
-        for (int request = 0; request < 2; request++) {
-            inRequest(entities -> sagas.run(newSaga(), () -> seats.serve("1A")));
-            inRequest(entities -> sagas.run(newSaga(), () -> seats.order(entities.find(Meal.class, "1A"))));
-        }
-
-        assertThat(log)
-                .containsOnlyOnce("\"serve\" has loaded a lazy collection")
-                .containsOnlyOnce("\"order\" has loaded a lazy collection");
     }
 
     @Test

@@ -67,11 +67,6 @@ public interface OrmSupport {
         return false;
     }
 
-    /** Returns the number of loaded collections that do not show a child which is saved by itself. */
-    default long countLoadedInverseCollections(Object resource) {
-        return 0;
-    }
-
     /** Returns whether the mapper restricts an entity to the rows of the current thread's tenant. */
     default boolean filtersByTenant(ListableBeanFactory beans) {
         return false;

@@ -4,7 +4,6 @@ import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.jdbc.OrmSupport;
 import java.util.List;
 import java.util.function.BooleanSupplier;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
@@ -31,14 +30,6 @@ public record RequestSessions(Supplier<OrmSupport> orm, BooleanSupplier hasSteps
     /** Detaches their entities, whose rows a compensation can still change. */
     void clear() {
         bound().forEach(resource -> orm.get().clear(resource));
-    }
-
-    /** Returns a counter of their loaded inverse collections, which also works inside a later transaction. */
-    LongSupplier loadedCollections() {
-        List<Object> resources = bound();
-        return () -> resources.stream()
-                .mapToLong(resource -> orm.get().countLoadedInverseCollections(resource))
-                .sum();
     }
 
     private List<Object> bound() {

@@ -14,7 +14,6 @@ final class StepCall {
     final Step step;
     final StepRecord row;
     final SagaWork work;
-    final EarlyLoadWarning loads;
 
     /** The ID by which the step finds its equivalents, if it can have any. See {@link CallIds}. */
     final CallIdAllocator.@Nullable AssignedId lastingId;
@@ -24,8 +23,7 @@ final class StepCall {
     private boolean commitConfirmed;
     private String receipt = StepReceipts.newToken();
 
-    StepCall(SagaContext saga, Step step, String key, String arguments, EarlyLoadWarning loads) {
-        this.loads = loads;
+    StepCall(SagaContext saga, Step step, String key, String arguments) {
         this.saga = saga;
         this.step = step;
         this.row = StepRecord.of(saga, step.name(), key, arguments);

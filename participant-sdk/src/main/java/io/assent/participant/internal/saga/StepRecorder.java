@@ -77,7 +77,7 @@ final class StepRecorder {
             try (confinement) {
                 Object result = transaction.callWithRecord(
                         invocation, table, () -> insertAndJoin(call, table), () -> callMethod(call, invocation));
-                String stored = call.loads.watch(() -> call.step.result().write(result, takesResult(call)));
+                String stored = call.step.result().write(result, takesResult(call));
                 findUnseenChange(call, invocation, stored, JsonCodec::write).ifPresent(message -> {
                     throw new IllegalStateException(message);
                 });

@@ -17,7 +17,6 @@ import io.assent.participant.saga.SagaEndedException;
 import io.assent.participant.saga.SagaStep;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
@@ -52,7 +51,7 @@ public final class StepRunner {
     private final StepRecorder recorder;
     private final MethodCache<Declaration> declarations;
 
-    private record Declaration(Step step, boolean ownTransaction, BranchOutside outside, AtomicBoolean warnedOfLoad) {}
+    private record Declaration(Step step, boolean ownTransaction, BranchOutside outside) {}
 
     /** Creates the runner for a service with one table in each of its databases. */
     public StepRunner(
@@ -80,8 +79,7 @@ public final class StepRunner {
         return new Declaration(
                 step,
                 declared != null && declared.getPropagationBehavior() == TransactionDefinition.PROPAGATION_REQUIRES_NEW,
-                annotation.outside(),
-                new AtomicBoolean());
+                annotation.outside());
     }
 
     /** The advice outside the method's transaction. */
@@ -127,10 +125,8 @@ public final class StepRunner {
         SagaContext saga = checkCallSite(declaration);
         SagaTask.requireNotAbandoned(saga);
         String key = keyOf(step, invocation);
-        EarlyLoadWarning loads =
-                new EarlyLoadWarning(step.name(), sessions.loadedCollections(), declaration.warnedOfLoad());
-        String arguments = loads.watch(() -> step.arguments().write(invocation.getArguments()));
-        return new StepCall(saga, step, key, callerContext.prependTo(arguments), loads);
+        return new StepCall(
+                saga, step, key, callerContext.prependTo(step.arguments().write(invocation.getArguments())));
     }
 
     private static SagaContext checkCallSite(Declaration declaration) {

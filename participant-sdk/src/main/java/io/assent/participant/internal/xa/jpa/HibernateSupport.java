@@ -9,7 +9,6 @@ import jakarta.transaction.Synchronization;
 import java.sql.Connection;
 import java.util.Arrays;
 import java.util.Optional;
-import java.util.concurrent.atomic.LongAdder;
 import org.hibernate.Hibernate;
 import org.hibernate.SessionFactory;
 import org.hibernate.binder.internal.TenantIdBinder;
@@ -28,7 +27,6 @@ import org.hibernate.event.spi.PostInsertEvent;
 import org.hibernate.event.spi.PostInsertEventListener;
 import org.hibernate.event.spi.PostUpdateEvent;
 import org.hibernate.event.spi.PostUpdateEventListener;
-import org.hibernate.persister.collection.CollectionPersister;
 import org.hibernate.persister.entity.EntityPersister;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -110,24 +108,6 @@ public final class HibernateSupport implements OrmSupport {
             });
         }
         return session != null;
-    }
-
-    @Override
-    public long countLoadedInverseCollections(Object resource) {
-        SessionImplementor session = sessionOf(resource);
-        LongAdder count = new LongAdder();
-        if (session != null) {
-            session.getPersistenceContext()
-                    .forEachCollectionEntry(
-                            (collection, entry) -> {
-                                CollectionPersister persister = entry.getLoadedPersister();
-                                if (persister != null && persister.isInverse() && collection.wasInitialized()) {
-                                    count.increment();
-                                }
-                            },
-                            false);
-        }
-        return count.sum();
     }
 
     @Override
