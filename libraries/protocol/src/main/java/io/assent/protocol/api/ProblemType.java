@@ -42,6 +42,10 @@ public enum ProblemType {
     NOTHING_TO_RESOLVE("nothing-to-resolve", 409, "Nothing to resolve"),
     /** The state of the cluster prevents the requested change. The detail names the obstacle. */
     CLUSTER_CONFLICT("cluster-conflict", 409, "Cluster change rejected"),
+    /** Commits could not be paused. The detail says why. The request can be retried unchanged. */
+    PAUSE_REFUSED("pause-refused", 409, "Commit pause refused"),
+    /** The commit pause did not last until this request. Discard what was read during it. */
+    PAUSE_BROKEN("pause-broken", 409, "Commit pause broken"),
     /** The transaction is no longer retained, or belongs to another incarnation. It may have committed or aborted. */
     EXPIRED("expired", 410, "Transaction outcome expired"),
     /** The request body or one of its lists exceeds a limit. */

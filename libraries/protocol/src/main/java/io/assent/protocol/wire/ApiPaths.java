@@ -21,6 +21,10 @@ public final class ApiPaths {
     public static final String LEASES = "/v1/leases";
     public static final String LEASES_RELEASE = "/v1/leases/release";
 
+    // Commit pauses
+    public static final String PAUSES = "/v1/pauses";
+    public static final String PAUSE = "/v1/pauses/{id}";
+
     // Lookups and reports of participants
 
     public static final String OUTCOMES_LOOKUP = "/v1/outcomes/lookup";
