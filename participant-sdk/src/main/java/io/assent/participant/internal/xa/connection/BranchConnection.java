@@ -7,7 +7,7 @@ import io.assent.participant.internal.jdbc.sql.JdbcProxies;
 import io.assent.participant.internal.jdbc.sql.PartialProxies;
 import io.assent.participant.internal.jdbc.sql.SqlEffect;
 import io.assent.participant.internal.jdbc.sql.SqlText;
-import io.assent.participant.internal.xa.inspection.IsolatedWorkDetector;
+import io.assent.participant.internal.xa.inspection.KnownCaller;
 import io.assent.participant.internal.xa.spring.InterceptedDataSource;
 import java.lang.reflect.Method;
 import java.sql.Connection;
@@ -47,8 +47,7 @@ final class BranchConnection {
     private boolean autoCommit;
 
     BranchConnection(BranchSession session) {
-        this.imitatesAutoCommit =
-                session.firstHandle() != null && IsolatedWorkDetector.detectsTransactionsByAutoCommit();
+        this.imitatesAutoCommit = session.firstHandle() != null && KnownCaller.JDBI.isOnStack();
         this.autoCommit = imitatesAutoCommit;
         this.session = session;
         this.openedDuringCommit = session.isCommitting();

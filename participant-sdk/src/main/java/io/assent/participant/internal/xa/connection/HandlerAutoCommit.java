@@ -1,9 +1,9 @@
 package io.assent.participant.internal.xa.connection;
 
+import io.assent.participant.internal.xa.inspection.KnownCaller;
 import io.assent.participant.internal.xa.spring.HandlerThread;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.regex.Pattern;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -14,11 +14,6 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  */
 final class HandlerAutoCommit {
 
-    /** The frames of libraries that run statements and never commit. */
-    private static final Pattern TEMPLATE =
-            Pattern.compile("org\\.springframework\\.jdbc\\.core\\.JdbcTemplate\\(.*StatementCallback"
-                    + "|org\\.mybatis\\.spring\\.|org\\.jooq\\.impl\\.AbstractQuery\\(");
-
     private HandlerAutoCommit() {}
 
     /** Returns the connection, in auto-commit mode until it is closed if it is for such statements. */
@@ -26,7 +21,7 @@ final class HandlerAutoCommit {
         if (!HandlerThread.isCurrent()
                 || TransactionSynchronizationManager.isActualTransactionActive()
                 || connection.getAutoCommit()
-                || !isForTemplate()) {
+                || !KnownCaller.STATEMENT_TEMPLATE.isOnStack()) {
             return connection;
         }
         connection.setAutoCommit(true);
@@ -43,12 +38,5 @@ final class HandlerAutoCommit {
             return call.proceed();
         });
         return (Connection) proxy.getProxy(HandlerAutoCommit.class.getClassLoader());
-    }
-
-    /** A transaction manager, and code that commits by itself, obtain their connections directly. */
-    private static boolean isForTemplate() {
-        return StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE)
-                .walk(frames -> frames.anyMatch(frame -> TEMPLATE.matcher(frame.getClassName() + frame.getDescriptor())
-                        .lookingAt()));
     }
 }

@@ -10,8 +10,7 @@ import io.assent.participant.internal.jdbc.sql.PartialProxies;
 import io.assent.participant.internal.jdbc.sql.ReadOnlySession;
 import io.assent.participant.internal.jdbc.sql.SqlEffect;
 import io.assent.participant.internal.jdbc.sql.SqlText;
-import io.assent.participant.internal.xa.inspection.BeanCreation;
-import io.assent.participant.internal.xa.inspection.IsolatedWorkDetector;
+import io.assent.participant.internal.xa.inspection.KnownCaller;
 import io.assent.participant.internal.xa.spring.InterceptedDataSource;
 import java.lang.reflect.Method;
 import java.sql.Connection;
@@ -175,8 +174,8 @@ final class OutsideConnection {
         markUsedInTransaction();
         String sql = args != null && args[0] instanceof String given ? given : prepared;
         WriteWatch.outsideBranch(() -> SqlEffect.of(sql) == SqlEffect.CHANGES
-                && !BeanCreation.isInProgress()
-                && !IsolatedWorkDetector.isInProgress());
+                && !KnownCaller.BEAN_CREATION.isOnStack()
+                && !KnownCaller.ISOLATED_WORK.isOnStack());
         if (TransactionContext.current() == null) {
             WriteConfinement.check(target, sql, dataSource.name(), dataSource::mayChange);
             restrictTransaction();

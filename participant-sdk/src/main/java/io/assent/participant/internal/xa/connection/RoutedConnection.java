@@ -3,14 +3,12 @@ package io.assent.participant.internal.xa.connection;
 import io.assent.participant.internal.jdbc.EnclosingTransaction;
 import io.assent.participant.internal.jdbc.sql.JdbcProxies;
 import io.assent.participant.internal.jdbc.sql.PartialProxies;
-import io.assent.participant.internal.jdbc.sql.Sql;
 import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.sql.Wrapper;
 import java.util.Objects;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Checks each statement on a router's connection, because the router's choice can change while that is open. */
@@ -18,9 +16,6 @@ final class RoutedConnection {
 
     private static final PartialProxies CONNECTIONS = new PartialProxies(method ->
             method.getDeclaringClass() == Wrapper.class || Statement.class.isAssignableFrom(method.getReturnType()));
-
-    private static final Set<String> UNROUTED_CALLERS =
-            Set.of("org.hibernate.event.internal.AbstractFlushingEventListener", Sql.class.getName());
 
     /** Throws if the SQL must not run on the connection. */
     @FunctionalInterface
@@ -46,12 +41,6 @@ final class RoutedConnection {
     /** Returns whether the connection is used in a transaction that one of the SDK's annotations has begun. */
     static boolean isEnclosed(Connection connection) {
         return EnclosingTransaction.isActive() || WatchedDataSource.wraps(connection, BranchSession.class);
-    }
-
-    /** Returns whether the current statement is one of the SDK's own, or a change that Hibernate has postponed. */
-    static boolean isUnrelatedToKey() {
-        return StackWalker.getInstance()
-                .walk(frames -> frames.anyMatch(frame -> UNROUTED_CALLERS.contains(frame.getClassName())));
     }
 
     private @Nullable Object invoke(Object proxy, Method method, Object @Nullable [] args) throws Throwable {

@@ -8,6 +8,7 @@ import io.assent.participant.internal.jdbc.EnclosingTransaction;
 import io.assent.participant.internal.jdbc.pool.DataSourceChain;
 import io.assent.participant.internal.jdbc.pool.PoolSettings;
 import io.assent.participant.internal.jdbc.sql.DruidFilters;
+import io.assent.participant.internal.xa.inspection.KnownCaller;
 import io.assent.participant.internal.xa.spring.InterceptedDataSource;
 import io.assent.participant.internal.xa.spring.UnitOfWorkTracker;
 import io.assent.participant.internal.xa.store.ReplicaDetector;
@@ -139,7 +140,7 @@ final class RoutedPools {
      */
     void checkWrite(DataSource replica) throws SQLException {
         if (!(EnclosingTransaction.isDeclared() && isReadOnly(poolOf(replica)))
-                && !RoutedConnection.isUnrelatedToKey()) {
+                && !KnownCaller.UNROUTED_WORK.isOnStack()) {
             throw new WorkOutsideBranchException("The router selects the replica for a statement that changes or locks"
                     + " rows. Select the primary for it.");
         }

@@ -9,8 +9,7 @@ import io.assent.participant.internal.jdbc.dialect.DatabaseTraits;
 import io.assent.participant.internal.jdbc.pool.DataSourceChain;
 import io.assent.participant.internal.jdbc.sql.DruidFilters;
 import io.assent.participant.internal.jdbc.sql.SqlEffect;
-import io.assent.participant.internal.xa.inspection.BeanCreation;
-import io.assent.participant.internal.xa.inspection.IsolatedWorkDetector;
+import io.assent.participant.internal.xa.inspection.KnownCaller;
 import io.assent.participant.internal.xa.spring.BranchVisibility;
 import io.assent.participant.internal.xa.spring.InterceptedDataSource;
 import io.assent.participant.internal.xa.spring.OutsideWorkErrors;
@@ -209,7 +208,9 @@ public final class WatchedDataSource {
 
     /** Returns whether a change made now, outside a unit of work, is meant to be independent of the transaction. */
     boolean mayChange() {
-        return units.isDeclaredIndependent() || BeanCreation.isInProgress() || IsolatedWorkDetector.isInProgress();
+        return units.isDeclaredIndependent()
+                || KnownCaller.BEAN_CREATION.isOnStack()
+                || KnownCaller.ISOLATED_WORK.isOnStack();
     }
 
     /** Rejects a statement that changes data, unless it is meant to be independent of the transaction. */
@@ -273,7 +274,7 @@ public final class WatchedDataSource {
             return outside(pool);
         }
         // The first connection of a unit belongs to the transaction manager, which spares most units the stack walk.
-        if ((!inUnit || session.firstHandle() != null) && IsolatedWorkDetector.isInProgress()) {
+        if ((!inUnit || session.firstHandle() != null) && KnownCaller.ISOLATED_WORK.isOnStack()) {
             session.abandon();
             return outside(pool);
         }

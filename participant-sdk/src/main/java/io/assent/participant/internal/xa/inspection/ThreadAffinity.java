@@ -64,11 +64,8 @@ public final class ThreadAffinity {
 
     /** Returns a caller within this request that takes a lock or a monitor, and so probably holds it now. */
     static Optional<String> findLockingCaller() {
-        return StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE)
-                .walk(frames -> frames.takeWhile(frame -> !frame.getClassName().equals(BeanCreation.REQUEST_ENTRY))
-                        .filter(ThreadAffinity::locks)
-                        .map(Object::toString)
-                        .findFirst());
+        return KnownCaller.find(KnownCaller.Reach.REQUEST, ThreadAffinity::locks)
+                .map(Object::toString);
     }
 
     private static boolean locks(StackWalker.StackFrame frame) {

@@ -6,7 +6,7 @@ import io.assent.participant.internal.advice.SpringTransactions;
 import io.assent.participant.internal.context.ThreadTransaction;
 import io.assent.participant.internal.jdbc.EnclosingMethod;
 import io.assent.participant.internal.jdbc.EnclosingTransaction;
-import io.assent.participant.internal.xa.inspection.BeanCreation;
+import io.assent.participant.internal.xa.inspection.KnownCaller;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -77,7 +77,9 @@ public class BranchListener implements TransactionExecutionListener {
         if (failure == null && !transaction.isNested() && transaction instanceof TransactionStatus status) {
             ThreadTransaction.afterBegin(transaction);
             units.scope().ifPresent(scope -> scope.transactions().add(manager, status));
-            if (!transaction.isReadOnly() && units.position().isOutsideUnits() && !BeanCreation.isInProgress()) {
+            if (!transaction.isReadOnly()
+                    && units.position().isOutsideUnits()
+                    && !KnownCaller.BEAN_CREATION.isOnStack()) {
                 TransactionSynchronizationManager.registerSynchronization(
                         new UnjoinedTransaction(name, manager, transaction));
             }

@@ -4,7 +4,7 @@ import io.assent.participant.TransactionContext;
 import io.assent.participant.TransactionContext.Scope;
 import io.assent.participant.WorkOutsideBranchException;
 import io.assent.participant.internal.advice.SpringTransactions;
-import io.assent.participant.internal.xa.inspection.BeanCreation;
+import io.assent.participant.internal.xa.inspection.KnownCaller;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.annotation.Isolation;
@@ -157,7 +157,7 @@ record UnitStarter(String name, PlatformTransactionManager manager, UnitOfWorkTr
     void rejectIfUnobservable(boolean readOnly) {
         boolean synchronizes = manager instanceof AbstractPlatformTransactionManager settings
                 && settings.getTransactionSynchronization() != AbstractPlatformTransactionManager.SYNCHRONIZATION_NEVER;
-        if (!readOnly && !synchronizes && !BeanCreation.isInProgress()) {
+        if (!readOnly && !synchronizes && !KnownCaller.BEAN_CREATION.isOnStack()) {
             throw UnjoinedTransaction.unobservable(name);
         }
     }

@@ -12,7 +12,7 @@ import io.assent.participant.internal.xa.branch.IncarnationTracker;
 import io.assent.participant.internal.xa.branch.LiveBranch;
 import io.assent.participant.internal.xa.branch.ParticipantIdentity;
 import io.assent.participant.internal.xa.branch.Rejections;
-import io.assent.participant.internal.xa.inspection.BeanCreation;
+import io.assent.participant.internal.xa.inspection.KnownCaller;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.Vote;
 import io.assent.protocol.api.ProblemType;
@@ -123,7 +123,7 @@ public final class XaParticipant {
             return Optional.empty();
         }
         Optional<BranchRead> read =
-                BeanCreation.isInProgress() ? Optional.empty() : branch.beginRead(context.deadline());
+                KnownCaller.BEAN_CREATION.isOnStack() ? Optional.empty() : branch.beginRead(context.deadline());
         if (read.isPresent()) {
             // A retry may succeed because it finds the row of a call whose response is lost.
             branch.work().ifPresent(work -> member.recordUse(branch, work));
