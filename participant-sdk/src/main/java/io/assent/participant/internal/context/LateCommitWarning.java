@@ -1,7 +1,5 @@
 package io.assent.participant.internal.context;
 
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -12,9 +10,8 @@ import org.slf4j.LoggerFactory;
 public final class LateCommitWarning {
 
     private static final Logger LOG = LoggerFactory.getLogger(LateCommitWarning.class);
-    private static final int MAX_METHODS = 1_000;
 
-    private final Set<String> warned = ConcurrentHashMap.newKeySet();
+    private final WarnOnce warn = new WarnOnce(LOG);
     private final String event;
     private final String remedy;
 
@@ -25,14 +22,13 @@ public final class LateCommitWarning {
     }
 
     public void report(String method) {
-        if (warned.size() < MAX_METHODS && warned.add(method)) {
-            LOG.warn(
-                    "{} {} before the changes of a @Branch method had committed. It cannot see them, because they commit or"
-                            + " roll back after the request. {} If it does not depend on them, call it within"
-                            + " TransactionContext.suspend().",
-                    method,
-                    event,
-                    remedy);
-        }
+        warn.about(
+                method,
+                "{} {} before the changes of a @Branch method had committed. It cannot see them, because they commit or"
+                        + " roll back after the request. {} If it does not depend on them, call it within"
+                        + " TransactionContext.suspend().",
+                method,
+                event,
+                remedy);
     }
 }

@@ -1,9 +1,9 @@
 package io.assent.participant.internal.jdbc;
 
+import io.assent.participant.internal.context.WarnOnce;
 import java.sql.Connection;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -21,12 +21,12 @@ public final class EnclosingMethod {
     private static final Logger LOG = LoggerFactory.getLogger(EnclosingMethod.class);
 
     private static final String REPOSITORY = "org.springframework.data.repository.Repository";
+    private static final String WIDENING = "widening";
 
     private final String name;
     private final boolean transactional;
     private final boolean declaresIsolation;
-    private final Set<Isolation> reported = ConcurrentHashMap.newKeySet();
-    private final AtomicBoolean reportedWidening = new AtomicBoolean();
+    private final WarnOnce warn = new WarnOnce(LOG);
 
     /** The names of the repository methods that have joined, so that each is looked up once. */
     private final Set<String> repositoryMethods = ConcurrentHashMap.newKeySet();
@@ -68,23 +68,23 @@ public final class EnclosingMethod {
 
     /** Warns, once for each level, that a joining transaction runs at another level than it needs. */
     void reportIgnored(@Nullable String joining, Isolation needed, Isolation actual) {
-        if (reported.add(needed)) {
-            LOG.warn(
-                    "{} runs at the isolation level {} instead of {}, because it has joined the transaction of {}, whose"
-                            + " level was already fixed. Annotate that method with @Transactional(isolation = {}), and"
-                            + " likewise any method that uses the same branch before it.",
-                    joining == null ? "A TransactionTemplate" : joining,
-                    actual,
-                    needed,
-                    name,
-                    needed);
-        }
+        warn.about(
+                needed,
+                "{} runs at the isolation level {} instead of {}, because it has joined the transaction of {}, whose"
+                        + " level was already fixed. Annotate that method with @Transactional(isolation = {}), and"
+                        + " likewise any method that uses the same branch before it.",
+                joining == null ? "A TransactionTemplate" : joining,
+                actual,
+                needed,
+                name,
+                needed);
     }
 
     /** Warns once that a transaction of the application lasts until this method returns, unless that is declared. */
     void reportWidened(@Nullable String joining) {
         if (isFirstWidening(joining)) {
-            LOG.warn(
+            warn.about(
+                    WIDENING,
                     "{} has no @Transactional, but its Assent annotation widens the transaction of {}. Entities stay"
                             + " managed until the outer method returns, so later changes to them are stored, and locks"
                             + " around the inner call end before the commit. Put the annotation where @Transactional is."
@@ -97,7 +97,8 @@ public final class EnclosingMethod {
     /** Like {@link #reportWidened}, for an initiator, whose inner transactions each have a persistence context. */
     public void reportDeferred(String inner) {
         if (isFirstWidening(inner)) {
-            LOG.warn(
+            warn.about(
+                    WIDENING,
                     "{} has no @Transactional, but its @DistributedTransactional widens the transaction of {}. That"
                             + " method no longer commits when it returns, so locks around its call end before the commit,"
                             + " and it cannot be retried alone. Put the annotation where @Transactional is. If the wider"
@@ -108,10 +109,7 @@ public final class EnclosingMethod {
     }
 
     private boolean isFirstWidening(@Nullable String inner) {
-        return !transactional
-                && !reportedWidening.get()
-                && (inner == null || !isRepositoryMethod(inner))
-                && !reportedWidening.getAndSet(true);
+        return !transactional && !warn.hasWarnedAbout(WIDENING) && (inner == null || !isRepositoryMethod(inner));
     }
 
     /** Spring names a transaction after the target's class, which for a repository can be the application's base class. */

@@ -2,6 +2,7 @@ package io.assent.participant.internal.propagation;
 
 import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.context.IndependentWork;
+import io.assent.participant.internal.context.WarnOnce;
 import io.assent.participant.internal.http.CallablePropagation;
 import io.assent.participant.internal.http.Routes;
 import io.assent.participant.internal.saga.SagaCall;
@@ -13,8 +14,6 @@ import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import jakarta.servlet.http.HttpServletResponseWrapper;
 import java.io.IOException;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -31,10 +30,7 @@ public final class BoundaryFilter extends OncePerRequestFilter {
 
     private static final Logger LOG = LoggerFactory.getLogger(BoundaryFilter.class);
 
-    /** Further routes get no warning. */
-    static final int MAX_WARNED_ROUTES = 1_000;
-
-    private final Set<String> warned = ConcurrentHashMap.newKeySet();
+    private final WarnOnce warn = new WarnOnce(LOG);
 
     @Override
     protected void doFilterInternal(HttpServletRequest request, HttpServletResponse response, FilterChain chain)
@@ -61,17 +57,16 @@ public final class BoundaryFilter extends OncePerRequestFilter {
     private void warn(HttpServletRequest request, String work) {
         String route = Routes.of(request);
         String unsent = request.getHeader(Headers.UNPROPAGATED) != null ? "transaction" : "saga";
-        if (warned.size() < MAX_WARNED_ROUTES && warned.add(unsent + " " + route)) {
-            LOG.warn(
-                    "{} {}, although its caller has a {} that it did not send. That work stays if the"
-                            + " caller fails. List this host, or its service name behind a load balancer, in the caller's"
-                            + " assent.propagation.hosts, and"
-                            + " annotate the method that writes with @Branch or @SagaStep. For independent work, make the"
-                            + " call within TransactionContext.suspend() or SagaContext.suspend().",
-                    route,
-                    work,
-                    unsent);
-        }
+        warn.about(
+                unsent + " " + route,
+                "{} {}, although its caller has a {} that it did not send. That work stays if the"
+                        + " caller fails. List this host, or its service name behind a load balancer, in the caller's"
+                        + " assent.propagation.hosts, and"
+                        + " annotate the method that writes with @Branch or @SagaStep. For independent work, make the"
+                        + " call within TransactionContext.suspend() or SagaContext.suspend().",
+                route,
+                work,
+                unsent);
     }
 
     private static final class FilteredResponse extends HttpServletResponseWrapper {

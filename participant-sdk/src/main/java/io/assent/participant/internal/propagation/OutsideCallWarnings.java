@@ -1,8 +1,7 @@
 package io.assent.participant.internal.propagation;
 
+import io.assent.participant.internal.context.WarnOnce;
 import java.net.URI;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -15,10 +14,7 @@ final class OutsideCallWarnings {
 
     private static final Logger LOG = LoggerFactory.getLogger(OutsideCallWarnings.class);
 
-    /** Further combinations of a source and a host get no warning. */
-    private static final int MAX_WARNINGS = 1_000;
-
-    private final Set<String> warned = ConcurrentHashMap.newKeySet();
+    private final WarnOnce warn = new WarnOnce(LOG);
 
     /**
      * A client bean or a method whose calls stay outside.
@@ -42,15 +38,14 @@ final class OutsideCallWarnings {
 
     void report(Source source, URI uri) {
         String host = CallPath.originOf(uri);
-        if (warned.size() < MAX_WARNINGS && warned.add(source.name() + " " + host)) {
-            LOG.warn(
-                    "A call from {} to {} stays outside its caller's transaction or saga, so its work remains if the"
-                            + " caller fails. To make it take part, {}. For independent work, use"
-                            + " TransactionContext.suspend() or SagaContext.suspend(), or leave a third party out of"
-                            + " assent.propagation.hosts.",
-                    source.name(),
-                    host,
-                    source.remedy());
-        }
+        warn.about(
+                source.name() + " " + host,
+                "A call from {} to {} stays outside its caller's transaction or saga, so its work remains if the"
+                        + " caller fails. To make it take part, {}. For independent work, use"
+                        + " TransactionContext.suspend() or SagaContext.suspend(), or leave a third party out of"
+                        + " assent.propagation.hosts.",
+                source.name(),
+                host,
+                source.remedy());
     }
 }

@@ -1,6 +1,7 @@
 package io.assent.participant.internal.propagation;
 
 import io.assent.participant.WorkOutsideBranchException;
+import io.assent.participant.internal.context.WarnOnce;
 import io.assent.participant.internal.http.InterceptedResponse;
 import io.assent.participant.internal.http.ProblemResponse;
 import io.assent.participant.internal.http.RejectedWork;
@@ -15,8 +16,6 @@ import jakarta.servlet.ServletResponse;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.core.NestedExceptionUtils;
@@ -32,7 +31,7 @@ public final class RejectedWorkFilter implements Filter {
 
     private static final Logger LOG = LoggerFactory.getLogger(RejectedWorkFilter.class);
 
-    private final Set<String> warned = ConcurrentHashMap.newKeySet();
+    private final WarnOnce warn = new WarnOnce(LOG);
 
     @Override
     public void doFilter(ServletRequest request, ServletResponse response, FilterChain chain)
@@ -78,10 +77,8 @@ public final class RejectedWorkFilter implements Filter {
 
     private void warn(HttpServletRequest request, String message) {
         String route = Routes.of(request);
-        if (request.getDispatcherType() != DispatcherType.ERROR
-                && warned.size() < BoundaryFilter.MAX_WARNED_ROUTES
-                && warned.add(route)) {
-            LOG.warn("Work of {} was rejected. This is logged once for each route. {}", route, message);
+        if (request.getDispatcherType() != DispatcherType.ERROR) {
+            warn.about(route, "Work of {} was rejected. This is logged once for each route. {}", route, message);
         }
     }
 

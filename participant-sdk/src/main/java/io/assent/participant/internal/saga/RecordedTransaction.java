@@ -5,15 +5,13 @@ import io.assent.participant.internal.advice.MethodCache;
 import io.assent.participant.internal.advice.SpringTransactions;
 import io.assent.participant.internal.advice.ThrowingCall;
 import io.assent.participant.internal.advice.TransactionalInvoker;
+import io.assent.participant.internal.context.WarnOnce;
 import io.assent.participant.internal.jdbc.EnclosingMethod;
 import io.assent.participant.internal.jdbc.EnclosingTransaction;
 import io.assent.participant.internal.jdbc.IsolationControl;
 import io.assent.participant.internal.jdbc.OrmSupport;
-import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -38,7 +36,7 @@ final class RecordedTransaction {
     private static final Logger LOG = LoggerFactory.getLogger(RecordedTransaction.class);
 
     private final MethodCache<Declaration> declarations;
-    private final Set<Method> warned = ConcurrentHashMap.newKeySet();
+    private final WarnOnce warn = new WarnOnce(LOG);
 
     private record Declaration(
             PlatformTransactionManager manager,
@@ -159,13 +157,12 @@ final class RecordedTransaction {
         } catch (NoTransactionException e) {
             return; // The method's transaction advice runs inside this one.
         }
-        if (warned.add(invocation.getMethod())) {
-            LOG.warn(
-                    "{} was rolled back after {}, although its @Transactional would commit, because every exception rolls"
-                            + " back a step or a compensation. To keep the work, return a result instead of throwing."
-                            + " Otherwise, declare the exception in rollbackFor.",
-                    ClassUtils.getQualifiedMethodName(invocation.getMethod()),
-                    failure.getClass().getName());
-        }
+        warn.about(
+                invocation.getMethod(),
+                "{} was rolled back after {}, although its @Transactional would commit, because every exception rolls"
+                        + " back a step or a compensation. To keep the work, return a result instead of throwing."
+                        + " Otherwise, declare the exception in rollbackFor.",
+                ClassUtils.getQualifiedMethodName(invocation.getMethod()),
+                failure.getClass().getName());
     }
 }

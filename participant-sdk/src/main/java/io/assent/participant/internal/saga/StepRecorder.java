@@ -1,5 +1,6 @@
 package io.assent.participant.internal.saga;
 
+import io.assent.participant.internal.context.WarnOnce;
 import io.assent.participant.internal.jdbc.WriteConfinement;
 import io.assent.participant.internal.value.CallerContext;
 import io.assent.participant.internal.value.JsonCodec;
@@ -8,8 +9,6 @@ import io.assent.participant.saga.SagaException;
 import io.assent.protocol.saga.EquivalentStep;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import org.aopalliance.intercept.MethodInvocation;
@@ -51,7 +50,7 @@ final class StepRecorder {
 
     private static final Logger LOG = LoggerFactory.getLogger(StepRecorder.class);
 
-    private final Set<String> warnedSteps = ConcurrentHashMap.newKeySet();
+    private final WarnOnce warn = new WarnOnce(LOG);
     private final List<StepTable> tables;
     private final LraRequests coordinators;
     private final RecordedTransaction transaction;
@@ -163,8 +162,8 @@ final class StepRecorder {
             storeResult(call, table, flushed);
         }
         findUnseenChange(call, invocation, flushed, JsonCodec::writeApproximately)
-                .filter(message -> warnedSteps.add(call.step.name()))
-                .ifPresent(message -> LOG.warn("A step received generated values when it flushed. {}", message));
+                .ifPresent(message ->
+                        warn.about(call.step.name(), "A step received generated values when it flushed. {}", message));
     }
 
     /** The compensation receives an argument as it was before the step, so it sees a change only in the result. */

@@ -2,8 +2,8 @@ package io.assent.participant.internal.xa.spring;
 
 import io.assent.participant.internal.advice.ThrowingCall;
 import io.assent.participant.internal.context.AsyncMethod;
+import io.assent.participant.internal.context.WarnOnce;
 import io.assent.participant.internal.context.WriteWatch;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -14,8 +14,7 @@ final class IndependentWriteWarning {
     private static final Logger LOG = LoggerFactory.getLogger(IndependentWriteWarning.class);
 
     private final String method;
-    private final AtomicBoolean warned = new AtomicBoolean();
-    private final AtomicBoolean warnedOfAsync = new AtomicBoolean();
+    private final WarnOnce warn = new WarnOnce(LOG);
 
     IndependentWriteWarning(String method) {
         this.method = method;
@@ -26,8 +25,9 @@ final class IndependentWriteWarning {
     Object watch(ThrowingCall transaction) throws Throwable {
         try (WriteWatch writes = WriteWatch.begin(() -> {})) {
             Object result = transaction.run();
-            if (writes.hasWrittenOnlyIndependently() && warned.compareAndSet(false, true)) {
-                LOG.warn(
+            if (writes.hasWrittenOnlyIndependently()) {
+                warn.about(
+                        "writes",
                         "{} is annotated with @Branch, but has changed data only outside its branch, as under REQUIRES_NEW"
                                 + " or NOT_SUPPORTED. Those changes stay if the transaction aborts. Remove that propagation"
                                 + " from the methods that it calls. If they only keep a log and the method never writes"
@@ -41,8 +41,9 @@ final class IndependentWriteWarning {
     /** Reports a local call from an {@code @Async} method whose caller has a transaction and receives a future. */
     void warnIfAsync() {
         String caller = AsyncMethod.current();
-        if (caller != null && !warnedOfAsync.getAndSet(true)) {
-            LOG.warn(
+        if (caller != null) {
+            warn.about(
+                    "async",
                     "{} runs in a local transaction, because the @Async method {} has left its caller's distributed"
                             + " transaction. Its changes stay if that aborts. Call it on the request's thread. For"
                             + " independent work, call the @Async method within TransactionContext.suspend().",

@@ -2,6 +2,7 @@ package io.assent.participant.internal.xa.spring;
 
 import io.assent.participant.CompletionCallbacks;
 import io.assent.participant.TransactionContext;
+import io.assent.participant.internal.context.WarnOnce;
 import io.assent.participant.internal.xa.inspection.ThreadAffinity;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -10,7 +11,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,7 +27,7 @@ import org.springframework.transaction.support.TransactionSynchronizationUtils;
 final class UnitCallbacks implements TransactionSynchronization {
 
     private static final Logger LOG = LoggerFactory.getLogger(UnitCallbacks.class);
-    private static final AtomicBoolean WARNED = new AtomicBoolean();
+    private static final WarnOnce WARN = new WarnOnce(LOG);
 
     private final TransactionContext context;
     private final List<TransactionSynchronization> callbacks = new ArrayList<>();
@@ -128,9 +128,11 @@ final class UnitCallbacks implements TransactionSynchronization {
     }
 
     private void warnIfTenantIsLost() {
-        if (mayLoseTenant && !WARNED.getAndSet(true)) {
-            LOG.warn("A transaction has selected a schema or role, but its after-commit callbacks run on a thread"
-                    + " without the caller's tenant. Declare an ActionContext bean for the tenant.");
+        if (mayLoseTenant) {
+            WARN.about(
+                    "tenant",
+                    "A transaction has selected a schema or role, but its after-commit callbacks run on a thread"
+                            + " without the caller's tenant. Declare an ActionContext bean for the tenant.");
         }
     }
 

@@ -2,6 +2,7 @@ package io.assent.participant.internal.xa.store;
 
 import io.assent.participant.StartupRefusedException;
 import io.assent.participant.facts.Dialect;
+import io.assent.participant.internal.context.WarnOnce;
 import io.assent.participant.internal.jdbc.LocalTransactions;
 import io.assent.participant.internal.jdbc.Schema;
 import io.assent.participant.internal.jdbc.dialect.BuiltInDialect;
@@ -12,7 +13,6 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicBoolean;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -37,7 +37,7 @@ public final class TableLocator {
     private final @Nullable SchemaCatalog catalog;
     private final @Nullable String tableSchema;
     private final @Nullable String poolSchema;
-    private final AtomicBoolean warned = new AtomicBoolean();
+    private final WarnOnce warn = new WarnOnce(LOG);
 
     /**
      * The result of a search of all schemas.
@@ -236,9 +236,7 @@ public final class TableLocator {
     }
 
     private void warnOnce(String message, List<String> schemas) {
-        if (!warned.getAndSet(true)) {
-            LOG.warn("{}: participant={} schemas={}", message, participant, schemas);
-        }
+        warn.about(participant, "{}: participant={} schemas={}", message, participant, schemas);
     }
 
     private boolean isOwn(Connection connection, String prefix) throws SQLException {
