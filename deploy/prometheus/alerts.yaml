@@ -1,6 +1,6 @@
 # Alerts for an Assent cluster and the services that take part in its transactions.
 # The coordinators' scrape job must be named "assent". Services can use any other job name.
-# The "runbook" annotation is a path in the Assent repository. The manual's table of alerts is generated from "description".
+# The "runbook" annotation is a path in the Assent repository.
 groups:
   - name: assent-coordinators
     rules:

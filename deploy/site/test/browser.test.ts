@@ -135,8 +135,8 @@ browse("a table of sentences fits a phone, with the heading above each cell", { 
             .evaluateAll((tables) => tables.map((table) => table.scrollWidth - table.clientWidth));
         assert.equal(Math.max(...overflows), 0, name);
     }
-    const severity = page.locator("td", { hasText: /^critical$/ }).first();
-    assert.equal(await severity.evaluate((cell) => getComputedStyle(cell, "::before").content), '"Severity"');
+    const none = page.locator("td", { hasText: /^None$/ }).first();
+    assert.equal(await none.evaluate((cell) => getComputedStyle(cell, "::before").content), '"Credentials"');
 });
 
 browse("the menu of a phone leads to a guide, whose example can be downloaded", { viewport: PHONE }, async (page) => {

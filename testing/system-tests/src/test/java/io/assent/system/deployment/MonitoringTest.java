@@ -3,20 +3,17 @@ package io.assent.system.deployment;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.protocol.FullTierPart;
-import io.assent.protocol.GeneratedPage;
 import io.assent.protocol.Repository;
 import io.assent.protocol.SystemTest;
 import io.assent.system.RequiredProgram;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.yaml.snakeyaml.Yaml;
@@ -40,14 +37,9 @@ class MonitoringTest {
             return new Alert(
                     String.valueOf(rule.get("alert")),
                     String.valueOf(labels.get("severity")),
-                    String.valueOf(annotations.get("summary")),
+                    Objects.toString(annotations.get("summary"), ""),
                     Objects.toString(annotations.get("description"), ""),
                     String.valueOf(annotations.get("runbook")));
-        }
-
-        List<String> row() {
-            String link = "[Runbook](" + runbook.replace("docs/operating/", "") + ")";
-            return List.of(GeneratedPage.code(name), severity, description, link);
         }
     }
 
@@ -86,18 +78,11 @@ class MonitoringTest {
     }
 
     @Test
-    void theManualExplainsEveryAlert() throws IOException {
-        Stream<List<String>> rows =
-                alerts().stream().sorted(Comparator.comparing(Alert::severity)).map(Alert::row);
-        GeneratedPage.verifyParts(
-                "../operating/monitoring.md",
-                Map.of("alerts", GeneratedPage.table(rows, "Alert", "Severity", "Meaning", "Remedy")));
-        String manual = Files.readString(DOCS.resolve("operating/monitoring.md"));
-
+    void everyAlertHasASeverityASummaryAndADescription() throws IOException {
         assertThat(alerts()).allSatisfy(alert -> {
+            assertThat(alert.severity()).isIn("critical", "warning");
             assertThat(alert.summary()).isNotBlank();
             assertThat(alert.description()).isNotBlank();
-            assertThat(manual).contains("| `" + alert.name() + "` | " + alert.severity() + " |");
         });
     }
 

@@ -56,7 +56,7 @@ class ResolverPluginIT {
 
     @Test
     void resolverConnectsThroughThePlugin() throws IOException {
-        String derived = CodeBlocks.containing("docs/operating/containers.md", "ENTRYPOINT");
+        String derived = CodeBlocks.containing("docs/operating/resolver.md", "ENTRYPOINT");
         List<String> original = entryPoint(Files.readString(Repository.path("Dockerfile")));
         List<String> command = new ArrayList<>(entryPoint(derived));
         assertThat(command).containsSequence(original.subList(0, original.indexOf("-jar")));

@@ -14,11 +14,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Runs the shell blocks of the page "Setting up a secured cluster", with other ports and longer timeouts. */
 final class SecuredClusterPage {
 
     private static final Path PAGE = Repository.path("docs/operating/secured-cluster.md");
+    private static final String EXAMPLE = "docs/examples/secured-cluster";
     private static final Pattern SHELL_BLOCK = Pattern.compile("(?ms)^```sh\n(.*?)^```$");
     private static final Pattern PORT = Pattern.compile("\\b(808|818|908)\\d\\b");
     private static final String KILL_SERVERS_ON_EXIT = "trap 'kill -9 $(jobs -pr) || true; wait' EXIT\n";
@@ -33,9 +35,14 @@ final class SecuredClusterPage {
                 .map(block -> block.group(1))
                 .collect(Collectors.joining());
         Map<Integer, Integer> ports = new HashMap<>(tutorial.ports());
-        String script = PORT.matcher(commands)
-                .replaceAll(port -> ports.computeIfAbsent(Integer.valueOf(port.group()), unused -> Ports.free())
-                        .toString())
+        Path example = Files.createDirectory(projects.resolve("secured-example"));
+        try (Stream<Path> files = Files.list(Repository.path(EXAMPLE))) {
+            for (Path file : files.toList()) {
+                Files.writeString(example.resolve(file.getFileName()), withPorts(Files.readString(file), ports));
+            }
+        }
+        String script = withPorts(commands, ports)
+                .replace("/path/to/" + EXAMPLE, "'" + example + "'")
                 .replace("/path/to/assent-coordinator.jar", "'" + TestJars.COORDINATOR + "'")
                 .replace("/path/to/assent-tutorial", "'" + projects + "'");
         return Command.of("bash", "-ec", KILL_SERVERS_ON_EXIT + script)
@@ -43,6 +50,12 @@ final class SecuredClusterPage {
                 .environment(SecuredClusterPage::useToolsOfThisBuild)
                 .timeout(Duration.ofMinutes(10))
                 .output();
+    }
+
+    private static String withPorts(String text, Map<Integer, Integer> ports) {
+        return PORT.matcher(text)
+                .replaceAll(port -> ports.computeIfAbsent(Integer.valueOf(port.group()), unused -> Ports.free())
+                        .toString());
     }
 
     private static void useToolsOfThisBuild(Map<String, String> variables) {
