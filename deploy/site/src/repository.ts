@@ -4,12 +4,16 @@ import { join, posix } from "node:path";
 /** What building or running an example leaves in its directory. */
 const GENERATED = /^(target|node_modules|\.venv|\.assent-dev|\.\w+_cache|__pycache__|data|.*\.(db|log))$/;
 
+/** The directory with the generated pages. Each one replaces or adds the file with the same path in the repository. */
+const GENERATED_PAGES = "target/manual";
+
 /** The files from which the site is built. All paths are relative to the root. */
 export class Repository {
     constructor(private readonly root: string) {}
 
     file(path: string): string {
-        return join(this.root, path);
+        const generated = join(this.root, GENERATED_PAGES, path);
+        return path.endsWith(".md") && existsSync(generated) ? generated : join(this.root, path);
     }
 
     has(path: string): boolean {
@@ -25,7 +29,10 @@ export class Repository {
     }
 
     filesBelow(directory: string): string[] {
-        return readdirSync(this.file(directory))
+        const names = [directory, join(GENERATED_PAGES, directory)]
+            .filter((path) => this.has(path))
+            .flatMap((path) => readdirSync(this.file(path)));
+        return [...new Set(names)]
             .filter((name) => !GENERATED.test(name))
             .sort()
             .map((name) => posix.join(directory, name))

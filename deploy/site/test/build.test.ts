@@ -19,6 +19,9 @@ function build(...blocks: string[]) {
         "docs/examples/shop/README.md": "# Shop",
         "docs/examples/shop/src/shop.js": "sell();",
         "docs/examples/shop/node_modules/pg/README.md": "[Broken](missing.md)",
+        "docs/states.md": "# Outline",
+        "target/manual/docs/states.md": "# States\n\n[Leader](leader.md)",
+        "target/manual/docs/leader.md": "# Leader",
         "target/site-javadoc/apidocs/index.html": "",
     })) {
         mkdirSync(dirname(join(root, path)), { recursive: true });
@@ -86,6 +89,11 @@ describe("a valid manual", () => {
             select(".VPSidebar .text").map((label) => label.text),
             ["Start", "Shop"],
         );
+    });
+
+    test("shows a generated page in place of its outline, and one that has no outline", () => {
+        assert.match(readFileSync(join(site, "docs/states.html"), "utf8"), /<h1 id="states"/);
+        assert.match(readFileSync(join(site, "docs/leader.html"), "utf8"), /<h1 id="leader"/);
     });
 
     test("offers an example for download without its installed packages", () => {

@@ -26,14 +26,14 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
 /**
- * Tests that the tool's reference page matches picocli's model of the commands, and the exit codes.
- * {@code -Dassent.docs=write} regenerates the page.
+ * Tests that the tool's reference page lists the commands of picocli's model, and writes the page with all options and
+ * exit codes for the site. {@code -Dassent.docs=write} regenerates the stored list.
  */
 @Tag(FullTierPart.PAGES)
 class ReferencePageTest {
 
     @Test
-    void pageListsEveryCommandOptionAndExitCode() throws IOException {
+    void pageListsEveryCommand() throws IOException {
         CommandSpec root = model();
         Stream<List<String>> exitCodes = Stream.of(ExitCode.values()).map(exit -> {
             String number = Integer.toString(exit.code());
@@ -44,6 +44,12 @@ class ReferencePageTest {
         });
 
         GeneratedPage.verifyParts(
+                "cli.md",
+                Map.of(
+                        "options", "`assent --help` lists them.",
+                        "commands", blocks(children(root).map(ReferencePageTest::outline)),
+                        "exit-codes", "`assent --help` lists the exit codes."));
+        GeneratedPage.writePartsForSite(
                 "cli.md",
                 Map.of(
                         "options", argumentTable(root),
@@ -70,10 +76,21 @@ class ReferencePageTest {
         }
     }
 
-    private static String subcommands(CommandSpec parent, String heading) {
-        return blocks(parent.subcommands().values().stream()
+    private static Stream<CommandSpec> children(CommandSpec parent) {
+        return parent.subcommands().values().stream()
                 .distinct() // A command is also listed under its aliases.
-                .map(command -> section(command.getCommandSpec(), heading)));
+                .map(CommandLine::getCommandSpec);
+    }
+
+    private static String outline(CommandSpec command) {
+        String names = children(command).map(child -> code(child.name())).collect(Collectors.joining(", "));
+        return "### " + command.qualifiedName() + "\n\n"
+                + String.join(" ", command.usageMessage().description())
+                + (names.isEmpty() ? "" : " Subcommands: " + names + ".");
+    }
+
+    private static String subcommands(CommandSpec parent, String heading) {
+        return blocks(children(parent).map(command -> section(command, heading)));
     }
 
     private static String section(CommandSpec command, String heading) {

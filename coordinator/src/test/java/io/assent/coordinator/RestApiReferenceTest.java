@@ -23,8 +23,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests that the tables of the REST reference are complete. {@code -Dassent.docs=write} regenerates those of the abort
- * reasons and problem types.
+ * Tests that the tables of the REST reference are complete. {@code -Dassent.docs=write} regenerates that of the abort
+ * reasons. The table of the problem types is written only for the site.
  */
 @Tag(FullTierPart.PAGES)
 class RestApiReferenceTest {
@@ -32,7 +32,10 @@ class RestApiReferenceTest {
     /** Never reported, because resolving a branch does not decide a transaction. */
     private static final EnumSet<AbortReason.Code> RESERVED_REASONS = EnumSet.of(AbortReason.Code.OPERATOR);
 
-    private final ReferencePage page = ReferencePage.read("rest-api.md");
+    private static final String PROBLEM_SOURCE =
+            "libraries/protocol/src/main/java/io/assent/protocol/api/ProblemType.java";
+
+    private static ReferencePage page;
 
     @BeforeAll
     static void verifyGeneratedTables() throws IOException {
@@ -43,11 +46,17 @@ class RestApiReferenceTest {
                         GeneratedPage.code(type.urn().replace("urn:assent:problem:", "")),
                         Integer.toString(type.status()),
                         javadocOf(type)));
-        GeneratedPage.verifyParts(
+        String reasonTable = GeneratedPage.table(reasons, "Reason", "Meaning");
+        String source =
+                "[`ProblemType`](../../" + PROBLEM_SOURCE + ") lists the names, each with its status and meaning.";
+        GeneratedPage.verifyParts("rest-api.md", Map.of("reasons", reasonTable, "problems", source));
+        page = GeneratedPage.writePartsForSite(
                 "rest-api.md",
                 Map.of(
-                        "reasons", GeneratedPage.table(reasons, "Reason", "Meaning"),
-                        "problems", GeneratedPage.table(problems, "Problem type", "Status", "Meaning")));
+                        "reasons",
+                        reasonTable,
+                        "problems",
+                        GeneratedPage.table(problems, "Problem type", "Status", "Meaning")));
     }
 
     private static String javadocOf(Enum<?> constant) {

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -26,8 +27,8 @@ import org.springframework.http.server.PathContainer;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Tests that {@code rest-operations.md} matches the checked-in OpenAPI document and the access rules.
- * {@code -Dassent.docs=write} regenerates the page.
+ * Tests that {@code rest-operations.md} lists the routes of the checked-in OpenAPI document with their access rules,
+ * and writes the page with all details for the site. {@code -Dassent.docs=write} regenerates the stored list.
  */
 @Tag(FullTierPart.PAGES)
 class RestOperationsPageTest {
@@ -44,11 +45,14 @@ class RestOperationsPageTest {
             return List.of(link(text("/summary")), code(method + " " + path), roles());
         }
 
+        String outline() {
+            return "### " + text("/summary") + "\n\n" + code(method + " " + path) + " (" + roles() + ")";
+        }
+
         String section() {
             JsonNode body = definition.at("/requestBody/content/application~1json");
             return blocks(Stream.of(
-                    "### " + text("/summary"),
-                    code(method + " " + path),
+                    outline(),
                     text("/description"),
                     table(parameters(), "Parameter", "In", "Type", "Description"),
                     body.isMissingNode() ? "" : requestBody(body),
@@ -101,13 +105,13 @@ class RestOperationsPageTest {
 
         private String roles() {
             if (permits(Set.of())) {
-                return "None";
+                return "no credential";
             }
             List<String> roles = Stream.of(Role.values())
                     .filter(role -> permits(Set.of(role)))
                     .map(role -> code(role.name()))
                     .toList();
-            return roles.size() == Role.values().length ? "Any" : String.join(" or ", roles);
+            return roles.size() == Role.values().length ? "any role" : String.join(", ", roles);
         }
 
         private boolean permits(Set<Role> roles) {
@@ -123,10 +127,12 @@ class RestOperationsPageTest {
     @Test
     void pageListsEveryOperationAndSchemaOfTheOpenApiDocument() throws IOException {
         List<Operation> operations = operations();
-        Map<String, String> parts = new HashMap<>(operations.stream()
-                .collect(Collectors.groupingBy(
-                        operation -> operation.text("/tags/0"),
-                        Collectors.mapping(Operation::section, Collectors.joining("\n\n")))));
+        Map<String, String> outline = byTag(operations, Operation::outline);
+        outline.put("overview", "");
+        outline.put("schemas", "The schemas are in the [OpenAPI document](openapi.yaml).");
+        GeneratedPage.verifyParts("rest-operations.md", outline);
+
+        Map<String, String> parts = byTag(operations, Operation::section);
         parts.put(
                 "overview",
                 table(operations.stream().map(Operation::overview), "Operation", "Request", "Required role"));
@@ -136,8 +142,15 @@ class RestOperationsPageTest {
                         .propertyStream()
                         .sorted(Map.Entry.comparingByKey())
                         .flatMap(schema -> Stream.of("### " + schema.getKey(), schema(schema.getValue())))));
+        GeneratedPage.writePartsForSite("rest-operations.md", parts);
+    }
 
-        GeneratedPage.verifyParts("rest-operations.md", parts);
+    private static Map<String, String> byTag(List<Operation> operations, Function<Operation, String> text) {
+        return operations.stream()
+                .collect(Collectors.groupingBy(
+                        operation -> operation.text("/tags/0"),
+                        HashMap::new,
+                        Collectors.mapping(text, Collectors.joining("\n\n"))));
     }
 
     /** Takes the order from {@code api-operations.yaml}, because that of the document depends on reflection. */

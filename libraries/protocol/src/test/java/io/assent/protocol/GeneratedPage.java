@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 
 /**
  * Checks the generated text of a page in {@code docs/reference}. With {@code -Dassent.docs=write}, it writes that text
- * first.
+ * first. Long generated text is not stored, but {@linkplain #writeForSite written for the site}.
  */
 public final class GeneratedPage {
 
@@ -37,14 +37,31 @@ public final class GeneratedPage {
 
     /** Checks the parts of a page between the markers, given their text by name. The rest is written by hand. */
     public static void verifyParts(String fileName, Map<String, String> parts) throws IOException {
-        Matcher marked = PART.matcher(Files.readString(path(fileName)));
+        verify(fileName, withParts(path(fileName), parts));
+    }
+
+    /** Returns the text of a page in which the given text replaces each marked part. */
+    public static String withParts(Path page, Map<String, String> parts) throws IOException {
+        Matcher marked = PART.matcher(Files.readString(page));
         assertThat(marked.results().map(part -> part.group(2)))
-                .as("The marked parts of %s", fileName)
+                .as("The marked parts of %s", page)
                 .containsExactlyInAnyOrderElementsOf(parts.keySet());
-        verify(
-                fileName,
-                marked.replaceAll(part -> Matcher.quoteReplacement(
-                        blocks(Stream.of(part.group(1), parts.get(part.group(2)), part.group(3))))));
+        return marked.replaceAll(part ->
+                Matcher.quoteReplacement(blocks(Stream.of(part.group(1), parts.get(part.group(2)), part.group(3)))));
+    }
+
+    /** Writes and returns the complete version of a page whose stored parts are only an outline. */
+    public static ReferencePage writePartsForSite(String fileName, Map<String, String> parts) throws IOException {
+        String text = withParts(path(fileName), parts);
+        writeForSite(path(fileName), text);
+        return new ReferencePage(text.lines().toList());
+    }
+
+    /** Writes a page below {@code target/manual}. The site and a release show it in place of the given file. */
+    public static void writeForSite(Path page, String text) throws IOException {
+        Path copy = Repository.path("target/manual").resolve(Repository.ROOT.relativize(page));
+        Files.createDirectories(copy.getParent());
+        Files.writeString(copy, text);
     }
 
     /** Joins headings, paragraphs and tables, and omits the empty ones. */

@@ -17,7 +17,7 @@ public final class ReferencePage {
     /** A table row without its code formatting. {@code table} is the title of the first column. */
     private record Row(String table, List<String> cells) {}
 
-    private ReferencePage(List<String> lines) {
+    ReferencePage(List<String> lines) {
         String table = "";
         for (String line : lines) {
             if (!line.startsWith("|")) {

@@ -1,14 +1,12 @@
 package io.assent.protocol.states;
 
 import io.assent.protocol.Protocol;
-import io.assent.protocol.Repository;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.SortedSet;
 
-/** The state machines that have a page in {@code docs/internals/states}: one for each role in each protocol. */
+/** The state machines that have a page on the site: one for each role in each protocol. */
 enum Role {
     TWO_PHASE_COORDINATOR(Protocol.TWO_PHASE, "the coordinator under two-phase commit"),
     THREE_PHASE_COORDINATOR(Protocol.THREE_PHASE, "the coordinator under three-phase commit"),
@@ -113,9 +111,8 @@ enum Role {
         return this == coordinator(protocol);
     }
 
-    Path page() {
-        String name = name().toLowerCase(Locale.ROOT).replace('_', '-');
-        return Repository.path("docs/internals/states", name + ".md");
+    String fileName() {
+        return name().toLowerCase(Locale.ROOT).replace('_', '-') + ".md";
     }
 
     /** Finds all transitions of this role. */

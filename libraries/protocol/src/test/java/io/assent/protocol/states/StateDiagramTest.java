@@ -6,9 +6,11 @@ import static org.junit.platform.engine.discovery.DiscoverySelectors.selectClass
 import static org.junit.platform.engine.discovery.DiscoverySelectors.selectPackage;
 
 import io.assent.protocol.FullTierTest;
+import io.assent.protocol.GeneratedPage;
+import io.assent.protocol.Repository;
 import io.assent.protocol.simulation.CoverageHooks;
 import java.io.IOException;
-import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Collections;
 import java.util.EnumMap;
 import java.util.List;
@@ -18,7 +20,9 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.platform.launcher.core.LauncherConfig;
@@ -27,11 +31,10 @@ import org.junit.platform.launcher.core.LauncherFactory;
 import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 
 /**
- * Tests that the state diagrams in {@code docs/internals/states} match the code, and that tests cover every state
- * change.
+ * Tests that tests cover every state change, and writes the state pages for the site.
  *
  * <p>An exhaustive search finds the transitions. This class measures coverage by running the roles' unit tests and a
- * fixed number of simulator seeds itself. {@code -Dassent.states=write} regenerates the pages.
+ * fixed number of simulator seeds itself.
  */
 @FullTierTest
 class StateDiagramTest {
@@ -47,7 +50,7 @@ class StateDiagramTest {
 
     private static final Map<Role, SortedSet<Transition>> EXISTING = new EnumMap<>(Role.class);
     private static Visits byTests;
-    private static Visits bySimulator;
+    private static @Nullable Visits bySimulator;
 
     @BeforeAll
     static void exploreAndRunTests() {
@@ -55,8 +58,15 @@ class StateDiagramTest {
             EXISTING.put(role, Collections.unmodifiableSortedSet(role.explore()));
         }
         byTests = Visits.during(StateDiagramTest::testsOfRoles);
-        bySimulator =
-                Visits.during(() -> assertThat(CoverageHooks.run(1, SEEDS)).isEmpty());
+    }
+
+    /** Runs the simulator on first use, because the site's build does not need it. */
+    private static Visits bySimulator() {
+        if (bySimulator == null) {
+            bySimulator =
+                    Visits.during(() -> assertThat(CoverageHooks.run(1, SEEDS)).isEmpty());
+        }
+        return bySimulator;
     }
 
     private static void testsOfRoles() {
@@ -74,17 +84,24 @@ class StateDiagramTest {
         assertThat(summary.getSummary().getFailures()).isEmpty();
     }
 
-    @ParameterizedTest
-    @EnumSource
-    void documentedStateDiagramMatchesTheExploredTransitions(Role role) throws IOException {
-        SortedSet<Transition> onlyByTests = changes(byTests.of(role));
-        onlyByTests.removeAll(changes(existing(role)));
-        String page = new StatePage(role, existing(role), onlyByTests).text();
-        if ("write".equals(System.getProperty("assent.states"))) {
-            Files.createDirectories(role.page().getParent());
-            Files.writeString(role.page(), page);
+    @Test
+    void pagesListEveryExploredTransition() throws IOException {
+        Path overview = Repository.path("docs/internals/states/README.md");
+        for (Role role : Role.values()) {
+            SortedSet<Transition> onlyByTests = changes(byTests.of(role));
+            onlyByTests.removeAll(changes(existing(role)));
+            String page = new StatePage(role, existing(role), onlyByTests).text();
+            assertThat(existing(role))
+                    .isNotEmpty()
+                    .allMatch(transition -> page.lines()
+                            .anyMatch(row -> row.startsWith("| " + transition.from() + " | ")
+                                    && row.contains(transition.event())));
+            GeneratedPage.writeForSite(overview.resolveSibling(role.fileName()), page);
         }
-        assertThat(page).isEqualTo(Files.readString(role.page()));
+        String links = Stream.of(Role.values())
+                .map(role -> "- [States of " + role.title() + "](" + role.fileName() + ")")
+                .collect(Collectors.joining("\n"));
+        GeneratedPage.writeForSite(overview, GeneratedPage.withParts(overview, Map.of("pages", links)));
     }
 
     @ParameterizedTest
@@ -104,7 +121,7 @@ class StateDiagramTest {
 
     private static SortedSet<Transition> visited(Role role) {
         SortedSet<Transition> all = changes(byTests.of(role));
-        all.addAll(changes(bySimulator.of(role)));
+        all.addAll(changes(bySimulator().of(role)));
         return all;
     }
 
@@ -120,7 +137,7 @@ class StateDiagramTest {
     @ParameterizedTest
     @EnumSource
     void explorationFindsEveryTransitionThatTheSimulatorTakes(Role role) {
-        SortedSet<Transition> unexplored = new TreeSet<>(bySimulator.of(role));
+        SortedSet<Transition> unexplored = new TreeSet<>(bySimulator().of(role));
         unexplored.removeAll(existing(role));
         assertThat(unexplored)
                 .as("transitions of %s that the simulator takes but the exploration misses", role.title())

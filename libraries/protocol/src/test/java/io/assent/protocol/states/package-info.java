@@ -1,6 +1,5 @@
 /**
- * Generates the state diagrams in {@code docs/internals/states} by exhaustive search, and checks that tests cover every
- * state change.
+ * Generates the site's state diagrams by exhaustive search, and checks that tests cover every state change.
  */
 @NullMarked
 package io.assent.protocol.states;

@@ -41,6 +41,7 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.SpringBootVersion;
 import org.springframework.util.FileSystemUtils;
@@ -184,6 +185,19 @@ class ReleaseIT {
             })
     void guidesAndChartInTheArchiveHaveTheVersionOfTheRelease(String file) {
         assertThat(home.resolve(file)).content().contains(VERSION).doesNotContain("SNAPSHOT");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "reference/rest-operations, BeginRequest",
+        "reference/rest-api, nothing-to-resolve",
+        "reference/cli, --max-skew",
+        "reference/metrics, Gauge",
+        "internals/states/paxos-commit-acceptor, FORGOTTEN"
+    })
+    void bothFormsOfTheManualHaveTheGeneratedPages(String page, String detail) {
+        assertThat(home.resolve("docs/" + page + ".md")).content().contains(detail);
+        assertThat(home.resolve("site/docs/" + page + ".html")).content().contains(detail);
     }
 
     @Test

@@ -1,4 +1,4 @@
-package io.assent.system.documentation;
+package io.assent.protocol;
 
 import java.util.List;
 import java.util.regex.MatchResult;

@@ -1,13 +1,8 @@
-package io.assent.system.documentation;
+package io.assent.protocol;
 
 import static io.assent.protocol.GeneratedPage.code;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.assent.protocol.FullTierPart;
-import io.assent.protocol.GeneratedPage;
-import io.assent.protocol.ReferencePage;
-import io.assent.protocol.Repository;
-import io.assent.protocol.Sources;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,7 +19,8 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests that the metrics reference matches the meters in the main sources, and lists every released name and tag. A
- * meter without a description fails the test. {@code -Dassent.docs=write} regenerates the page.
+ * meter without a description fails the test. The stored page has only the names, which {@code -Dassent.docs=write}
+ * regenerates, and the page for the site has all details.
  */
 @Tag(FullTierPart.PAGES)
 class MetricsPageTest {
@@ -40,10 +36,12 @@ class MetricsPageTest {
 
     @Test
     void pageListsEveryMeterAndEveryReleasedTag() throws IOException {
-        GeneratedPage.verifyParts(PAGE, Map.of("coordinator", table(COORDINATOR), "sdk", table(SDK)));
+        GeneratedPage.verifyParts(PAGE, Map.of("coordinator", names(COORDINATOR), "sdk", names(SDK)));
+        ReferencePage page =
+                GeneratedPage.writePartsForSite(PAGE, Map.of("coordinator", table(COORDINATOR), "sdk", table(SDK)));
 
         Set<String> documented = new TreeSet<>();
-        for (List<String> row : ReferencePage.read(PAGE).table("Metric")) {
+        for (List<String> row : page.table("Metric")) {
             String meter = "meter " + row.getFirst();
             documented.add(meter);
             Stream.of(row.get(2).split(", ", -1)).forEach(tag -> documented.add(meter + " " + tag));
@@ -70,7 +68,16 @@ class MetricsPageTest {
                 .isSubsetOf(documented);
     }
 
+    private static String names(String module) throws IOException {
+        return meters(module).stream().map(meter -> code(meter.name())).collect(Collectors.joining(", "));
+    }
+
     private static String table(String module) throws IOException {
+        return GeneratedPage.table(
+                meters(module).stream().map(MetricsPageTest::row), "Metric", "Type", "Tags", "Meaning");
+    }
+
+    private static List<DeclaredMeter> meters(String module) throws IOException {
         List<DeclaredMeter> meters = sourcesOf(module)
                 .flatMap(DeclaredMeter::in)
                 .filter(meter -> meter.name().startsWith("assent."))
@@ -79,7 +86,7 @@ class MetricsPageTest {
                 .toList();
         assertThat(meters).filteredOn(meter -> meter.description().isBlank()).isEmpty();
         assertThat(meters).map(DeclaredMeter::name).doesNotHaveDuplicates();
-        return GeneratedPage.table(meters.stream().map(MetricsPageTest::row), "Metric", "Type", "Tags", "Meaning");
+        return meters;
     }
 
     private static List<String> row(DeclaredMeter meter) {
