@@ -6,9 +6,14 @@ report() {
     java testing/system-tests/src/main/java/io/assent/system/report/TestReport.java "$@"
 }
 
-# require_parts <names> [argument]...: exits with the usage unless each argument is one of the names.
+# require_parts <names> [argument]...: exits with the usage unless each argument is one of the names. For --help, it
+# prints the comment at the top of the script.
 require_parts() {
     local part
+    if [ "${2:-}" = --help ]; then
+        sed -En '2,/^set /s/^# ?//p' ".ci/${0##*/}"
+        exit 0
+    fi
     for part in "${@:2}"; do
         if [[ $part = *" "* || " $1 " != *" $part "* ]]; then
             printf '%s\n' "There is no part '$part'. Usage: $0 [part]..." "The parts are: $1" >&2
