@@ -111,8 +111,7 @@ class ConfigurationPageTest {
             argument (`--assent.node.id=n1`) or as an environment variable (`ASSENT_NODE_ID`). If a value is out of \
             range, startup fails with an error that names the property.
 
-            Most installations need only the first two tables. The advanced properties and the internal settings \
-            follow them.
+            Most installations need only the first two tables.
             """;
 
     private record ConfigurationProperty(String name, String type, String defaultValue, String description) {
@@ -138,6 +137,10 @@ class ConfigurationPageTest {
             String shown = defaultValue.isEmpty() ? "" : GeneratedPage.code(defaultValue);
             return List.of(
                     GeneratedPage.code(name), type.replace("<", "&lt;"), shown, description.replace("<", "&lt;"));
+        }
+
+        List<String> shortRow() {
+            return List.of(GeneratedPage.code(name), GeneratedPage.code(defaultValue));
         }
     }
 
@@ -165,8 +168,8 @@ class ConfigurationPageTest {
                 "## Internal settings",
                 "These properties tune internal queues, delays and buffers. Keep their defaults unless a measurement shows"
                         + " the need for a change. Those under `assent.participant` belong to the SDK, and the others to"
-                        + " the coordinator.",
-                table(internal.stream())));
+                        + " the coordinator. The Javadoc of the property classes describes each one.",
+                GeneratedPage.table(internal.stream().map(ConfigurationProperty::shortRow), "Property", "Default")));
         GeneratedPage.verify("configuration.md", page + "\n");
     }
 
