@@ -20,7 +20,6 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -50,7 +49,7 @@ class StateDiagramTest {
 
     private static final Map<Role, SortedSet<Transition>> EXISTING = new EnumMap<>(Role.class);
     private static Visits byTests;
-    private static @Nullable Visits bySimulator;
+    private static Visits bySimulator;
 
     @BeforeAll
     static void exploreAndRunTests() {
@@ -58,15 +57,8 @@ class StateDiagramTest {
             EXISTING.put(role, Collections.unmodifiableSortedSet(role.explore()));
         }
         byTests = Visits.during(StateDiagramTest::testsOfRoles);
-    }
-
-    /** Runs the simulator on first use, because the site's build does not need it. */
-    private static Visits bySimulator() {
-        if (bySimulator == null) {
-            bySimulator =
-                    Visits.during(() -> assertThat(CoverageHooks.run(1, SEEDS)).isEmpty());
-        }
-        return bySimulator;
+        bySimulator =
+                Visits.during(() -> assertThat(CoverageHooks.run(1, SEEDS)).isEmpty());
     }
 
     private static void testsOfRoles() {
@@ -121,7 +113,7 @@ class StateDiagramTest {
 
     private static SortedSet<Transition> visited(Role role) {
         SortedSet<Transition> all = changes(byTests.of(role));
-        all.addAll(changes(bySimulator().of(role)));
+        all.addAll(changes(bySimulator.of(role)));
         return all;
     }
 
@@ -137,7 +129,7 @@ class StateDiagramTest {
     @ParameterizedTest
     @EnumSource
     void explorationFindsEveryTransitionThatTheSimulatorTakes(Role role) {
-        SortedSet<Transition> unexplored = new TreeSet<>(bySimulator().of(role));
+        SortedSet<Transition> unexplored = new TreeSet<>(bySimulator.of(role));
         unexplored.removeAll(existing(role));
         assertThat(unexplored)
                 .as("transitions of %s that the simulator takes but the exploration misses", role.title())
