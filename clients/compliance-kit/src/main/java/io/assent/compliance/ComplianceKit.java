@@ -49,7 +49,7 @@ public final class ComplianceKit implements Callable<Integer> {
             split = "\\s*,\\s*",
             splitSynopsisLabel = ",",
             paramLabel = "SCENARIO",
-            description = "Scenarios to run: ${COMPLETION-CANDIDATES}.")
+            description = "Scenarios to run. Default: all.")
     private List<Scenario> only = new ArrayList<>();
 
     @Option(
@@ -102,6 +102,12 @@ public final class ComplianceKit implements Callable<Integer> {
         kit.getCommandSpec()
                 .version("Assent compliance kit "
                         + ComplianceKit.class.getPackage().getImplementationVersion());
+        kit.getCommandSpec()
+                .usageMessage()
+                .footerHeading("%nScenarios:%n")
+                .footer(Stream.of(Scenario.values())
+                        .map(scenario -> "  " + scenario + "%n      " + scenario.rule())
+                        .toArray(String[]::new));
         return kit.setOut(out)
                 .setErr(err)
                 .registerConverter(Scenario.class, ComplianceKit::parseScenario)

@@ -2,19 +2,13 @@ package io.assent.compliance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.assent.protocol.FullTierPart;
-import io.assent.protocol.GeneratedPage;
-import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests the command line's handling of bad input, and the manual's list of scenarios. */
-@Tag(FullTierPart.PAGES)
+/** Tests the command line's handling of bad input, and its list of scenarios. */
 class ComplianceKitTest {
 
     @Test
@@ -42,12 +36,15 @@ class ComplianceKitTest {
     }
 
     @Test
-    void manualListsEachScenarioWithItsRule() throws IOException {
-        Stream<List<String>> rows = Stream.of(Scenario.values())
-                .map(scenario -> List.of(GeneratedPage.code(scenario.toString()), scenario.rule()));
+    void helpListsEachScenarioWithItsRule() {
+        StringWriter text = new StringWriter();
+        PrintWriter out = new PrintWriter(text, true);
 
-        GeneratedPage.verifyParts(
-                "../developing/other-languages.md", Map.of("scenarios", GeneratedPage.table(rows, "Scenario", "Rule")));
+        assertThat(ComplianceKit.execute(out, out, "--help")).isZero();
+
+        assertThat(Scenario.values())
+                .allSatisfy(scenario ->
+                        assertThat(text.toString()).containsIgnoringWhitespaces(scenario + scenario.rule()));
     }
 
     private static String errorOf(String... options) {
