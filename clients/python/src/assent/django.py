@@ -66,6 +66,7 @@ class Django(BlockingDatabase[BaseDatabaseWrapper]):
         return True
 
     def declare_initiator(self, function: Callable[..., Any]) -> None:
+        # Library internals: this mark keeps ATOMIC_REQUESTS from enclosing the transaction.
         vars(function).update(_non_atomic_requests={*getattr(function, "_non_atomic_requests", ()), self.using})
 
     def release_thread(self) -> None:
@@ -75,6 +76,7 @@ class Django(BlockingDatabase[BaseDatabaseWrapper]):
         connection = connections[self.using]
         require_postgresql(connection.vendor)
         require_own_pool(getattr(connection, "pool", None))
+        # Library internals: `in_atomic_block`, and the wrapper's `connection`.
         if is_inherited(vars(connection)) and not connection.in_atomic_block:
             # Django then reconnects. Closing the connection would also end it for the parent process.
             connection.connection = None
@@ -92,6 +94,7 @@ class Django(BlockingDatabase[BaseDatabaseWrapper]):
 
     async def begin_in_test(self, scope: Scope, cleanup: AsyncExitStack) -> LocalTransaction[BaseDatabaseWrapper]:
         connection = connections[self.using]
+        # Library internals: `atomic_blocks` and `_from_testcase`.
         # Django's `atomic(durable=True)` recognizes the transaction of a TestCase in the same way.
         if connection in _owners or not (connection.atomic_blocks and connection.atomic_blocks[-1]._from_testcase):
             return await self.begin(scope, cleanup)
@@ -112,6 +115,7 @@ class _Transaction(LocalTransaction[BaseDatabaseWrapper]):
         self._prepared = False
         self._left_pool = False
         block = transaction.atomic(connection.alias)
+        # Library internals: `_from_testcase`.
         # Django lets `atomic(durable=True)` set a savepoint directly inside a block with this mark.
         block._from_testcase = True
         cleanup.enter_context(block)
@@ -119,6 +123,7 @@ class _Transaction(LocalTransaction[BaseDatabaseWrapper]):
         cleanup.callback(self._mark_outcome)
         _owners[connection] = scope
         cleanup.callback(_owners.pop, connection)
+        # Library internals: the connection's own methods are replaced during the branch.
         # These calls must fail the transaction even if the application catches their exception.
         for method in ("commit", "rollback", "close"):
             setattr(connection, method, reject)
@@ -128,6 +133,7 @@ class _Transaction(LocalTransaction[BaseDatabaseWrapper]):
     def _mark_outcome(self) -> None:
         """Makes `atomic` roll back the empty transaction that remains. A commit would run `on_commit` too early."""
         self.db.set_rollback(True)
+        # Library internals: `closed_in_transaction`.
         # `atomic` then drops the connection, instead of returning it to the pool again.
         self.db.closed_in_transaction |= self._left_pool
 
@@ -145,6 +151,7 @@ class _Transaction(LocalTransaction[BaseDatabaseWrapper]):
         return self.db.connection
 
     async def query(self, sql: str) -> Any:
+        # Library internals: the raw connection runs the client's statements without the guard.
         with self.db.wrap_database_errors:
             return first_value(self.db.connection, sql)
 
@@ -157,6 +164,7 @@ class _Transaction(LocalTransaction[BaseDatabaseWrapper]):
         self._prepared = True
 
     async def before_prepare(self) -> Sequence[Callback]:
+        # Library internals: `needs_rollback`, and `run_on_commit`, whose callbacks wait for the outcome.
         if self.db.needs_rollback:
             raise self._scope.abort(
                 "Django marked the branch for rollback, after `set_rollback` or a caught SQL error. "
@@ -260,6 +268,7 @@ def _extend_request(response: HttpResponseBase, scope: Scope) -> None:
         close()
         wait_for_callbacks(scope)
 
+    # Library internals: `close` is the request's last step, for which a graceful stop waits.
     response.close = close_and_wait
 
 
@@ -308,6 +317,7 @@ def branch[F: Callable[..., Any]](assent: Assent[Any], *, outside: Outside = "re
             call = declared.apply(Call.current(_SETUP))
             return run_blocking_handler(call, assent, work, _problem)
 
+        # Library internals: the `_is_coroutine` markers.
         # The view is synchronous even if `as_view` has marked the handler as a coroutine function.
         vars(view).update({name: value for name, value in vars(handler).items() if "_is_coroutine" not in name})
         declared.mark(view)
@@ -336,6 +346,7 @@ def _on_connect(connection: BaseDatabaseWrapper, **_: object) -> None:
 
 
 def _guard_connection(connection: BaseDatabaseWrapper) -> None:
+    # Library internals: `execute_wrappers` guards a connection for its whole life.
     if _guard_statement not in connection.execute_wrappers:
         # `execute_wrapper` removes the last entry when its block ends.
         connection.execute_wrappers.insert(0, _guard_statement)

@@ -40,6 +40,7 @@ def install(app: FastAPI) -> None:
     if hasattr(app.state, "assent_installed"):
         return
     app.state.assent_installed = True
+    # Library internals: `user_middleware` and `build_middleware_stack`.
     # The branch ends inside all other middleware. Its header is added outside, to reach error responses too.
     app.user_middleware.append(Middleware(BranchMiddleware))
     build = app.build_middleware_stack
@@ -146,6 +147,7 @@ async def _serve(declared: Declaration, handler: Callable[[], Any], tasks: Backg
         result = await run_handler(call, assent, handler, problem)
     if isinstance(result, StreamingResponse | FileResponse):
         raise call.reject_streaming()
+    # Library internals: the background tasks are taken away, so that they wait for the commit.
     background: BackgroundTask | None = BackgroundTasks(tasks.tasks) if tasks.tasks else None
     if isinstance(result, Response) and result.background not in (None, tasks):
         background, result.background = result.background, None

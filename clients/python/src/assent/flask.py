@@ -59,6 +59,7 @@ def install(app: Flask) -> None:
     """
     if "assent" in app.extensions:
         return
+    # Library internals: the module's docstring explains each of these methods.
     _wrap(app, "wsgi_app", functools.partial(_wsgi_app, app))
     _wrap(app, "full_dispatch_request", _full_dispatch_request)
     _wrap(app, "handle_user_exception", _handle_user_exception)

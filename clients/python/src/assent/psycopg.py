@@ -34,6 +34,7 @@ class Psycopg[C: Connection[Any]](BlockingDatabase[C]):
         if not isinstance(pool, ConnectionPool):
             raise TypeError("Psycopg needs a psycopg_pool.ConnectionPool. For an asynchronous pool, use AsyncPsycopg.")
         self.pool = self._pool = pool
+        # Library internals: the pool guards every connection, and hands the branch's to a wrapped dependency.
         take, put = pool.getconn, pool.putconn
 
         def getconn(timeout: float | None = None) -> C:

@@ -44,6 +44,7 @@ class AssentAdapter(HTTPAdapter):
     @property
     def max_retries(self) -> Retry:
         """A retry would hide the attempt before it, which may have done its work."""
+        # Library internals: `HTTPAdapter.max_retries` is a plain attribute.
         return Retry(0, read=False) if current_propagation() else self._retries
 
     @max_retries.setter
@@ -99,6 +100,7 @@ def _timeouts(timeout: Any) -> dict[str, float | None]:
 
 
 def _watch_body(response: Response, propagation: Propagation, call: httpx.Request) -> None:
+    # Library internals: replacing `raw.stream` applies the deadline to the body, and detects an incomplete one.
     read = response.raw.stream
 
     def stream(*args: Any, **kwargs: Any) -> Iterator[bytes]:

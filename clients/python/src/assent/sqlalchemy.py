@@ -158,6 +158,7 @@ def _has_uncommitted_work(session: Session) -> bool:
 
 def _max_connections(sessions: Any) -> int | None:
     pool = getattr(sessions.kw.get("bind"), "pool", None)
+    # Library internals: `_max_overflow`.
     return pool.size() + pool._max_overflow if isinstance(pool, QueuePool) and pool._max_overflow >= 0 else None
 
 

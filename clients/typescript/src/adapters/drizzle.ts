@@ -37,6 +37,7 @@ export function drizzle<Tx>(instance: Drizzle<Tx>): Database<Tx> {
                     const client = (await borrowed.open(...args)) as object;
                     // Drizzle would take a client with this method for a pool.
                     Reflect.deleteProperty(client, "getConnection");
+                    // Library internals: a copy of the session begins its transaction on the branch's connection.
                     const bound = Object.create(session, { client: { value: client } }) as Drizzle<Tx>;
                     return new Promise<Tx>((resolve, reject) => {
                         // The callback never settles, so Drizzle never commits. It holds no resources of its own.

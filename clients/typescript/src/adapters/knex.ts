@@ -43,6 +43,7 @@ export function knex(instance: Knex): Database<Knex.Transaction> {
 
 /** Watches the pool instead of the client, because each copy that withUserParams() makes has its own client. */
 function restrictToReads(pool: object, reads: PoolReads, ambient: Ambient): void {
+    // Library internals: the pool's acquire.
     replace(pool, "acquire", (acquire) => () => {
         const reject = ambient.writeRejection();
         const pending = detached(() => acquire.call(pool)) as { promise: Promise<object> };
@@ -72,6 +73,7 @@ class KnexConnection implements BorrowedConnection<Knex.Transaction> {
         const connection = watchDisposal(guarded, (error) => this.abandon(error));
         const transaction = await this.instance.transaction({ connection });
         watchCancellation(transaction, () => this.abandon(new Error("Knex's timeout() expired"), true));
+        // Library internals: executionPromise throws, because it cannot report the outcome.
         return Object.defineProperty(transaction, "executionPromise", {
             enumerable: false,
             get() {
@@ -91,6 +93,7 @@ class KnexConnection implements BorrowedConnection<Knex.Transaction> {
 
 /** Returns a view of a connection that reports the error with which Knex disposes of it. */
 function watchDisposal(connection: object, onDisposal: (error: unknown) => void): object {
+    // Library internals: Knex marks a connection whose query timed out but may still complete.
     return new Proxy(connection, {
         set(target, name, value: unknown) {
             if (name === DISPOSED) onDisposal(value);
@@ -102,6 +105,7 @@ function watchDisposal(connection: object, onDisposal: (error: unknown) => void)
 /** Reports a canceled query of a transaction or of its nested ones, each of which has a client of its own. */
 function watchCancellation(transaction: Knex.Transaction, onCancel: () => void): void {
     const client = transaction.client as Knex.Client;
+    // Library internals: cancelQuery and transaction of a transaction's client.
     replace(client, "cancelQuery", (cancel) => (...args) => {
         onCancel();
         return cancel.apply(client, args);

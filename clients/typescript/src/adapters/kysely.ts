@@ -33,6 +33,7 @@ export function kysely<Tx extends { rollback(): { execute(): Promise<unknown> } 
         shared: instance,
         watch(check, ambient) {
             base.watch(check, ambient);
+            // Library internals: the pool hands the branch's connection to Kysely.
             replace(pool, base.driver === "pg" ? "connect" : "getConnection", (acquire) => (...args) => {
                 const guarded = handover.getStore()?.pop();
                 return guarded ? complete(args, null, guarded) : acquire.apply(pool, args);
@@ -46,6 +47,7 @@ export function kysely<Tx extends { rollback(): { execute(): Promise<unknown> } 
                     const transaction = await handover.run(offered, () => instance.startTransaction().execute());
                     const inBranch = async (execute: () => unknown) =>
                         handover.run([await sessionOf(guarded)], execute);
+                    // Library internals: nested transactions run on the branch's connection.
                     for (const name of ["transaction", "startTransaction"]) {
                         const builder = () => (Reflect.get(instance, name) as Method).call(instance);
                         Reflect.set(transaction, name, () => aroundExecute(builder(), inBranch));

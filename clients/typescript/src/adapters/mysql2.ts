@@ -40,6 +40,7 @@ export function mysql(pool: Pool | CallbackPool): Database<MySqlDb> {
                     const getConnection = async () => ((await sessionOf(guarded)) as PoolConnection).promise();
                     // A connection that was taken before the branch must still return to the pool.
                     const releaseConnection: Pool["releaseConnection"] = (taken) => taken.release();
+                    // Library internals: these methods keep code that takes `db` for a pool in the branch.
                     return Object.assign((guarded as PoolConnection).promise(), { getConnection, releaseConnection });
                 },
                 release: () => connection.release(),

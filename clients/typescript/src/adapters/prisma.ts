@@ -92,6 +92,7 @@ export function prisma<Client extends { $connect(): Promise<void> }>(
     const rawRead: RawRead = new AsyncLocalStorage();
     const pooled = new WeakMap<object, MariaDbConnection>();
     let adapter: DriverAdapter | undefined;
+    // Library internals: the adapter factory's connect, and forceEnd of a mariadb connection.
     replace(factory, "connect", (connect) => async () => {
         const connected = (await connect.call(factory)) as DriverAdapter;
         acceptHandover(connected, handover);
@@ -128,6 +129,7 @@ export function prisma<Client extends { $connect(): Promise<void> }>(
  * query it receives.
  */
 function rejectGlobalWrites(root: object, engine: object, check: Check): void {
+    // Library internals: these private methods, and the engine's transaction.
     // Query extensions run between these two methods, and can move a request out of its transaction.
     for (const name of ["_request", "_executeRequest"]) {
         checkBefore(root, name, (request) => {
@@ -195,6 +197,7 @@ function borrowedConnection(
 /** Runs the raw queries that a callback sends through the global client in read-only transactions. */
 function restrictRawReads(adapter: DriverAdapter, rawRead: RawRead, postgres: boolean): void {
     const statement = (sql: string) => ({ sql, args: [], argTypes: [] });
+    // Library internals: the adapter's queryRaw.
     replace(adapter, "queryRaw", (send) => async (query) => {
         const reject = rawRead.getStore();
         if (!reject) return send.call(adapter, query);
@@ -223,6 +226,7 @@ function acceptHandover(adapter: DriverAdapter, handover: Handover): void {
                 const guarded = handover.getStore()?.pop();
                 if (!guarded) return start.apply(this, args);
                 const connect = () => Promise.resolve(guarded);
+                // Library internals: the adapter's startTransaction, and its result's commit and rollback.
                 const bound: unknown = Object.create(adapter, {
                     client: { value: { connect, getConnection: connect } },
                 });

@@ -46,6 +46,7 @@ export function typeorm(source: DataSource, options: TypeOrmOptions = {}): Datab
                 connection: (await owner.connect()) as object,
                 async open(guarded, _, requireIsolation) {
                     const runner = (latest = source.createQueryRunner("master"));
+                    // Library internals: the runner's release, databaseConnection and startTransaction.
                     // TypeORM releases the runner after each operation of a repository.
                     if (options.ambient) runner.release = () => Promise.resolve();
                     await Object.assign(runner, { databaseConnection: guarded }).startTransaction();
@@ -73,6 +74,7 @@ function watchPool({ driver, options }: DataSource, ambient: Ambient, hint: stri
         return reject && (() => reject(hint));
     };
     const reads = new PoolReads(options.type === "postgres", { ...ambient, writeRejection });
+    // Library internals: a connection is restricted to reads until its runner is released.
     reads.watch(driver, "obtainMasterConnection", (result) => [result].flat()[0]);
     // The next borrower can take the connection from the pool itself, without the driver.
     replace(driver, "createQueryRunner", (create) => (...args) => {
@@ -87,6 +89,7 @@ function watchPool({ driver, options }: DataSource, ambient: Ambient, hint: stri
 
 /** Every operation of a data source asks it for a runner when it executes, so no repository keeps a branch. */
 function joinTransactions(source: DataSource, ambient: Ambient): void {
+    // Library internals: createQueryRunner, and manager.transaction, which reveals an enclosing transaction.
     const current = () => ambient.db() as EntityManager | undefined;
     replace(
         source,

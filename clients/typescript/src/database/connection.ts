@@ -151,6 +151,7 @@ export class Connection<Db> {
     /** Sends COM_QUIT on an idle connection, so that the server logs no warning. It never waits for the server. */
     private closeMySql({ idle }: { idle: boolean }): void {
         if (idle) {
+            // Library internals: _realEnd closes a pooled mysql2 connection cleanly.
             if (this.driver === "mariadb") this.borrowed.quit?.();
             else if (this.raw._realEnd) this.raw._realEnd();
             else void this.raw.end();

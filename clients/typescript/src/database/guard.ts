@@ -76,6 +76,7 @@ export class Guard {
     }
 
     private viewOf(session: Session): object {
+        // Library internals: `member` lists the connection's methods that the view replaces.
         return new Proxy(this.connection, { get: (_, name) => this.member(session, name) });
     }
 
@@ -188,6 +189,7 @@ export class Guard {
     private watchCursor(cursor: object): void {
         const { cursors } = this.scope;
         cursors.add(cursor);
+        // Library internals: pg calls one of these when a cursor ends.
         for (const name of ["handleReadyForQuery", "handleError"]) {
             replace(cursor, name, (original) => (...args) => {
                 cursors.delete(cursor);

@@ -62,6 +62,7 @@ export class NestedTransactions {
     watch<Db>(db: Db): Db {
         const target = db as object;
         if (!NESTING_METHODS.some((name) => Reflect.get(target, name as string))) return target as Db;
+        // Library internals: the methods in NESTING_METHODS.
         return new Proxy(target, {
             get: (_, name) => {
                 const value: unknown = Reflect.get(target, name);

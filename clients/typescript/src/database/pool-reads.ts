@@ -49,6 +49,7 @@ export class PoolReads {
 
     /** Watches a method that provides a connection, through a callback or a promise. */
     watch(pool: object, name: string, connectionOf = (result: unknown) => result): void {
+        // Library internals: the pool's methods, and query and execute of its connections.
         replace(pool, name, (acquire) => (...args) => {
             const reject = this.ambient.writeRejection();
             const endWait = this.ambient.recordWait?.();

@@ -42,6 +42,7 @@ export async function stopStatement(connection: object, driver: "pg" | "mysql2")
 }
 
 function cancel({ host, port, processID, secretKey, connection: { stream } }: PgClient): Socket {
+    // Library internals: the cancellation key and the socket of a pg client.
     const request = Buffer.alloc(16);
     [...CANCEL_REQUEST, processID, secretKey].forEach((word, index) => request.writeInt32BE(word, 4 * index));
     const socket = host.startsWith("/")
@@ -52,6 +53,7 @@ function cancel({ host, port, processID, secretKey, connection: { stream } }: Pg
 }
 
 function kill(connection: Mysql2Connection): Socket {
+    // Library internals: the class hierarchy of a mysql2 connection.
     // The class of a pooled connection needs a pool, but its base class does not.
     let type: object = connection.constructor;
     while (Reflect.getPrototypeOf(type) !== EventEmitter) type = Reflect.getPrototypeOf(type)!;

@@ -42,6 +42,7 @@ export function controller<Params = Record<string, string>>(
                 for (let seen = 0; seen < running.length; seen++) await running[seen];
                 if (!response.writableEnded) limitIdleTime(response);
             };
+            // Library internals: end reveals that a controller has responded.
             replace(response, "end", (end) => (...args) => {
                 // A handler can respond before it has returned its promise.
                 queueMicrotask(() => void Promise.all(running).then(() => resolve()));
@@ -85,12 +86,14 @@ export function branch<Db, Params = Record<string, string>>(
     async function serve(request: Request<Params>, response: Response): Promise<void> {
         const resetHeaders = markHeaders(response);
         const held = new HeldResponse<unknown[]>(response, (name, value) => response.setHeader(name, value));
+        // Library internals: end holds the response until the branch is prepared.
         const end = replace(response, "end", () => (...args) => {
             held.hold(args);
             return response;
         });
         let passed: Error | undefined;
         let holding = true;
+        // Library internals: request.next.
         // Express's own methods, such as render() and format(), also report their errors here.
         replace(request, "next", (next) => (error) => {
             if (!error || error === "route" || error === "router") return next(error);

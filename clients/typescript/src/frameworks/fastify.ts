@@ -47,6 +47,7 @@ export function branch<Db, Route extends RouteGenericInterface = RouteGenericInt
                 failBranch(reply.raw, new Error(`The handler reported status ${reply.statusCode} after its response.`));
             else held.hold({ payload });
         };
+        // Library internals: send holds the response until the branch is prepared.
         // A reply is a thenable that waits for the response, so `return reply.send()` would wait for itself.
         const holding: FastifyReply = new Proxy(reply, {
             get(target, name): unknown {

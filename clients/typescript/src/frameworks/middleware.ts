@@ -135,6 +135,7 @@ function watchRejections(request: IncomingMessage, response: ServerResponse): In
         route: routeOf(request),
         transaction: request.headers["assent-transaction"]?.toString(),
     };
+    // Library internals: writeHead, here and for a saga's request.
     replace(response, "writeHead", (writeHead) => (status, ...rest) => {
         if (!call.rejection || Number(status) >= 400) return writeHead.call(response, status, ...rest);
         warn(`The status ${Number(status)} was replaced with 500. ${call.rejection.message}`);

@@ -122,6 +122,7 @@ function hold(reply: Reply, response: ServerResponse): { held: HeldResponse<unkn
         else held.hold(args);
         return reply;
     };
+    // Library internals: end or send holds the response of a handler with @Res().
     Object.assign(reply, { [name]: holding, then: undefined });
     return {
         held,

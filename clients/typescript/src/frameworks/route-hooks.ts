@@ -28,6 +28,7 @@ export function hookFastifyRoutes(): void {
 export function hookExpressRoutes(request: IncomingMessage & { next?: unknown; route?: ExpressRoute }): void {
     if (!request.next) return;
     let route = wrapHandlers(request.route);
+    // Library internals: request.route, and the handle of each of its layers.
     Object.defineProperty(request, "route", {
         configurable: true,
         enumerable: true,

@@ -30,6 +30,7 @@ export function forApplication(source: Response, onBroken: (error: unknown) => v
 /** Copies the properties that the constructor of a response cannot set. */
 function withOrigin(copy: Response, source: Response): Response {
     const clone = copy.clone.bind(copy);
+    // Library internals: a clone must hide the call's headers too.
     return Object.defineProperties(copy, {
         url: { value: source.url },
         type: { value: source.type },

@@ -51,6 +51,7 @@ export class BranchReport {
             // The caller may have received a success, so only an abort keeps it from committing without this work.
             if (response.statusCode < 400) scope.shared = true;
         }
+        // Library internals: the status is final in writeHead, under every framework.
         replace(response, "writeHead", (writeHead) => (status, ...rest) => {
             if (this.onStatus(Number(status)) === "forbid success" && Number(status) < 400) status = 500;
             const header = this.header(Number(status));

@@ -12,6 +12,7 @@ export function forbidSuccess(service: object, response: ServerResponse): void {
     if (failures.get(response)?.add(service)) return;
     const failed = new Set([service]);
     failures.set(response, failed);
+    // Library internals: writeHead here, and also write and end below.
     // A redirect also counts, because a caller that follows it can receive a success.
     replace(
         response,

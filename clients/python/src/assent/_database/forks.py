@@ -20,6 +20,7 @@ def is_inherited(state: dict[str, Any]) -> bool:
 
 def require_own_pool(pool: object) -> None:
     """Rejects a psycopg pool that was open before the fork. Its threads are gone, so it cannot replace connections."""
+    # Library internals: the pool's `_workers`.
     threads = getattr(pool, "_workers", ())
     if threads and not any(thread.is_alive() for thread in threads):
         raise UsageError(

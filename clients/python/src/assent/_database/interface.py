@@ -145,6 +145,7 @@ def shut_down(connection: Any) -> None:
     """Ends the traffic of a driver's connection, without touching the driver's state."""
 
     def fileno() -> int:
+        # Library internals: asyncpg's `_transport`.
         source = connection if hasattr(connection, "fileno") else connection._transport.get_extra_info("socket")
         return int(source.fileno())
 

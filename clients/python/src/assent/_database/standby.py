@@ -34,6 +34,7 @@ def require_standby(connection: Any) -> Iterator[None]:
             connection.add_log_listener(on_asyncpg_notice)
             cleanup.callback(connection.remove_log_listener, on_asyncpg_notice)
         elif hasattr(connection, "notices"):  # psycopg2 provides only the text.
+            # Library internals: `notices` is replaced, because psycopg2 has no notice handler.
             cleanup.callback(setattr, connection, "notices", connection.notices)
             connection.notices = texts
         yield

@@ -98,6 +98,7 @@ _gate: RunVar[Gate] = RunVar("assent.gate")
 
 def uses_session_on_loop(request: Scope) -> bool:
     """Returns whether the request may write, and its route or a dependency that has its session is `async def`."""
+    # Library internals: the route's `dependant`.
     if not (route := getattr(request.get("route"), "dependant", None)):
         return False
     return request["method"] not in SAFE_METHODS and (_runs_on_loop(route) or _passes_session_to_loop(route))

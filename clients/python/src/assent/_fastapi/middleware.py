@@ -100,6 +100,7 @@ class BranchMiddleware:
         async def hold(message: Message) -> None:
             if message["type"] == "http.response.start":
                 initiated.require_ended()
+                # Library internals: this finds a rejection that an exception handler has turned into a success.
                 # Starlette sends an exception handler's response while it is still handling the exception.
                 call.record_escape(sys.exception())
             if call.client or call.routing_rejection:

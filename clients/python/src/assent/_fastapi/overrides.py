@@ -38,6 +38,7 @@ def watch_overrides(overrides: dict[Callable[..., Any], Callable[..., Any]]) -> 
 @functools.lru_cache(maxsize=256)
 def _adopter_of(dependency: Callable[..., Any]) -> Adopter | None:
     """Remembers the result, because every request asks again for each override that is not wrapped."""
+    # Library internals: `get_dependant`.
     return _find_adopter(get_dependant(path="", call=dependency, scope="function"))
 
 

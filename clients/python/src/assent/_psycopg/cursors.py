@@ -100,6 +100,7 @@ class AsyncCursorGuard(_CursorGuard):
 
 
 def guard_cursors[C](connection: C, mixin: type) -> C:
+    # Library internals: psycopg has no hook for statements, so the cursors' methods are overridden.
     for factory in ("cursor_factory", "server_cursor_factory"):
         setattr(connection, factory, _with_mixin(getattr(connection, factory), mixin))
     return connection

@@ -44,6 +44,7 @@ class PsycopgTransaction[C](LocalTransaction[C]):
         self.db = cast(C, ConnectionHandle(connection, scope, cleanup, ending))
         # psycopg sends the statements of a nested transaction without a cursor.
         nested = self._async_nested if self._asynchronous else self._blocking_nested
+        # Library internals: these methods map the application's own transactions to savepoints.
         for name, method in {**ending, "transaction": nested}.items():
             vars(connection)[name] = method
             cleanup.callback(delattr, connection, name)
@@ -147,6 +148,7 @@ class PsycopgTransaction[C](LocalTransaction[C]):
     async def leave_pool(self) -> None:
         connection = self._connection
         if self._asynchronous:
+            # Library internals: the connection's `lock`, because another thread ends an expired branch.
             async with asyncio.timeout(LOCK_PATIENCE), connection.lock:
                 connection.pgconn.finish()
             await self._pool.putconn(connection)
@@ -168,6 +170,7 @@ class PsycopgTransaction[C](LocalTransaction[C]):
 
     async def prepare(self, sql: str) -> None:
         await self.query(f"{sql}; BEGIN READ ONLY")
+        # Library internals: `force_rollback` changes inside the block.
         # A rollback would make psycopg discard the connection's prepared statements.
         self._block.force_rollback = False
 

@@ -67,6 +67,7 @@ def _guard_statement(method: str, cursor: object, sql: str, *arguments: Any) -> 
 
 def _replace_inherited(connection: object, record: Any, proxy: Any) -> None:
     if type(connection).__module__.startswith("psycopg") and is_inherited(record.info):
+        # Library internals: `dbapi_connection`.
         # Closing the connection would also end it for the parent process.
         record.dbapi_connection = proxy.dbapi_connection = None
         raise exc.DisconnectionError("The connection belongs to the parent process.")

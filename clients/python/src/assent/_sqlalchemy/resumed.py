@@ -69,6 +69,7 @@ def _reloadable(session: Session, instance: object) -> set[str]:
     """
     state = instance_state(instance)
     keys, mapper = state.unmodified.intersection(state.dict), state.mapper
+    # Library internals: `strategy_key` reveals a query expression, whose value a refresh would drop.
     expressions = [column.key for column in mapper.column_attrs if ("query_expression", True) in column.strategy_key]
     for key in keys.intersection([*mapper.relationships.keys(), *expressions]):
         value, members = state.dict[key], state.attrs[key].history.sum()

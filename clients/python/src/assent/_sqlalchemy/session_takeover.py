@@ -36,11 +36,13 @@ class SessionTakeover:
         self._connection = connection
         self._scope = scope
         self._first = cast(SessionTransaction, session.get_transaction())
+        # Library internals: this whole module depends on private members of the session and its transaction.
         self._entry = self._first._connections[connection]
         self._inserted: WeakSet[InstanceState[Any]] = WeakSet()
         # A rollback must not forget the objects that a test has flushed before the branch.
         self._first._take_snapshot()
         self._divert(self._first)
+        # Library internals: the branch has already begun, and must outlast the application's cleanup.
         self._methods = {
             "begin": self._begin,
             "close": self._close,
@@ -51,6 +53,7 @@ class SessionTakeover:
         event.listen(session, "before_commit", self._before_commit)
         event.listen(session, "after_transaction_create", self._on_create)
         dispatch: Any = session.dispatch
+        # Library internals: the after-commit listeners are muted until the transaction has committed.
         self._listeners = dispatch.after_commit.for_modify(dispatch)
         dispatch.after_commit = _Muted(self._listeners)
 

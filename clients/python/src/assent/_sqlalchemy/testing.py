@@ -69,6 +69,7 @@ class FixtureTransaction[S](SQLAlchemyTransaction[S]):
         self._savepoint = _Savepoint.COMMIT_REQUESTED
         use_of(self._connection).owner = None
         with ExitStack() as restore:
+            # Library internals: `dispatch.before_commit`.
             # The client calls the listeners and expires the objects itself.
             for owner, name, value in [
                 (session.dispatch, "before_commit", lambda _: None),

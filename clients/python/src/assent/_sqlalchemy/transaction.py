@@ -174,6 +174,7 @@ class SQLAlchemyTransaction[S](LocalTransaction[S]):
         settings, use.settings = use.settings, []
         if len(settings) > MAX_SETTINGS:
             raise UsageError(f"The session has made over {MAX_SETTINGS} local settings. Commit it first.")
+        # Library internals: `dispatch`, because SQLAlchemy does not see the branch's real beginning.
         connection.dispatch.begin(connection)
         session.dispatch.after_begin(session, session.get_transaction(), connection)
         for setting in settings:
@@ -224,6 +225,7 @@ class SQLAlchemyTransaction[S](LocalTransaction[S]):
             if not self._takeover.has_committed or self._scope.savepoints.written or has_changes(session):
                 session.dispatch.before_commit(session)
             _flush(session)
+            # Library internals: `dispatch`, because SQLAlchemy does not see the branch's real commit.
             listeners = list(session.dispatch.after_commit)
             return [functools.partial(self._notify, listener, session) for listener in listeners]
 
@@ -272,6 +274,7 @@ class SQLAlchemyTransaction[S](LocalTransaction[S]):
             event.remove(self._connection, "commit", self._on_commit)
             event.remove(self._connection, "rollback", self._on_rollback)
             self._takeover.unmute()
+            # Library internals: the session's `commit`.
             # A teardown function may still commit, which must not call the after-commit listeners early.
             vars(session)["commit"] = functools.partial(_commit_after_branch, session)
             if self._outlives_branch:
