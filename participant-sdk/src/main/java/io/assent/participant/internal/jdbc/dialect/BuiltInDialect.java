@@ -39,11 +39,6 @@ public interface BuiltInDialect {
         return false;
     }
 
-    /** Returns whether only a client's command ends a transaction, and the {@link #resource} rejects a failed one. */
-    default boolean endsTransactionsOnlyOnCommand() {
-        return false;
-    }
-
     /** Returns whether other sessions can see a prepare or a commit that still waits for a synchronous standby. */
     default boolean showsUnreplicatedWrites() {
         return false;

@@ -3,6 +3,7 @@ package io.assent.participant.internal.jdbc.pool;
 import io.assent.participant.facts.Dialect;
 import io.assent.participant.internal.jdbc.IsolationControl;
 import io.assent.participant.internal.jdbc.dialect.BuiltInDialect;
+import io.assent.participant.internal.jdbc.dialect.CheckingResource;
 import io.assent.participant.internal.jdbc.sql.JdbcCall;
 import io.assent.participant.internal.jdbc.sql.JdbcProxies;
 import java.lang.reflect.Method;
@@ -11,6 +12,7 @@ import java.sql.SQLException;
 import java.sql.Savepoint;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.function.Supplier;
 import javax.sql.XAConnection;
 import javax.transaction.xa.XAException;
 import javax.transaction.xa.XAResource;
@@ -45,7 +47,6 @@ public final class XaSession {
 
     private final CloseGuard closeGuard = new CloseGuard(this::closeConnection);
     private final NetworkTimeout networkTimeout;
-    private final TransactionEndDetector endDetector = new TransactionEndDetector();
     private final IsolationControl isolationControl = new IsolationControl();
 
     /** Whether a branch is associated with the connection. Closing leaves it set, so that auto-commit stays off. */
@@ -136,7 +137,6 @@ public final class XaSession {
 
     /** Starts a branch. From now on, no call on the {@link #connection} ends it. */
     public void begin(Xid branch) throws XAException, SQLException {
-        endDetector.reset();
         if (!autoCommitOff && (dialect.needsAutoCommitOff() || engine.mayReconnect())) {
             physical.setAutoCommit(false);
             autoCommitOff = true;
@@ -153,18 +153,9 @@ public final class XaSession {
         inBranch = false;
     }
 
-    /** Returns whether the branch may have lost work in a way that its prepare would not reveal (rule P10). */
-    public boolean needsIntegrityCheck() {
-        return !engine.endsTransactionsOnlyOnCommand() || endDetector.mayHaveEnded();
-    }
-
-    /**
-     * Postpones the insert of a new branch's row, as {@link DeferredRow} describes. The caller has checked that the insert
-     * can succeed by making it once and rolling it back, and that rollback does not count as damage.
-     */
+    /** Postpones the insert of a new branch's row, as {@link DeferredRow} describes. */
     public void deferRow(JdbcCall insert, JdbcCall reinsert) {
         deferredRow = new DeferredRow(insert, reinsert);
-        endDetector.reset();
     }
 
     public boolean hasDeferredRow() {
@@ -190,6 +181,18 @@ public final class XaSession {
         if (flag != XAResource.TMFAIL || !endedByDatabase) {
             resource().end(branch, flag);
         }
+    }
+
+    /** Returns whether {@link #prepare} includes the check that the branch has lost no work (rule P10). */
+    public boolean checksAtPrepare() {
+        return resource instanceof CheckingResource;
+    }
+
+    /** Calls XA prepare, with the query if the resource {@linkplain #checksAtPrepare can run it}. */
+    public int prepare(Xid branch, Supplier<String> intactQuery) throws XAException {
+        return resource() instanceof CheckingResource checking
+                ? checking.prepareIfIntact(branch, intactQuery.get())
+                : resource.prepare(branch);
     }
 
     public BuiltInDialect engine() {
@@ -347,7 +350,6 @@ public final class XaSession {
     /** Rolls back to a savepoint. A full rollback is ignored, because only the decision may end the branch. */
     private @Nullable Object rollBackTo(Object @Nullable [] args) throws SQLException {
         if (args != null) {
-            endDetector.suspect(); // The savepoint may precede the branch's row.
             BranchSavepoint savepoint = BranchSavepoint.of(args[0]);
             dialect.rollBackTo(physical, savepoint.identifier());
             if (deferredRow != null) {
@@ -364,8 +366,6 @@ public final class XaSession {
     }
 
     private @Nullable Object forward(Method method, Object @Nullable [] args) throws Throwable {
-        return inBranch && engine.endsTransactionsOnlyOnCommand()
-                ? endDetector.forward(physical, method, args)
-                : JdbcProxies.forward(physical, method, args);
+        return JdbcProxies.forward(physical, method, args);
     }
 }

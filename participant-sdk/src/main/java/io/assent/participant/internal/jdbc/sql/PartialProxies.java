@@ -18,10 +18,6 @@ import org.springframework.cglib.proxy.NoOp;
  */
 public final class PartialProxies {
 
-    /** Intercepts the methods of a statement that submit SQL or return its connection. */
-    public static final PartialProxies STATEMENTS =
-            new PartialProxies(method -> method.getName().matches("execute.*|addBatch|getConnection"));
-
     // The positions in the array of callbacks.
     private static final int FORWARD = 0;
     private static final int INTERCEPT = 1;

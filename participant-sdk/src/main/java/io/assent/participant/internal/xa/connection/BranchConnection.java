@@ -3,8 +3,9 @@ package io.assent.participant.internal.xa.connection;
 import io.assent.participant.WorkOutsideBranchException;
 import io.assent.participant.internal.jdbc.IsolationControl;
 import io.assent.participant.internal.jdbc.StatementDeadline;
+import io.assent.participant.internal.jdbc.sql.InterceptedStatement;
+import io.assent.participant.internal.jdbc.sql.InterceptedStatement.Call;
 import io.assent.participant.internal.jdbc.sql.JdbcProxies;
-import io.assent.participant.internal.jdbc.sql.PartialProxies;
 import io.assent.participant.internal.jdbc.sql.SqlEffect;
 import io.assent.participant.internal.jdbc.sql.SqlText;
 import io.assent.participant.internal.xa.inspection.KnownCaller;
@@ -12,7 +13,6 @@ import io.assent.participant.internal.xa.spring.InterceptedDataSource;
 import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -144,28 +144,15 @@ final class BranchConnection {
             return null; // A wrapper resets the schema, which the session has restored already.
         }
         mayHaveChanged = mayHaveChanged || "unwrap".equals(method.getName());
-        Object result = session.onConnection(method, args);
-        if (!(result instanceof Statement statement)) {
-            return result;
-        }
-        SqlText prepared = SqlText.of(args != null && args[0] instanceof String sql ? sql : "");
-        return PartialProxies.STATEMENTS.of(
-                method.getReturnType().asSubclass(Statement.class),
-                statement,
-                (self, called, arguments) -> onStatement(statement, prepared, called, arguments));
+        return InterceptedStatement.wrap(session.onConnection(method, args), proxy, method, args, this::onStatement);
     }
 
-    private @Nullable Object onStatement(Statement statement, SqlText prepared, Method method, Object @Nullable [] args)
-            throws Throwable {
-        if (method.getName().equals("getConnection")) {
-            return proxy;
-        }
-        boolean executes = method.getName().startsWith("execute");
-        SqlText sql = args != null && args[0] instanceof String given ? SqlText.of(given) : prepared;
-        session.check(statement, sql);
-        Object result = executes
-                ? deadline.execute(statement, () -> session.execute(statement, sql, method, args))
-                : JdbcProxies.forward(statement, method, args);
+    private @Nullable Object onStatement(Call call) throws Throwable {
+        SqlText sql = call.text();
+        session.check(call, sql);
+        Object result = call.addsToBatch()
+                ? call.proceed()
+                : deadline.execute(call.statement(), () -> session.execute(call, sql));
         changed = changed || sql.effect() == SqlEffect.CHANGES;
         mayHaveChanged = mayHaveChanged || changed || sql.callsFunctions();
         return result;

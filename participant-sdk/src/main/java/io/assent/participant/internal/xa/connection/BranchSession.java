@@ -8,6 +8,7 @@ import io.assent.participant.internal.advice.ThrowingCall;
 import io.assent.participant.internal.jdbc.dialect.DatabaseTraits;
 import io.assent.participant.internal.jdbc.pool.BranchPermit;
 import io.assent.participant.internal.jdbc.pool.XaSession;
+import io.assent.participant.internal.jdbc.sql.InterceptedStatement.Call;
 import io.assent.participant.internal.jdbc.sql.JdbcProxies;
 import io.assent.participant.internal.jdbc.sql.SqlText;
 import io.assent.participant.internal.xa.branch.Rejections;
@@ -166,7 +167,7 @@ public abstract class BranchSession {
     }
 
     /** Checks SQL before it is executed or added to a batch. */
-    void check(Statement statement, SqlText sql) throws SQLException {
+    void check(Call call, SqlText sql) throws SQLException {
         if (traits.commits(sql)) {
             throw new WorkOutsideBranchException("\"" + abbreviate(sql.text()) + "\" would commit the branch before"
                     + " the outcome of the distributed transaction is known. Remove the statement, or run it"
@@ -186,9 +187,9 @@ public abstract class BranchSession {
 
     /** Executes a statement. */
     @Nullable
-    Object execute(Statement statement, SqlText sql, Method method, Object @Nullable [] args) throws Throwable {
+    Object execute(Call call, SqlText sql) throws Throwable {
         // Set before the check in whileUsable: either cancel() sees the statement, or the check sees the flag.
-        running = statement;
+        running = call.statement();
         try {
             return whileUsable(() -> {
                 if (xaSession().hasDeferredRow() && !sql.mayPrecedeBranchRow()) {
@@ -201,7 +202,7 @@ public abstract class BranchSession {
                 own.begin(endWait());
                 try {
                     failure.checkUsable(xaSession); // Either timeOut() sees the statement, or this sees the timeout.
-                    return JdbcProxies.forward(statement, method, args);
+                    return call.proceed();
                 } catch (SQLException e) {
                     xaSession().recordFailure(e);
                     throw e;

@@ -5,6 +5,8 @@ import io.assent.participant.internal.context.WriteWatch;
 import io.assent.participant.internal.jdbc.IsolationControl;
 import io.assent.participant.internal.jdbc.StatementDeadline;
 import io.assent.participant.internal.jdbc.WriteConfinement;
+import io.assent.participant.internal.jdbc.sql.InterceptedStatement;
+import io.assent.participant.internal.jdbc.sql.InterceptedStatement.Call;
 import io.assent.participant.internal.jdbc.sql.JdbcProxies;
 import io.assent.participant.internal.jdbc.sql.PartialProxies;
 import io.assent.participant.internal.jdbc.sql.ReadOnlySession;
@@ -14,9 +16,7 @@ import io.assent.participant.internal.xa.inspection.KnownCaller;
 import io.assent.participant.internal.xa.spring.InterceptedDataSource;
 import java.lang.reflect.Method;
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -93,17 +93,7 @@ final class OutsideConnection {
             case "commit", "rollback" -> examined = examined && args != null; // An argument is a savepoint.
             default -> {}
         }
-        Object result = forward(method, args);
-        if (!(result instanceof Statement statement)) {
-            return result;
-        }
-        String prepared = args != null && args[0] instanceof String sql ? sql : "";
-        return PartialProxies.STATEMENTS.of(
-                method.getReturnType().asSubclass(Statement.class),
-                statement,
-                (self, called, arguments) -> "getConnection".equals(called.getName())
-                        ? proxy
-                        : onStatement(statement, prepared, called, arguments));
+        return InterceptedStatement.wrap(forward(method, args), proxy, method, args, this::onStatement);
     }
 
     private @Nullable Object ownObject(@Nullable Object type) {
@@ -169,22 +159,21 @@ final class OutsideConnection {
         }
     }
 
-    private @Nullable Object onStatement(Statement statement, String prepared, Method method, Object @Nullable [] args)
-            throws Throwable {
+    private @Nullable Object onStatement(Call call) throws Throwable {
         markUsedInTransaction();
-        String sql = args != null && args[0] instanceof String given ? given : prepared;
-        WriteWatch.outsideBranch(() -> SqlEffect.of(sql) == SqlEffect.CHANGES
+        String sql = call.sql();
+        WriteWatch.outsideBranch(() -> call.text().effect() == SqlEffect.CHANGES
                 && !KnownCaller.BEAN_CREATION.isOnStack()
                 && !KnownCaller.ISOLATED_WORK.isOnStack());
         if (TransactionContext.current() == null) {
             WriteConfinement.check(target, sql, dataSource.name(), dataSource::mayChange);
             restrictTransaction();
             session.set(false);
-            return deadline.execute(statement, () -> JdbcProxies.forward(statement, method, args));
+            return deadline.execute(call.statement(), call::proceed);
         }
-        SqlText text = SqlText.of(sql);
+        SqlText text = call.text();
         SqlEffect effect = text.effect();
-        if (effect == SqlEffect.CHANGES || isUpdatable(statement)) {
+        if (effect == SqlEffect.CHANGES || call.isUpdatable()) {
             dataSource.rejectChange(sql);
         }
         if (effect == SqlEffect.READS && openedBeforeBranch) {
@@ -198,7 +187,7 @@ final class OutsideConnection {
         }
         session.set((unwrapped || (effect == SqlEffect.READS && text.callsFunctions())) && !dataSource.mayChange());
         try {
-            return JdbcProxies.forward(statement, method, args);
+            return call.proceed();
         } catch (SQLException e) {
             if (session.isReadOnlyViolation(e)) {
                 dataSource.rejectChange(sql);
@@ -223,10 +212,5 @@ final class OutsideConnection {
             }
             examined = true;
         }
-    }
-
-    /** Returns whether the statement produces updatable result sets. */
-    static boolean isUpdatable(Statement statement) throws SQLException {
-        return statement.getResultSetConcurrency() == ResultSet.CONCUR_UPDATABLE;
     }
 }

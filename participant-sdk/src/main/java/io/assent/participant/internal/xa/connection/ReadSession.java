@@ -3,11 +3,11 @@ package io.assent.participant.internal.xa.connection;
 import io.assent.participant.WorkOutsideBranchException;
 import io.assent.participant.internal.advice.ThrowingCall;
 import io.assent.participant.internal.jdbc.dialect.DatabaseTraits;
+import io.assent.participant.internal.jdbc.sql.InterceptedStatement.Call;
 import io.assent.participant.internal.jdbc.sql.SqlEffect;
 import io.assent.participant.internal.jdbc.sql.SqlText;
 import io.assent.participant.internal.xa.branch.BranchRead;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -40,11 +40,11 @@ final class ReadSession extends BranchSession {
     }
 
     @Override
-    void check(Statement statement, SqlText sql) throws SQLException {
-        if (sql.effect() == SqlEffect.CHANGES || OutsideConnection.isUpdatable(statement)) {
+    void check(Call call, SqlText sql) throws SQLException {
+        if (sql.effect() == SqlEffect.CHANGES || call.isUpdatable()) {
             throw changeError.apply(sql.text());
         }
-        super.check(statement, sql);
+        super.check(call, sql);
     }
 
     @Override

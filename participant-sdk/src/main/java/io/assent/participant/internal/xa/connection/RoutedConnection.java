@@ -1,6 +1,7 @@
 package io.assent.participant.internal.xa.connection;
 
 import io.assent.participant.internal.jdbc.EnclosingTransaction;
+import io.assent.participant.internal.jdbc.sql.InterceptedStatement;
 import io.assent.participant.internal.jdbc.sql.JdbcProxies;
 import io.assent.participant.internal.jdbc.sql.PartialProxies;
 import java.lang.reflect.Method;
@@ -8,7 +9,6 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.sql.Wrapper;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Checks each statement on a router's connection, because the router's choice can change while that is open. */
@@ -50,18 +50,13 @@ final class RoutedConnection {
             }
             return JdbcProxies.forward(target, method, args);
         }
-        String prepared = args != null && args[0] instanceof String sql ? sql : "";
-        check.before(prepared);
-        Object statement = Objects.requireNonNull(JdbcProxies.forward(target, method, args));
-        return PartialProxies.STATEMENTS.of(method.getReturnType(), statement, (self, called, arguments) -> {
-            if (called.getName().equals("getConnection")) {
-                return proxy;
-            }
+        check.before(InterceptedStatement.sqlOf(args));
+        return InterceptedStatement.wrap(JdbcProxies.forward(target, method, args), proxy, method, args, call -> {
             // The statements of a batch were checked when they were added, which is when the application chose.
-            if (!called.getName().equals("executeBatch") && !called.getName().equals("executeLargeBatch")) {
-                check.before(arguments != null && arguments[0] instanceof String sql ? sql : prepared);
+            if (!call.executesBatch()) {
+                check.before(call.sql());
             }
-            return JdbcProxies.forward(statement, called, arguments);
+            return call.proceed();
         });
     }
 }

@@ -6,6 +6,7 @@ import io.assent.participant.internal.advice.ThrowingCall;
 import io.assent.participant.internal.context.WriteWatch;
 import io.assent.participant.internal.jdbc.dialect.DatabaseTraits;
 import io.assent.participant.internal.jdbc.pool.BranchPermit;
+import io.assent.participant.internal.jdbc.sql.InterceptedStatement.Call;
 import io.assent.participant.internal.jdbc.sql.SqlEffect;
 import io.assent.participant.internal.jdbc.sql.SqlText;
 import io.assent.participant.internal.xa.inspection.ReadModifyWriteDetector;
@@ -15,7 +16,6 @@ import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Savepoint;
-import java.sql.Statement;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
@@ -95,12 +95,10 @@ public final class UnitSession extends BranchSession implements BranchAccess {
     }
 
     @Override
-    void check(Statement statement, SqlText sql) throws SQLException {
+    void check(Call call, SqlText sql) throws SQLException {
         WriteWatch.inBranch(sql.effect() == SqlEffect.CHANGES);
-        mayHaveChanged = mayHaveChanged
-                || sql.effect() == SqlEffect.CHANGES
-                || sql.callsFunctions()
-                || OutsideConnection.isUpdatable(statement);
+        mayHaveChanged =
+                mayHaveChanged || sql.effect() == SqlEffect.CHANGES || sql.callsFunctions() || call.isUpdatable();
         if (readOnly && sql.writesRows()) {
             recordViolation("a method that is declared read-only has changed data. Remove readOnly = true");
         }
@@ -109,7 +107,7 @@ public final class UnitSession extends BranchSession implements BranchAccess {
         if (readModifyWrite != null) {
             readModifyWrite.observe(sql);
         }
-        super.check(statement, sql);
+        super.check(call, sql);
     }
 
     /** The branch lets nothing else use its connection while a unit is running. */

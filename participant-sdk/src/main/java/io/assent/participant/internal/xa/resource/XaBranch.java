@@ -278,7 +278,7 @@ final class XaBranch implements ResourceBranch {
             return failPrepare(BuiltInDialect.DAMAGED + ": " + e.getMessage());
         }
         Optional<String> damage =
-                state == State.ENDED || open.session().needsIntegrityCheck() ? findDamage() : Optional.empty();
+                state == State.ACTIVE && open.session().checksAtPrepare() ? Optional.empty() : findDamage();
         if (damage.isPresent()) {
             return failPrepare(damage.get());
         }
@@ -294,7 +294,7 @@ final class XaBranch implements ResourceBranch {
 
     private PrepareResult prepare(BorrowedSession open) {
         try {
-            int result = open.session().resource().prepare(xid);
+            int result = open.session().prepare(xid, () -> database.records().intactQuery(xid.transaction()));
             if (result != XAResource.XA_OK) {
                 failPrepare("XA prepare returned " + result);
                 return PrepareResult.UNKNOWN; // It has written its row, so it cannot be read-only.

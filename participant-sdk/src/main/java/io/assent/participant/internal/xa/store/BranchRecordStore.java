@@ -17,6 +17,7 @@ import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.stream.IntStream;
@@ -136,6 +137,11 @@ public final class BranchRecordStore {
         }
         String query = traits.intactQuery().apply(branchTable.branchRowQuery());
         return Sql.text(branch, query, transaction.toString(), participant).isPresent();
+    }
+
+    /** Returns the query of {@link #isVisibleInBranch} without parameters, for a prepare that includes it. */
+    public String intactQuery(TransactionId transaction) {
+        return Objects.requireNonNull(traits.intactQuery()).apply(branchTable.branchRowQuery(transaction));
     }
 
     /**

@@ -40,6 +40,12 @@ record BranchTable(String name, String participant, Dialect dialect) {
         return "SELECT 1 FROM " + name + BY_KEY + " AND fact = 'C'";
     }
 
+    /** Returns the same query with its values. Neither kind of ID can contain a quote. */
+    String branchRowQuery(TransactionId transaction) {
+        return "SELECT 1 FROM " + name + " WHERE transaction_id = '" + transaction + "' AND participant = '"
+                + participant + "' AND fact = 'C'";
+    }
+
     void insertTombstone(Connection connection, TransactionId transaction, Duration lockTimeout) throws SQLException {
         dialect.insert(connection, lockTimeout, insertSql(), transaction.toString(), participant, "A");
     }

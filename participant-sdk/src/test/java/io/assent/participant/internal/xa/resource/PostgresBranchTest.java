@@ -240,20 +240,17 @@ class PostgresBranchTest extends BranchContract {
         rows.getStatement().getConnection().createStatement().execute("ROLLBACK");
     }
 
-    /** Uses a new pool, because a connection that has once been unwrapped is always checked. */
     @ParameterizedTest
     @MethodSource("indirectRollbacks")
     void prepareFailsAfterAnIndirectRollback_P10(ThrowingConsumer<Connection> rollback) throws SQLException {
-        try (Engine own = new Engine(url())) {
-            TransactionId transaction = transaction();
-            ResourceBranch branch = own.database().branch(transaction);
-            assertThat(branch.begin(writing())).isEmpty();
-            rollback.accept(branch.connection());
-            insert(branch, transaction);
+        TransactionId transaction = transaction();
+        ResourceBranch branch = begun(transaction);
+        rollback.accept(branch.connection());
+        insert(branch, transaction);
 
-            assertThat(branch.prepare()).isEqualTo(PrepareResult.FAILED);
-            branch.rollBackLive();
-        }
+        assertThat(branch.prepare()).isEqualTo(PrepareResult.FAILED);
+        assertThat(branch.objection().orElse("")).contains(BuiltInDialect.DAMAGED);
+        branch.rollBackLive();
     }
 
     @Test

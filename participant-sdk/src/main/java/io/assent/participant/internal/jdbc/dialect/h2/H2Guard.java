@@ -1,12 +1,13 @@
 package io.assent.participant.internal.jdbc.dialect.h2;
 
 import io.assent.participant.DatabaseGuard;
+import io.assent.participant.internal.advice.ThrowingCall;
+import io.assent.participant.internal.jdbc.sql.InterceptedStatement;
+import io.assent.participant.internal.jdbc.sql.InterceptedStatement.Call;
 import io.assent.participant.internal.jdbc.sql.JdbcProxies;
 import io.assent.participant.internal.jdbc.sql.SqlEffect;
-import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.locks.ReentrantLock;
@@ -37,23 +38,14 @@ final class H2Guard implements DatabaseGuard {
 
     private final ReentrantLock lock = new ReentrantLock(true);
 
-    /** A call that runs while no other connection is ending a transaction. */
-    @FunctionalInterface
-    private interface JdbcCall {
-        @Nullable
-        Object run() throws Throwable;
-    }
-
     @Override
     public Connection connection(Connection connection) {
-        return JdbcProxies.of(Connection.class, connection, (proxy, method, args) -> switch (method.getName()) {
-            case "createStatement" -> statement(connection, (Connection) proxy, "", method, args);
-            case "prepareStatement", "prepareCall" ->
-                statement(connection, (Connection) proxy, (String) args[0], method, args);
-            default ->
-                TRANSACTION_ENDING_METHODS.contains(method.getName())
-                        ? withLock(() -> JdbcProxies.forward(connection, method, args))
-                        : JdbcProxies.forward(connection, method, args);
+        return JdbcProxies.of(Connection.class, connection, (proxy, method, args) -> {
+            if (TRANSACTION_ENDING_METHODS.contains(method.getName())) {
+                return withLock(() -> JdbcProxies.forward(connection, method, args));
+            }
+            Object result = JdbcProxies.forward(connection, method, args);
+            return InterceptedStatement.wrap(result, proxy, method, args, call -> onStatement(connection, call));
         });
     }
 
@@ -74,38 +66,18 @@ final class H2Guard implements DatabaseGuard {
                 (proxy, method, args) -> withLock(() -> JdbcProxies.forward(resource, method, args)));
     }
 
-    private Statement statement(Connection target, Connection proxy, String prepared, Method method, Object[] args)
-            throws Throwable {
-        Statement statement = (Statement) Objects.requireNonNull(JdbcProxies.forward(target, method, args));
-        return JdbcProxies.of(
-                method.getReturnType().asSubclass(Statement.class),
-                statement,
-                (self, called, arguments) -> switch (called.getName()) {
-                    case "getConnection" -> proxy;
-                    case "execute", "executeUpdate", "executeLargeUpdate", "executeQuery" -> {
-                        String sql = arguments != null && arguments[0] instanceof String named ? named : prepared;
-                        yield !target.getAutoCommit() || isRead(sql)
-                                ? JdbcProxies.forward(statement, called, arguments)
-                                : executeChange(target, statement, called, arguments);
-                    }
-                    case "executeBatch", "executeLargeBatch" -> executeChange(target, statement, called, arguments);
-                    default -> JdbcProxies.forward(statement, called, arguments);
-                });
-    }
-
     /** Returns whether the statement only reads. */
     static boolean isRead(String sql) {
         return SqlEffect.of(sql) == SqlEffect.READS;
     }
 
-    private @Nullable Object executeChange(
-            Connection connection, Statement statement, Method method, Object @Nullable [] args) throws Throwable {
-        if (!connection.getAutoCommit()) {
-            return JdbcProxies.forward(statement, method, args);
+    private @Nullable Object onStatement(Connection connection, Call call) throws Throwable {
+        if (call.addsToBatch() || !connection.getAutoCommit() || (!call.executesBatch() && isRead(call.sql()))) {
+            return call.proceed();
         }
         connection.setAutoCommit(false);
         try {
-            Object result = JdbcProxies.forward(statement, method, args);
+            Object result = call.proceed();
             withLock(() -> {
                 connection.commit();
                 return null;
@@ -143,7 +115,7 @@ final class H2Guard implements DatabaseGuard {
         }
     }
 
-    private @Nullable Object withLock(JdbcCall call) throws Throwable {
+    private @Nullable Object withLock(ThrowingCall call) throws Throwable {
         lock.lock();
         try {
             return call.run();

@@ -211,11 +211,6 @@ final class PostgresDialect implements Dialect, BuiltInDialect, PipelinedInsert 
                 .isPresent();
     }
 
-    @Override
-    public boolean endsTransactionsOnlyOnCommand() {
-        return true;
-    }
-
     /** A prepare is listed at once. A commit becomes visible if its wait is cancelled or the server restarts. */
     @Override
     public boolean showsUnreplicatedWrites() {

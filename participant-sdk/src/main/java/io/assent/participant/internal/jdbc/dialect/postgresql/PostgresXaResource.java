@@ -1,6 +1,7 @@
 package io.assent.participant.internal.jdbc.dialect.postgresql;
 
 import io.assent.participant.internal.jdbc.dialect.BuiltInDialect;
+import io.assent.participant.internal.jdbc.dialect.CheckingResource;
 import io.assent.participant.internal.jdbc.sql.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -15,12 +16,15 @@ import javax.transaction.xa.Xid;
  * warning of a {@link StandbyWait}, and has its listing planned every time. Prepared transactions have the driver's
  * names. The connection must be in auto-commit mode exactly while it has no branch.
  */
-final class PostgresXaResource implements XAResource {
+final class PostgresXaResource implements XAResource, CheckingResource {
 
     private static final String LIST_PREPARED = "SELECT gid FROM pg_prepared_xacts"
             + " WHERE database = current_database() AND pg_has_role(current_user, owner, 'member')";
 
     private static final String NO_SUCH_TRANSACTION = "42704";
+
+    /** Plain SQL cannot raise an error, so a failed check casts this text to a number. */
+    private static final String NOT_INTACT = "the transaction of the branch has been ended";
 
     private final XAResource driver;
     private final Connection connection;
@@ -46,17 +50,27 @@ final class PostgresXaResource implements XAResource {
     @Override
     public void end(Xid xid, int flags) {}
 
-    /**
-     * The role that prepares a transaction owns it, and no other role can finish it. The role is therefore restored
-     * first, in case a function has changed it unnoticed. A failed transaction rejects that statement (rule P10).
-     */
     @Override
     public int prepare(Xid xid) throws XAException {
+        return prepareIfIntact(xid, "SELECT 1");
+    }
+
+    /**
+     * The role that prepares a transaction owns it, and no other role can finish it. The role is therefore restored
+     * first, in case a function has changed it unnoticed. A failed transaction rejects that statement (rule P10). After
+     * any error, the server skips the remaining statements.
+     */
+    @Override
+    public int prepareIfIntact(Xid xid, String intactQuery) throws XAException {
         try {
             StandbyWait.execute(
-                    connection, "SET ROLE " + role.get() + "; PREPARE TRANSACTION '" + PostgresXid.nameOf(xid) + "'");
+                    connection,
+                    "SET ROLE " + role.get() + "; SELECT COALESCE((" + intactQuery + ")::text, '" + NOT_INTACT
+                            + "')::int; PREPARE TRANSACTION '" + PostgresXid.nameOf(xid) + "'");
         } catch (SQLException e) {
-            throw "25P02".equals(e.getSQLState())
+            boolean damaged = "25P02".equals(e.getSQLState())
+                    || String.valueOf(e.getMessage()).contains(NOT_INTACT);
+            throw damaged
                     ? failure(
                             XAException.XA_RBROLLBACK,
                             new SQLException(BuiltInDialect.DAMAGED + ": " + e.getMessage(), e))
