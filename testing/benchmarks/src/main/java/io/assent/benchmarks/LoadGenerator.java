@@ -13,6 +13,7 @@ import io.assent.benchmarks.stage.PeerStage;
 import io.assent.benchmarks.stage.SagaStage;
 import io.assent.benchmarks.stage.Settings;
 import io.assent.benchmarks.stage.StartupStage;
+import io.assent.benchmarks.stage.StatementStage;
 import io.assent.benchmarks.stage.TransferStage;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -112,6 +113,7 @@ public final class LoadGenerator {
             case STARTUP -> new StartupStage(settings, pinning, directory).run(report);
             case CLIENTS -> new ClientStage(settings, pinning, directory).run(report);
             case CONTENTION -> ContentionStage.run(settings, pinning, directory, report);
+            case STATEMENTS -> StatementStage.run(settings, pinning, directory, report);
             case SCALING -> new ScalingStage(stage.word(), settings, pinning, directory).run(report);
             case RESHARDING -> new ScalingStage(stage.word(), settings, pinning, directory).runWithFullStore(report);
         }

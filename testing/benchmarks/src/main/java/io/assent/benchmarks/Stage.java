@@ -18,6 +18,7 @@ enum Stage {
     SAGAS,
     CLIENTS,
     CONTENTION,
+    STATEMENTS,
     SCALING,
     RESHARDING;
 
@@ -98,6 +99,7 @@ enum Stage {
                 Map.of("callers", "1,16", "warm-up", "350s", "ramp", "2s", "window", "3s", "rounds", "5");
             case CLIENTS -> Map.of("nodes", "1", "warm-up", "60s", "ramp", "1s", "window", "6s");
             case CONTENTION -> Map.of("nodes", "1", "jvm", "-XX:TieredStopAtLevel=1", "window", "30s");
+            case STATEMENTS -> Map.of("nodes", "1", "warm-up", "10s", "window", "5s");
             case OVERLOAD -> Map.of("warm-up", "300s", "ramp", "2s", "window", "6s", "rounds", "5");
             case FAILOVER -> Map.of("warm-up", "20s", "rounds", "5");
             // The optimizing compilers of four new JVMs would saturate a small machine.
