@@ -91,6 +91,7 @@ class ApplicationApiTest {
                         "Actions",
                         "Branch",
                         "BranchOutside",
+                        "CommitPause",
                         "Compensate",
                         "CoordinatorClient",
                         "DatabaseGuard",

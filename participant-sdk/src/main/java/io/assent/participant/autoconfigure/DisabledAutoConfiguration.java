@@ -1,5 +1,6 @@
 package io.assent.participant.autoconfigure;
 
+import io.assent.participant.CommitPause;
 import io.assent.participant.initiator.DistributedTransactions;
 import io.assent.participant.internal.advice.AnnotationPointcuts;
 import io.assent.participant.internal.advice.SpringTransactions;
@@ -9,6 +10,9 @@ import io.assent.participant.internal.transaction.DisabledFilter;
 import io.assent.participant.internal.xa.spring.BranchInterceptor;
 import io.assent.participant.internal.xa.spring.LocalCallObserver;
 import java.time.Duration;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.aop.Advisor;
@@ -43,6 +47,17 @@ public final class DisabledAutoConfiguration {
                 + " transactions, and calls to other services commit independently. Use this only in tests.");
         return DistributedTransactions.localOnly(
                 SingletonSupplier.of(new SpringTransactions(context)::defaultManager), TIMEOUT);
+    }
+
+    @Bean
+    @ConditionalOnMissingBean
+    CommitPause assentCommitPause() {
+        return new CommitPause() {
+            @Override
+            public <T extends @Nullable Object> T during(Set<String> participants, Duration limit, Supplier<T> reads) {
+                return reads.get();
+            }
+        };
     }
 
     @Bean

@@ -1,5 +1,6 @@
 package io.assent.participant.autoconfigure;
 
+import io.assent.participant.CommitPause;
 import io.assent.participant.CoordinatorClient;
 import io.assent.participant.LocalBranches;
 import io.assent.participant.initiator.DistributedTransactions;
@@ -20,6 +21,7 @@ import org.springframework.boot.web.servlet.FilterRegistrationBean;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
+import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.Environment;
 import org.springframework.util.function.SingletonSupplier;
 
@@ -71,6 +73,21 @@ public final class InitiatorAutoConfiguration {
                 properties.initiator().timeout(),
                 environment.getProperty("spring.application.name"),
                 tracing.getIfAvailable(() -> Tracing.OFF).observations());
+    }
+
+    @Bean
+    @Lazy
+    @ConditionalOnMissingBean
+    CommitPause assentCommitPause(CoordinatorClient client, InitiatorProperties properties, ServiceSecurity security) {
+        return restClient(client, properties, security).commitPause();
+    }
+
+    /** Returns a client with the requests for sagas and pauses, which an application's own client lacks. */
+    static RestCoordinatorClient restClient(
+            CoordinatorClient client, InitiatorProperties properties, ServiceSecurity security) {
+        return client instanceof RestCoordinatorClient rest
+                ? rest
+                : assentCoordinatorClient(properties, security, new LocalParticipants());
     }
 
     @Bean

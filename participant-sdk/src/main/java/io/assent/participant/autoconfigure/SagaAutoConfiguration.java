@@ -3,8 +3,6 @@ package io.assent.participant.autoconfigure;
 import io.assent.participant.CoordinatorClient;
 import io.assent.participant.StartupRefusedException;
 import io.assent.participant.action.ActionContext;
-import io.assent.participant.internal.http.coordinator.LocalParticipants;
-import io.assent.participant.internal.http.coordinator.RestCoordinatorClient;
 import io.assent.participant.internal.http.coordinator.TextRequests;
 import io.assent.participant.internal.saga.DisabledSagas;
 import io.assent.participant.internal.saga.LraClient;
@@ -110,11 +108,8 @@ public final class SagaAutoConfiguration {
                 ServiceSecurity security,
                 ObjectProvider<SagaObserver> observer,
                 ConfigurableApplicationContext context) {
-            // An application's own client has no requests for sagas.
-            RestCoordinatorClient client = coordinators instanceof RestCoordinatorClient rest
-                    ? rest
-                    : InitiatorAutoConfiguration.assentCoordinatorClient(properties, security, new LocalParticipants());
-            TextRequests requests = client.textRequests(properties.initiator().timeout());
+            TextRequests requests = InitiatorAutoConfiguration.restClient(coordinators, properties, security)
+                    .textRequests(properties.initiator().timeout());
             Supplier<StepCatalog> catalog = SingletonSupplier.of(() -> context.getBean(StepCatalog.class));
             RequestSessions sessions = new RequestSessions(
                     UnitAutoConfiguration.orm(context), () -> catalog.get().hasSteps());

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.assent.participant.Branch;
+import io.assent.participant.CommitPause;
 import io.assent.participant.ContextState;
 import io.assent.participant.CoordinatorClient;
 import io.assent.participant.TransactionAbortedException;
@@ -19,6 +20,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -157,6 +159,15 @@ class StartupTest {
                     });
                     assertThat(service.items()).containsExactly("committed", "direct");
                 });
+    }
+
+    @Test
+    void whenDisabledACommitPauseOnlyRunsTheReads() {
+        JdbcService.withoutAssentProperties()
+                .withPropertyValues("assent.enabled=false")
+                .run(application -> assertThat(
+                                application.getBean(CommitPause.class).during(Set.of("shop"), () -> "read"))
+                        .isEqualTo("read"));
     }
 
     @Test

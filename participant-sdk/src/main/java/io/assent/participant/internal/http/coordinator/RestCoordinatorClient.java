@@ -2,6 +2,7 @@ package io.assent.participant.internal.http.coordinator;
 
 import static io.assent.participant.internal.http.coordinator.CoordinatorDirectory.ANY_GROUP;
 
+import io.assent.participant.CommitPause;
 import io.assent.participant.CoordinatorClient;
 import io.assent.participant.CoordinatorUnavailableException;
 import io.assent.participant.Deadline;
@@ -45,6 +46,9 @@ public final class RestCoordinatorClient implements CoordinatorClient {
 
     /** The timeout per coordinator for the periodic refresh. A coordinator waits up to 1 s for the other nodes. */
     private static final Duration REFRESH_TIMEOUT = Duration.ofSeconds(5);
+
+    /** The timeout per coordinator for a commit pause, which waits for its turn in each group. */
+    private static final Duration PAUSE_TIMEOUT = Duration.ofSeconds(30);
 
     private final CoordinatorDirectory coordinators;
     private final CoordinatorHttp http;
@@ -114,6 +118,11 @@ public final class RestCoordinatorClient implements CoordinatorClient {
     /** Returns a client for sagas that shares the connections and the known nodes, and retries for the given time. */
     public TextRequests textRequests(Duration timeout) {
         return new TextRequests(coordinators, http, timeout);
+    }
+
+    /** Returns a client for commit pauses that shares the connections and the known nodes. */
+    public CommitPause commitPause() {
+        return new RestCommitPause(coordinators, http.withTimeout(PAUSE_TIMEOUT));
     }
 
     /** Sets whether transaction IDs are leased under load. They are by default. */

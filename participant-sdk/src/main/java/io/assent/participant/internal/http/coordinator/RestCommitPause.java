@@ -1,0 +1,89 @@
+package io.assent.participant.internal.http.coordinator;
+
+import io.assent.participant.CommitPause;
+import io.assent.participant.CommitPauseException;
+import io.assent.participant.CoordinatorRefusedException;
+import io.assent.participant.TransactionContext;
+import io.assent.protocol.api.PauseRequest;
+import io.assent.protocol.api.PauseView;
+import io.assent.protocol.api.ProblemType;
+import io.assent.protocol.wire.ApiPaths;
+import io.assent.protocol.wire.Urls;
+import java.net.URI;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.springframework.http.HttpMethod;
+import org.springframework.http.HttpStatus;
+import org.springframework.transaction.IllegalTransactionStateException;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/** Pauses commits through the REST API. It tries each node once, and a failure does not affect the service's health. */
+record RestCommitPause(CoordinatorDirectory coordinators, CoordinatorHttp http) implements CommitPause {
+
+    @Override
+    public <T extends @Nullable Object> T during(Set<String> participants, Duration limit, Supplier<T> reads) {
+        if (TransactionContext.current() != null || TransactionSynchronizationManager.isActualTransactionActive()) {
+            throw new IllegalTransactionStateException(
+                    "A commit pause cannot begin in a transaction, whose snapshot"
+                            + " could be older than the pause. Call CommitPause first, and begin local transactions inside it.");
+        }
+        URI pause = begin(new PauseRequest(new ArrayList<>(participants), limit.toString()));
+        T result;
+        try {
+            result = reads.get();
+        } catch (Throwable failure) {
+            end(pause, failure); // Inconsistent data may have caused the failure.
+            throw failure;
+        }
+        end(pause, null);
+        return result;
+    }
+
+    private URI begin(PauseRequest request) {
+        List<String> errors = new ArrayList<>();
+        for (URI node : coordinators.inOrder(0)) {
+            try {
+                PauseView pause = http.send(
+                                HttpMethod.POST, URI.create(node + ApiPaths.PAUSES), request, PauseView.class)
+                        .body();
+                return URI.create(node + Urls.expand(ApiPaths.PAUSE, pause.id()));
+            } catch (NoResponseException e) {
+                errors.add(String.valueOf(e.getMessage()));
+            } catch (CoordinatorRefusedException e) {
+                throw e.type().orElse(null) == ProblemType.PAUSE_REFUSED
+                        ? new CommitPauseException(
+                                "The commit pause did not begin: " + e.problem().detail())
+                        : e;
+            }
+        }
+        throw new CommitPauseException(
+                "No coordinator began the commit pause. Check the cluster with \"assent status\","
+                        + " or upgrade it if it responds with 404. Errors: " + errors);
+    }
+
+    /** Ends the pause. Only status 204 proves that it has lasted (rule C5). */
+    private void end(URI pause, @Nullable Throwable failureOfReads) {
+        String error;
+        try {
+            TextRequests.Reply reply =
+                    http.sendForText(HttpMethod.DELETE, pause, Map.of()).body();
+            if (reply.status() == HttpStatus.NO_CONTENT.value()) {
+                return;
+            }
+            error = "status " + reply.status() + ", " + reply.body();
+        } catch (NoResponseException e) {
+            error = e.getMessage();
+        }
+        CommitPauseException broken = new CommitPauseException(
+                "The commit pause may have ended before the reads, so their result was discarded: " + error);
+        if (failureOfReads != null) {
+            broken.addSuppressed(failureOfReads);
+        }
+        throw broken;
+    }
+}
