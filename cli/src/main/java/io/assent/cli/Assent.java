@@ -14,6 +14,7 @@ import io.assent.cli.options.DurationConverter;
 import io.assent.cli.options.GlobalOptions;
 import io.assent.cli.output.CommandException;
 import io.assent.cli.output.ExitCode;
+import io.assent.cli.pause.PauseCommand;
 import io.assent.cli.sagas.InterventionCommand;
 import io.assent.cli.sagas.ListSagasCommand;
 import io.assent.cli.sagas.ShowSagaCommand;
@@ -87,6 +88,7 @@ public final class Assent {
                 .addSubcommand(new WaitCommand(options))
                 .addSubcommand(group(
                         "backup", "Create and verify backups.", new CreateCommand(options), new VerifyCommand(options)))
+                .addSubcommand(new PauseCommand(options))
                 .addSubcommand(new LostCommitsCommand(options))
                 .addSubcommand(new DevCommand(options));
         root.getCommandSpec().version("assent " + version()).usageMessage().exitCodeList(ExitCode.meanings());

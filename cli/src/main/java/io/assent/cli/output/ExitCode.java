@@ -10,7 +10,7 @@ public enum ExitCode {
     FAILED(
             1,
             "A local file could not be written, a response or a database was unusable, dev could not run its"
-                    + " servers, or an unexpected error occurred."),
+                    + " servers, the program of a pause failed, or an unexpected error occurred."),
     USAGE(2, "An argument or a credential file is invalid."),
     DEGRADED(
             3,
@@ -23,8 +23,8 @@ public enum ExitCode {
     DENIED(5, "The credentials are missing or wrong, or lack the role."),
     REJECTED(
             6,
-            "The change is unsafe or was overridden, the node, transaction or saga is unknown or expired, or"
-                    + " the release lacks the route."),
+            "The change is unsafe or was overridden, the node, transaction or saga is unknown or expired, a"
+                    + " pause was refused or ended too early, or the release lacks the route."),
     PENDING(
             7,
             "The change was not complete at the timeout, a saga has unfinished callbacks, or a resolution or"

@@ -1,0 +1,113 @@
+package io.assent.cli.pause;
+
+import io.assent.cli.client.Request;
+import io.assent.cli.options.GlobalOptions;
+import io.assent.cli.output.CommandException;
+import io.assent.cli.output.ExitCode;
+import io.assent.cli.output.Text;
+import io.assent.protocol.api.PauseRequest;
+import io.assent.protocol.api.PauseView;
+import io.assent.protocol.wire.ApiPaths;
+import io.assent.protocol.wire.Urls;
+import java.io.IOException;
+import java.net.HttpURLConnection;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/**
+ * Implements {@code assent pause}. The program's output goes to a temporary file until the pause is known to have
+ * lasted. Unlike a pipe, a file does not make the tool wait for a process that the program leaves in the background.
+ */
+@Command(
+        name = "pause",
+        description = "Run a program while commits are paused, so that its reads in several services agree.",
+        footer = "The tool prints the program's standard output and exits with 0 only if the program has succeeded and"
+                + " the pause has lasted. After any other exit code, discard the files that the program has written."
+                + " A failed program gives 1, and a pause that is refused or ends too early gives 6.")
+public final class PauseCommand implements Callable<Integer> {
+
+    @Option(
+            names = "--participants",
+            split = ",",
+            paramLabel = "IDS",
+            description = "Comma-separated IDs of the participants whose data is read. Default: all.")
+    @Nullable
+    List<String> participants;
+
+    @Option(
+            names = "--limit",
+            paramLabel = "DURATION",
+            description = "The time after which commits resume in any case, from 100ms to 5s. Default: 1s.")
+    Duration limit = PauseRequest.DEFAULT_LIMIT;
+
+    @Parameters(paramLabel = "COMMAND", arity = "1..*", description = "The program and its arguments, after --.")
+    List<String> command = new ArrayList<>();
+
+    private final GlobalOptions options;
+
+    public PauseCommand(GlobalOptions options) {
+        this.options = options;
+    }
+
+    @Override
+    public Integer call() throws InterruptedException {
+        try {
+            Path output = Files.createTempFile("assent-pause", null);
+            output.toFile().deleteOnExit(); // Also after Ctrl-C.
+            runInPause(new ProcessBuilder(command).inheritIO().redirectOutput(output.toFile()));
+            Files.copy(output, System.out); // The printer would change binary output.
+            if (System.out.checkError()) {
+                throw new IOException("its output could not be written");
+            }
+            return ExitCode.OK.code();
+        } catch (IOException e) {
+            throw new CommandException(
+                    ExitCode.FAILED,
+                    "Failed to run " + command.getFirst() + ": " + Text.cause(e)
+                            + ". Check the program's name, the pipe and the free disk space.");
+        }
+    }
+
+    private void runInPause(ProcessBuilder program) throws IOException, InterruptedException {
+        PauseRequest request =
+                new PauseRequest(participants == null ? null : new ArrayList<>(participants), limit.toString());
+        PauseView pause =
+                options.client().send(Request.query(ApiPaths.PAUSES, request)).as(PauseView.class);
+        int status;
+        try {
+            status = program.start().waitFor();
+        } finally {
+            end(pause); // Its failure takes precedence, because inconsistent data may have made the program fail.
+        }
+        if (status != 0) {
+            throw new CommandException(
+                    ExitCode.FAILED,
+                    command.getFirst() + " exited with " + status + ", so its standard output was discarded.");
+        }
+    }
+
+    /** Ends the pause. Only status 204 proves that it has lasted (rule C5). */
+    private void end(PauseView pause) {
+        try {
+            int status = options.client()
+                    .send(new Request("DELETE", Urls.expand(ApiPaths.PAUSE, pause.id()), null, false))
+                    .status();
+            if (status != HttpURLConnection.HTTP_NO_CONTENT) {
+                throw new CommandException(ExitCode.FAILED, "The response has the unexpected status " + status + ".");
+            }
+        } catch (CommandException e) {
+            throw new CommandException(
+                    e.exitCode(),
+                    "The pause may have ended before " + command.getFirst()
+                            + ", so discard its results and run it again. " + e.getMessage());
+        }
+    }
+}
