@@ -105,6 +105,9 @@ class ReferencePageTest {
     }
 
     private static String synopsis(CommandSpec command) {
+        if (command.usageMessage().showEndOfOptionsDelimiterInUsageHelp()) {
+            return "```text\n" + command.qualifiedName() + " [OPTIONS] -- COMMAND...\n```";
+        }
         String arguments = arguments(command)
                 .filter(argument -> argument.isPositional() || argument.required())
                 .map(argument -> argument.required() ? " " + usage(argument) : " [" + usage(argument) + "]...")

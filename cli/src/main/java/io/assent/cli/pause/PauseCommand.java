@@ -28,6 +28,7 @@ import picocli.CommandLine.Parameters;
  */
 @Command(
         name = "pause",
+        showEndOfOptionsDelimiterInUsageHelp = true,
         description = "Run a program while commits are paused, so that its reads in several services agree.",
         footer = "The tool prints the program's standard output and exits with 0 only if the program has succeeded and"
                 + " the pause has lasted. After any other exit code, discard the files that the program has written."
