@@ -135,6 +135,9 @@ class ArchitectureTest {
     @ArchTest
     static final ArchRule SAGAS_USE_NO_COMMIT_PROTOCOL = role("saga", ALONE);
 
+    @ArchTest
+    static final ArchRule PAUSES_USE_NO_COMMIT_PROTOCOL = role("pause", ALONE, COORDINATOR);
+
     private static ArchRule role(String simpleName, String because, String... others) {
         return HouseRules.arrow(
                 "io.assent.protocol." + simpleName + "..",

@@ -56,6 +56,8 @@ public final class ApiPaths {
     public static final String CLUSTER_LAYOUT = "/v1/cluster/layout";
     public static final String CLUSTER_MEASUREMENTS = "/v1/cluster/measurements";
     public static final String CLUSTER_MEMBERS = "/v1/cluster/members";
+    public static final String CLUSTER_PAUSE = "/v1/cluster/pause";
+    public static final String CLUSTER_RESUME = "/v1/cluster/resume";
     public static final String CLUSTER_PLAN = "/v1/cluster/plan";
     public static final String CLUSTER_SLOTS = "/v1/cluster/slots";
     public static final String CLUSTER_VERSION = "/v1/cluster/version";

@@ -174,6 +174,11 @@ class Hooks {
         return true;
     }
 
+    /** Whether a commit pause holds the request that has caused this step. By default no reader pauses commits. */
+    boolean holds(LeaderProcess leader, CoordinatorRole before, Step step) {
+        return false;
+    }
+
     /** Whether a transaction leaves the leader's table. */
     boolean leaves(CoordinatorRole role) {
         return role.settled();

@@ -182,7 +182,7 @@ final class LeaderProcess implements LeaderTable {
         }
     }
 
-    private Entry takeOver(OpenTransaction open) {
+    Entry takeOver(OpenTransaction open) {
         long deadline = world.hooks().deadline(open, now());
         world.trace().moment("take-over of " + open.phase());
         if (!open.enlisted().isEmpty()) {
@@ -290,7 +290,7 @@ final class LeaderProcess implements LeaderTable {
         }
         Entry found = entry;
         Step step = world.hooks().lead(entry.role, event, now());
-        if (step.rejection() == RequestRefusal.ADOPTING) {
+        if (step.rejection() == RequestRefusal.ADOPTING || world.hooks().holds(this, entry.role, step)) {
             entry.deferred.add(() -> request(id, event, response));
         } else if (step.rejection() != null) {
             response.accept(

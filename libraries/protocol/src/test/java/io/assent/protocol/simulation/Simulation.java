@@ -460,6 +460,17 @@ final class Simulation {
         deltaOf.put(effect.id(), effect.delta());
     }
 
+    List<Database> databases() {
+        return databases;
+    }
+
+    /** Returns the amount that the answered calls of a branch add to its database's total. */
+    long amountOf(TransactionTruth.Branch branch) {
+        return branch.answered.stream()
+                .mapToLong(call -> deltaOf.getOrDefault(call, 0L))
+                .sum();
+    }
+
     // Trace formatting.
 
     String name(TransactionId id) {
