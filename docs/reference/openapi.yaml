@@ -72,7 +72,9 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected;\
+            \ urn:assent:problem:pause-refused: Commit pause refused; urn:assent:problem:pause-broken:\
+            \ Commit pause broken"
           content:
             application/problem+json:
               schema:
@@ -198,7 +200,9 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected;\
+            \ urn:assent:problem:pause-refused: Commit pause refused; urn:assent:problem:pause-broken:\
+            \ Commit pause broken"
           content:
             application/problem+json:
               schema:
@@ -387,7 +391,9 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected;\
+            \ urn:assent:problem:pause-refused: Commit pause refused; urn:assent:problem:pause-broken:\
+            \ Commit pause broken"
           content:
             application/problem+json:
               schema:
@@ -523,7 +529,9 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected;\
+            \ urn:assent:problem:pause-refused: Commit pause refused; urn:assent:problem:pause-broken:\
+            \ Commit pause broken"
           content:
             application/problem+json:
               schema:
@@ -669,7 +677,9 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected;\
+            \ urn:assent:problem:pause-refused: Commit pause refused; urn:assent:problem:pause-broken:\
+            \ Commit pause broken"
           content:
             application/problem+json:
               schema:
@@ -815,7 +825,9 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected;\
+            \ urn:assent:problem:pause-refused: Commit pause refused; urn:assent:problem:pause-broken:\
+            \ Commit pause broken"
           content:
             application/problem+json:
               schema:
@@ -963,7 +975,9 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected;\
+            \ urn:assent:problem:pause-refused: Commit pause refused; urn:assent:problem:pause-broken:\
+            \ Commit pause broken"
           content:
             application/problem+json:
               schema:
@@ -1109,7 +1123,9 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected;\
+            \ urn:assent:problem:pause-refused: Commit pause refused; urn:assent:problem:pause-broken:\
+            \ Commit pause broken"
           content:
             application/problem+json:
               schema:
@@ -1250,7 +1266,9 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected;\
+            \ urn:assent:problem:pause-refused: Commit pause refused; urn:assent:problem:pause-broken:\
+            \ Commit pause broken"
           content:
             application/problem+json:
               schema:
@@ -1380,7 +1398,9 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected;\
+            \ urn:assent:problem:pause-refused: Commit pause refused; urn:assent:problem:pause-broken:\
+            \ Commit pause broken"
           content:
             application/problem+json:
               schema:
@@ -1508,7 +1528,9 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected;\
+            \ urn:assent:problem:pause-refused: Commit pause refused; urn:assent:problem:pause-broken:\
+            \ Commit pause broken"
           content:
             application/problem+json:
               schema:
@@ -1637,7 +1659,9 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected;\
+            \ urn:assent:problem:pause-refused: Commit pause refused; urn:assent:problem:pause-broken:\
+            \ Commit pause broken"
           content:
             application/problem+json:
               schema:
@@ -1764,7 +1788,9 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected;\
+            \ urn:assent:problem:pause-refused: Commit pause refused; urn:assent:problem:pause-broken:\
+            \ Commit pause broken"
           content:
             application/problem+json:
               schema:
@@ -1817,6 +1843,133 @@ paths:
         invalid-request: "The ID is malformed, or a field is missing or invalid."
         saga-not-found: The cluster does not have the saga.
         saga-conflict: The saga has been closed.
+  /v1/pauses:
+    post:
+      tags:
+      - transactions
+      summary: Begin a commit pause
+      description: |-
+        Holds the commits of transactions that have several members, of which one is among `participants`, and responds when the earlier commits have finished in every group. Ordinary reads then see each distributed transaction at all of these participants or at none. The reads are valid only if the request that ends the pause succeeds.
+
+        Commits resume at the limit, even if the reader has died, and then flow for at least as long as they were held. A request waits up to 5 s for its turn, behind at most 64 others. A leader that has not recently seen one of the participants pauses the commits of all participants.
+      operationId: beginPause
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/PauseRequest"
+            example:
+              participants:
+              - bank-a
+              - bank-b
+              limit: 1s
+        required: false
+      responses:
+        "201":
+          description: Every group has confirmed the pause.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/PauseView"
+        "400":
+          description: "urn:assent:problem:invalid-request: Invalid request; urn:assent:problem:malformed-id:\
+            \ Malformed transaction ID; urn:assent:problem:endpoint-not-allowed: Endpoint\
+            \ not allowed"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "401":
+          description: "urn:assent:problem:unauthenticated: Authentication required"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "403":
+          description: "urn:assent:problem:forbidden: Permission denied"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "404":
+          description: "urn:assent:problem:not-found: Transaction not found; urn:assent:problem:saga-not-found:\
+            \ Saga not found"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "406":
+          description: "about:blank: Not Acceptable"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "409":
+          description: "urn:assent:problem:saga-conflict: Saga state does not allow\
+            \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+            \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
+            \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
+            \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
+            \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
+            \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
+            \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected;\
+            \ urn:assent:problem:pause-refused: Commit pause refused; urn:assent:problem:pause-broken:\
+            \ Commit pause broken"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "410":
+          description: "urn:assent:problem:expired: Transaction outcome expired"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "413":
+          description: "urn:assent:problem:too-large: Request too large"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "415":
+          description: "about:blank: Unsupported Media Type"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "422":
+          description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
+            \ used"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "429":
+          description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "500":
+          description: "about:blank: Internal Server Error"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "503":
+          description: "urn:assent:problem:no-quorum: No leader reachable; urn:assent:problem:not-ready:\
+            \ Node not ready"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+      x-problems:
+        invalid-request: "The limit is out of range, or `participants` is empty, too\
+          \ long, or has a malformed ID."
+        pause-refused: "An earlier commit did not finish within the limit, the request\
+          \ did not get its turn, a new leader has not yet settled earlier `PAXOS_COMMIT`\
+          \ transactions, or a group's leader runs a release without commit pauses."
   /v1/outcomes/lookup:
     post:
       tags:
@@ -1892,7 +2045,9 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected;\
+            \ urn:assent:problem:pause-refused: Commit pause refused; urn:assent:problem:pause-broken:\
+            \ Commit pause broken"
           content:
             application/problem+json:
               schema:
@@ -2016,7 +2171,9 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected;\
+            \ urn:assent:problem:pause-refused: Commit pause refused; urn:assent:problem:pause-broken:\
+            \ Commit pause broken"
           content:
             application/problem+json:
               schema:
@@ -2135,7 +2292,9 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected;\
+            \ urn:assent:problem:pause-refused: Commit pause refused; urn:assent:problem:pause-broken:\
+            \ Commit pause broken"
           content:
             application/problem+json:
               schema:
@@ -2253,7 +2412,9 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected;\
+            \ urn:assent:problem:pause-refused: Commit pause refused; urn:assent:problem:pause-broken:\
+            \ Commit pause broken"
           content:
             application/problem+json:
               schema:
@@ -2376,7 +2537,9 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected;\
+            \ urn:assent:problem:pause-refused: Commit pause refused; urn:assent:problem:pause-broken:\
+            \ Commit pause broken"
           content:
             application/problem+json:
               schema:
@@ -2497,7 +2660,9 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected;\
+            \ urn:assent:problem:pause-refused: Commit pause refused; urn:assent:problem:pause-broken:\
+            \ Commit pause broken"
           content:
             application/problem+json:
               schema:
@@ -2614,7 +2779,9 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected;\
+            \ urn:assent:problem:pause-refused: Commit pause refused; urn:assent:problem:pause-broken:\
+            \ Commit pause broken"
           content:
             application/problem+json:
               schema:
@@ -2741,7 +2908,9 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected;\
+            \ urn:assent:problem:pause-refused: Commit pause refused; urn:assent:problem:pause-broken:\
+            \ Commit pause broken"
           content:
             application/problem+json:
               schema:
@@ -2864,7 +3033,9 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected;\
+            \ urn:assent:problem:pause-refused: Commit pause refused; urn:assent:problem:pause-broken:\
+            \ Commit pause broken"
           content:
             application/problem+json:
               schema:
@@ -2992,7 +3163,9 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected;\
+            \ urn:assent:problem:pause-refused: Commit pause refused; urn:assent:problem:pause-broken:\
+            \ Commit pause broken"
           content:
             application/problem+json:
               schema:
@@ -3102,7 +3275,9 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected;\
+            \ urn:assent:problem:pause-refused: Commit pause refused; urn:assent:problem:pause-broken:\
+            \ Commit pause broken"
           content:
             application/problem+json:
               schema:
@@ -3231,7 +3406,9 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected;\
+            \ urn:assent:problem:pause-refused: Commit pause refused; urn:assent:problem:pause-broken:\
+            \ Commit pause broken"
           content:
             application/problem+json:
               schema:
@@ -3362,7 +3539,9 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected;\
+            \ urn:assent:problem:pause-refused: Commit pause refused; urn:assent:problem:pause-broken:\
+            \ Commit pause broken"
           content:
             application/problem+json:
               schema:
@@ -3476,7 +3655,9 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected;\
+            \ urn:assent:problem:pause-refused: Commit pause refused; urn:assent:problem:pause-broken:\
+            \ Commit pause broken"
           content:
             application/problem+json:
               schema:
@@ -3592,7 +3773,9 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected;\
+            \ urn:assent:problem:pause-refused: Commit pause refused; urn:assent:problem:pause-broken:\
+            \ Commit pause broken"
           content:
             application/problem+json:
               schema:
@@ -3735,7 +3918,9 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected;\
+            \ urn:assent:problem:pause-refused: Commit pause refused; urn:assent:problem:pause-broken:\
+            \ Commit pause broken"
           content:
             application/problem+json:
               schema:
@@ -3859,7 +4044,9 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected;\
+            \ urn:assent:problem:pause-refused: Commit pause refused; urn:assent:problem:pause-broken:\
+            \ Commit pause broken"
           content:
             application/problem+json:
               schema:
@@ -4020,7 +4207,9 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected;\
+            \ urn:assent:problem:pause-refused: Commit pause refused; urn:assent:problem:pause-broken:\
+            \ Commit pause broken"
           content:
             application/problem+json:
               schema:
@@ -4139,7 +4328,9 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected;\
+            \ urn:assent:problem:pause-refused: Commit pause refused; urn:assent:problem:pause-broken:\
+            \ Commit pause broken"
           content:
             application/problem+json:
               schema:
@@ -4249,7 +4440,9 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected;\
+            \ urn:assent:problem:pause-refused: Commit pause refused; urn:assent:problem:pause-broken:\
+            \ Commit pause broken"
           content:
             application/problem+json:
               schema:
@@ -4357,7 +4550,9 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected;\
+            \ urn:assent:problem:pause-refused: Commit pause refused; urn:assent:problem:pause-broken:\
+            \ Commit pause broken"
           content:
             application/problem+json:
               schema:
@@ -4465,7 +4660,9 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected;\
+            \ urn:assent:problem:pause-refused: Commit pause refused; urn:assent:problem:pause-broken:\
+            \ Commit pause broken"
           content:
             application/problem+json:
               schema:
@@ -4575,7 +4772,9 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected;\
+            \ urn:assent:problem:pause-refused: Commit pause refused; urn:assent:problem:pause-broken:\
+            \ Commit pause broken"
           content:
             application/problem+json:
               schema:
@@ -4682,7 +4881,9 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected;\
+            \ urn:assent:problem:pause-refused: Commit pause refused; urn:assent:problem:pause-broken:\
+            \ Commit pause broken"
           content:
             application/problem+json:
               schema:
@@ -4790,7 +4991,9 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected;\
+            \ urn:assent:problem:pause-refused: Commit pause refused; urn:assent:problem:pause-broken:\
+            \ Commit pause broken"
           content:
             application/problem+json:
               schema:
@@ -4926,7 +5129,9 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected;\
+            \ urn:assent:problem:pause-refused: Commit pause refused; urn:assent:problem:pause-broken:\
+            \ Commit pause broken"
           content:
             application/problem+json:
               schema:
@@ -5037,7 +5242,9 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected;\
+            \ urn:assent:problem:pause-refused: Commit pause refused; urn:assent:problem:pause-broken:\
+            \ Commit pause broken"
           content:
             application/problem+json:
               schema:
@@ -5086,6 +5293,123 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/ProblemView"
+  /v1/pauses/{id}:
+    delete:
+      tags:
+      - transactions
+      summary: End a commit pause
+      description: "Resumes commits, and reports whether the pause has lasted until\
+        \ now. Send it to any node after the last read has returned, even if the reads\
+        \ have failed. After any response other than 204, or without a response, discard\
+        \ what was read."
+      operationId: endPause
+      parameters:
+      - name: id
+        in: path
+        description: The ID returned when the pause began
+        required: true
+        schema:
+          type: string
+      responses:
+        "204":
+          description: "The pause has lasted, so the reads are consistent."
+        "400":
+          description: "urn:assent:problem:invalid-request: Invalid request; urn:assent:problem:malformed-id:\
+            \ Malformed transaction ID; urn:assent:problem:endpoint-not-allowed: Endpoint\
+            \ not allowed"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "401":
+          description: "urn:assent:problem:unauthenticated: Authentication required"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "403":
+          description: "urn:assent:problem:forbidden: Permission denied"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "404":
+          description: "urn:assent:problem:not-found: Transaction not found; urn:assent:problem:saga-not-found:\
+            \ Saga not found"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "406":
+          description: "about:blank: Not Acceptable"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "409":
+          description: "urn:assent:problem:saga-conflict: Saga state does not allow\
+            \ the request; urn:assent:problem:no-branches: No branches enlisted; urn:assent:problem:not-active:\
+            \ Transaction not active; urn:assent:problem:branch-conflict: Conflicting\
+            \ branch enlistment; urn:assent:problem:branch-mismatch: Branches differ\
+            \ from the decided transaction; urn:assent:problem:unsupported-protocol:\
+            \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
+            \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
+            \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected;\
+            \ urn:assent:problem:pause-refused: Commit pause refused; urn:assent:problem:pause-broken:\
+            \ Commit pause broken"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "410":
+          description: "urn:assent:problem:expired: Transaction outcome expired"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "413":
+          description: "urn:assent:problem:too-large: Request too large"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "415":
+          description: "about:blank: Unsupported Media Type"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "422":
+          description: "urn:assent:problem:idempotency-conflict: Idempotency key already\
+            \ used"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "429":
+          description: "urn:assent:problem:overloaded: Server overloaded"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "500":
+          description: "about:blank: Internal Server Error"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+        "503":
+          description: "urn:assent:problem:no-quorum: No leader reachable; urn:assent:problem:not-ready:\
+            \ Node not ready"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/ProblemView"
+      x-problems:
+        invalid-request: The ID is malformed.
+        pause-broken: "The limit has passed, a leader has changed, a group was added,\
+          \ or the pause was already ended."
   /v1/cluster/nodes/{id}:
     delete:
       tags:
@@ -5157,7 +5481,9 @@ paths:
             \ Protocol not supported by the participant; urn:assent:problem:transaction-aborted:\
             \ Transaction aborted; urn:assent:problem:already-committed: Transaction\
             \ already committed; urn:assent:problem:nothing-to-resolve: Nothing to\
-            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected"
+            \ resolve; urn:assent:problem:cluster-conflict: Cluster change rejected;\
+            \ urn:assent:problem:pause-refused: Commit pause refused; urn:assent:problem:pause-broken:\
+            \ Commit pause broken"
           content:
             application/problem+json:
               schema:
@@ -5547,6 +5873,32 @@ components:
           - "null"
           description: "the operator's explanation, at most 200 characters; optional\
             \ for a retry"
+    PauseRequest:
+      type: object
+      properties:
+        participants:
+          type:
+          - array
+          - "null"
+          description: the IDs of the 1 to 128 participants that will be read; defaults
+            to all participants
+          items:
+            type: string
+        limit:
+          type:
+          - string
+          - "null"
+          description: "the duration, such as 1s or PT1S, after which commits resume\
+            \ even if the pause has not been ended, from 100 ms to 5 s; defaults to\
+            \ 1 s"
+    PauseView:
+      type: object
+      properties:
+        id:
+          type: string
+          description: the opaque ID with which the reader ends the pause
+      required:
+      - id
     LookupRequest:
       type: object
       properties:
@@ -6846,6 +7198,8 @@ components:
       - urn:assent:problem:already-committed
       - urn:assent:problem:nothing-to-resolve
       - urn:assent:problem:cluster-conflict
+      - urn:assent:problem:pause-refused
+      - urn:assent:problem:pause-broken
       - urn:assent:problem:expired
       - urn:assent:problem:too-large
       - urn:assent:problem:idempotency-conflict
@@ -6877,6 +7231,8 @@ components:
       - ALREADY_COMMITTED
       - NOTHING_TO_RESOLVE
       - CLUSTER_CONFLICT
+      - PAUSE_REFUSED
+      - PAUSE_BROKEN
       - EXPIRED
       - TOO_LARGE
       - IDEMPOTENCY_CONFLICT

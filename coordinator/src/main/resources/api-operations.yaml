@@ -178,6 +178,46 @@ POST /v1/batch:
     invalid-request: The batch is malformed. No item was processed.
     too-large: The batch has more than 256 items.
 
+POST /v1/pauses:
+  operationId: beginPause
+  tags: [transactions]
+  summary: Begin a commit pause
+  description: >-
+    Holds the commits of transactions that have several members, of which one is among `participants`, and responds
+    when the earlier commits have finished in every group. Ordinary reads then see each distributed transaction at all
+    of these participants or at none. The reads are valid only if the request that ends the pause succeeds.
+
+
+    Commits resume at the limit, even if the reader has died, and then flow for at least as long as they were held. A
+    request waits up to 5 s for its turn, behind at most 64 others. A leader that has not recently seen one of the
+    participants pauses the commits of all participants.
+  responses:
+    "201":
+      description: Every group has confirmed the pause.
+      content: {application/json: {schema: {$ref: "#/components/schemas/PauseView"}}}
+  x-problems:
+    invalid-request: The limit is out of range, or `participants` is empty, too long, or has a malformed ID.
+    pause-refused: >-
+      An earlier commit did not finish within the limit, the request did not get its turn, a new leader has not yet
+      settled earlier `PAXOS_COMMIT` transactions, or a group's leader runs a release without commit pauses.
+
+DELETE /v1/pauses/{id}:
+  operationId: endPause
+  tags: [transactions]
+  summary: End a commit pause
+  description: >-
+    Resumes commits, and reports whether the pause has lasted until now. Send it to any node after the last read has
+    returned, even if the reads have failed. After any response other than 204, or without a response, discard what was
+    read.
+  parameters:
+    - {name: id, in: path, required: true, description: The ID returned when the pause began}
+  responses:
+    "204":
+      description: The pause has lasted, so the reads are consistent.
+  x-problems:
+    invalid-request: The ID is malformed.
+    pause-broken: The limit has passed, a leader has changed, a group was added, or the pause was already ended.
+
 GET /v1/transactions/{id}:
   operationId: getTransaction
   tags: [transactions]

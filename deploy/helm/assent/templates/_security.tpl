@@ -49,7 +49,7 @@ Takes a list of the dictionary, the root context and the flattened settings.
   {{- fail (printf "Set %s.name to a string of up to 64 letters, digits and ._@- that does not start with a dot." $entry) }}
 {{- end }}
 {{- if not $client.roles }}
-  {{- fail (printf "Set %s.roles to one or more of INITIATOR, PARTICIPANT, OPERATOR, VIEWER and NODE." $entry) }}
+  {{- fail (printf "Set %s.roles to one or more of INITIATOR, PARTICIPANT, OPERATOR, VIEWER, PAUSER and NODE." $entry) }}
 {{- end }}
 {{- if not (or $client.existingSecret $client.certificate) }}
   {{- fail (printf "Set %s.existingSecret or %s.certificate." $entry $entry) }}

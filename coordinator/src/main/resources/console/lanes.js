@@ -22,6 +22,9 @@ const PHASES = {
   RESOLVED: null,
 };
 
+/** The phase in which a commit pause holds a commit request. Only the event of such a request has a detail. */
+const HELD = ["Held", "working"];
+
 /** The share of the axis that a shortened pause occupies, relative to all the time outside pauses. */
 const PAUSE_SHARE = 0.3;
 
@@ -59,7 +62,7 @@ export function renderLanes(apiEvents, inProgress) {
 function renderLegend(lanes, pauses) {
   const phases = new Set(lanes.flatMap(lane => lane.phases).map(({ phase }) => phase));
   const labelsByClass = new Map();
-  for (const [label, className] of Object.values(PHASES).filter(phase => phases.has(phase))) {
+  for (const [label, className] of [...Object.values(PHASES), HELD].filter(phase => phases.has(phase))) {
     labelsByClass.set(className, [...(labelsByClass.get(className) ?? []), label]);
   }
   const renderItem = (className, text) => h("li", {}, h("span", { class: `swatch ${className}` }), text);
@@ -82,12 +85,19 @@ function groupByLane(events) {
   return lanes;
 }
 
+function phaseAfter(type, detail) {
+  // A branch that votes NO or READ_ONLY takes no further part.
+  if (type === "VOTED" && detail !== "YES") {
+    return null;
+  }
+  return type === "COMMIT_ASKED" && detail ? HELD : PHASES[type];
+}
+
 function findPhases(events, timelineEnd) {
   const transitions = events.filter(({ type }) => type in PHASES);
   return transitions
     .map(({ type, detail, at }, index) => ({
-      // A branch that votes NO or READ_ONLY takes no further part.
-      phase: type === "VOTED" && detail !== "YES" ? null : PHASES[type],
+      phase: phaseAfter(type, detail),
       start: at,
       end: transitions[index + 1]?.at ?? timelineEnd,
     }))

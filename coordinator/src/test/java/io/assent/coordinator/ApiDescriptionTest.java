@@ -105,6 +105,8 @@ class ApiDescriptionTest {
                         "leaseTransactions",
                         "releaseTransactions",
                         "sendBatch",
+                        "beginPause",
+                        "endPause",
                         "lookUpOutcomes",
                         "reportWaits",
                         "getWaits",

@@ -21,6 +21,7 @@ class ArchitectureTest {
     private static final String MESSAGE = "io.assent.protocol.message";
     private static final String API = "io.assent.protocol.api";
     private static final String STATE = "io.assent.protocol.state";
+    private static final String PAUSE = "io.assent.protocol.pause";
     private static final String LEADER = "io.assent.coordinator.leader";
     private static final String PAXOS = "io.assent.coordinator.paxos";
     private static final String ROUTING = "io.assent.coordinator.routing";
@@ -54,6 +55,7 @@ class ArchitectureTest {
             STATE,
             CLUSTER,
             "io.assent.protocol.coordinator",
+            PAUSE,
             "io.assent.protocol.twophase",
             "io.assent.protocol.threephase");
 
@@ -189,6 +191,7 @@ class ArchitectureTest {
     static final ArchRule REST_USES_ONLY_ALLOWED_PACKAGES = HouseRules.arrow(
             REST + "..",
             "controllers delegate decisions to the runtime, and define the JSON of all responses",
+            PAUSE,
             "io.assent.protocol.deadlock",
             IDS,
             MESSAGE,
@@ -264,6 +267,7 @@ class ArchitectureTest {
             "it sees the runtime's read side; no protocol role depends on being watched",
             IDS,
             STATE,
+            PAUSE,
             LEADER,
             "io.assent.protocol.coordinator");
 

@@ -332,6 +332,16 @@ final class FakeGroup implements Group {
     }
 
     @Override
+    public CompletableFuture<LeaderResponse> pause(Pause pause) {
+        return CompletableFuture.completedFuture(new LeaderResponse.Paused(pause.key()));
+    }
+
+    @Override
+    public CompletableFuture<LeaderResponse> endPause(long key) {
+        return CompletableFuture.completedFuture(new LeaderResponse.Paused(key));
+    }
+
+    @Override
     public @Nullable Transaction show(TransactionId id) {
         return transactions.get(id);
     }

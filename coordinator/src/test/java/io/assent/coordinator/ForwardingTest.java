@@ -411,4 +411,12 @@ class ForwardingTest {
                         .extracting(event -> event.getRequest().getBodyAsString())
                         .contains(body.replace('\'', '"')));
     }
+
+    @Test
+    void refusesAPauseIfTheLeaderRunsAReleaseWithoutPauses() {
+        OTHER.stubFor(post("/v1/cluster/pause").willReturn(aResponse().withStatus(404)));
+
+        assertThat(send("/v1/pauses", "").expect(ProblemType.PAUSE_REFUSED).text("/detail"))
+                .contains("Upgrade all coordinators");
+    }
 }

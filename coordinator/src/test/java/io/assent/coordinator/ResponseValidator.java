@@ -37,6 +37,8 @@ final class ResponseValidator {
             "GET /v1/cluster/catalog",
             "POST /v1/cluster/catalog",
             "POST /v1/cluster/keys",
+            "POST /v1/cluster/pause",
+            "POST /v1/cluster/resume",
             "GET /v1/acceptor",
             "POST /v1/acceptor/relays",
             "POST /v1/acceptor/promises",

@@ -50,14 +50,17 @@ import org.springframework.web.servlet.mvc.method.RequestMappingInfoHandlerMappi
             "assent.security.clients[3].roles=VIEWER",
             "assent.security.clients[4].name=NODE",
             "assent.security.clients[4].secret=NODE-" + RouteAccessTest.SECRET,
-            "assent.security.clients[4].roles=NODE"
+            "assent.security.clients[4].roles=NODE",
+            "assent.security.clients[5].name=PAUSER",
+            "assent.security.clients[5].secret=PAUSER-" + RouteAccessTest.SECRET,
+            "assent.security.clients[5].roles=PAUSER"
         })
 class RouteAccessTest {
 
     static final String SECRET = "0123456789abcdef0123456789abcdef";
     static final String SHARED = "shared-" + SECRET;
 
-    private static final String EVERY_CLIENT = "INITIATOR PARTICIPANT OPERATOR VIEWER NODE";
+    private static final String EVERY_CLIENT = "INITIATOR PARTICIPANT OPERATOR VIEWER PAUSER NODE";
     private static final String OPEN = "open";
     private static final String NO_CLIENT = "";
 
@@ -95,6 +98,10 @@ class RouteAccessTest {
             Map.entry("POST /v1/leases", "INITIATOR"),
             Map.entry("POST /v1/leases/release", "INITIATOR"),
             Map.entry("POST /v1/batch", EVERY_CLIENT), // Each item is authorized separately.
+            Map.entry("POST /v1/pauses", "PAUSER"),
+            Map.entry("DELETE /v1/pauses/{id}", "PAUSER"),
+            Map.entry("POST /v1/cluster/pause", "PAUSER"),
+            Map.entry("POST /v1/cluster/resume", "PAUSER"),
             Map.entry("POST /v1/outcomes/lookup", "PARTICIPANT"),
             Map.entry("POST /v1/waits", "PARTICIPANT"),
             Map.entry("POST /v1/actions", "PARTICIPANT"),

@@ -14,9 +14,11 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Flow;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -28,7 +30,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests request routing, leadership transfer and loss of quorum with three real nodes in one process. The tests share
+ * Tests request routing, commit pauses, leadership transfer and loss of quorum with three real nodes in one process. The tests share
  * one cluster, so those that move leaders or stop nodes run last.
  */
 @SystemTest
@@ -38,6 +40,8 @@ class ThreeNodesIT {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final String SECRET = "0123456789abcdef0123456789abcdef";
     private static final String[] BEARER = {"Authorization", "Bearer " + SECRET};
+    private static final AtomicInteger KEYS = new AtomicInteger();
+    private static final String[] PAUSER = {"Authorization", "Bearer auditor-" + SECRET};
 
     @TempDir
     private static Path directory;
@@ -56,7 +60,16 @@ class ThreeNodesIT {
 
     @BeforeAll
     static void startAll() {
-        nodes = new ThreeNodes(directory, "--assent.cluster.groups=2", "--assent.security.secret=" + SECRET);
+        nodes = new ThreeNodes(
+                directory,
+                "--assent.cluster.groups=2",
+                "--assent.security.secret=" + SECRET,
+                "--assent.security.clients[0].name=auditor",
+                "--assent.security.clients[0].roles=PAUSER",
+                "--assent.security.clients[0].secret=auditor-" + SECRET,
+                "--assent.security.clients[1].name=anna",
+                "--assent.security.clients[1].roles=OPERATOR",
+                "--assent.security.clients[1].secret=anna-" + SECRET);
         nodes.startAll();
         for (int i = 1; i <= 3; i++) {
             awaitReady(i);
@@ -264,8 +277,97 @@ class ThreeNodesIT {
         }
     }
 
+    @Test
+    @Tag("C6")
+    void aPauseHoldsTheCommitsOfBothGroupsUntilAnotherNodeEndsIt() {
+        try (ScriptedParticipant participant = new ScriptedParticipant()) {
+            String commit =
+                    "{'wait':'%%s','branches':[{'participant':'a','endpoint':'%1$s'},{'participant':'b','endpoint':'%1$s'}]}"
+                            .formatted(participant.endpoint());
+            // A pause can reach its limit on a busy machine, and then proves nothing.
+            await().atMost(TIMEOUT).until(() -> {
+                List<String> paths = List.of(beginIn(0), beginIn(1));
+                String pause = beginPause();
+                List<String> states = paths.stream()
+                        .map(path -> node(2).post(path + "/commit", commit.formatted("200ms"), BEARER)
+                                .text("/state"))
+                        .toList();
+                if (node(3).delete(pause, PAUSER).status() != 204) {
+                    return false;
+                }
+                assertThat(states).containsOnly("ACTIVE");
+                for (String path : paths) {
+                    await().atMost(TIMEOUT)
+                            .until(() ->
+                                    node(1).get(path, BEARER).text("/state").equals("COMMITTED"));
+                    assertThat(node(1).get(path + "/events", BEARER).response().body())
+                            .contains("Held by a commit pause");
+                }
+                node(1).delete(pause, PAUSER).expect(ProblemType.PAUSE_BROKEN);
+                return true;
+            });
+        }
+    }
+
+    @Test
+    @Tag("C6")
+    void aPauseThatOmitsAGroupInUseIsBroken() {
+        String pause = beginPause();
+
+        assertThat(node(2).delete(pause.replace("-2-", "-1-"), PAUSER)
+                        .expect(ProblemType.PAUSE_BROKEN)
+                        .text("/detail"))
+                .startsWith("A group was added");
+        node(2).delete(pause, PAUSER).expect(ProblemType.PAUSE_BROKEN);
+    }
+
+    @Test
+    void anOperatorMayNotPauseCommits() {
+        node(1).post("/v1/pauses", "", "Authorization", "Bearer anna-" + SECRET).expect(ProblemType.FORBIDDEN);
+    }
+
+    @Test
+    @Tag("C4")
+    @Order(Order.DEFAULT + 1)
+    void aChangeOfLeaderBreaksAPauseAndTheNextOneLasts() {
+        String pause = beginPause();
+
+        changeLeaderOf(1);
+
+        node(2).delete(pause, PAUSER).expect(ProblemType.PAUSE_BROKEN);
+        await().atMost(TIMEOUT).until(() -> node(2).delete(beginPause(), PAUSER).status() == 204);
+    }
+
+    /** Returns the path of a new pause. */
+    private static String beginPause() {
+        Api.Reply begun = await().atMost(TIMEOUT)
+                .until(
+                        () -> node(1).post("/v1/pauses", "{'participants':['a','b'],'limit':'5s'}", PAUSER),
+                        reply -> reply.status() == 201);
+        return begun.header("Location").orElseThrow();
+    }
+
+    /** Returns the path of a new transaction in the given group. */
+    private static String beginIn(int group) {
+        while (true) {
+            String id = node(1).post(
+                            "/v1/transactions",
+                            "{'timeout':'10m'}",
+                            with("Idempotency-Key", "pause-" + KEYS.incrementAndGet()))
+                    .expect(201)
+                    .text("/id");
+            if (TransactionId.parse(id).group() == group) {
+                return "/v1/transactions/" + id;
+            }
+            node(1).post("/v1/transactions/" + id + "/abort", "", BEARER).expect(200);
+        }
+    }
+
     private static void changeLeaderOf(String id) {
-        int group = TransactionId.parse(id).group();
+        changeLeaderOf(TransactionId.parse(id).group());
+    }
+
+    private static void changeLeaderOf(int group) {
         String leaderField = "/groups/" + group + "/leader";
         String next = node(1).get("/v1/cluster", BEARER).text(leaderField).equals("n1") ? "n2" : "n1";
 

@@ -56,6 +56,9 @@ public interface CommitProtocol {
         return Long.MAX_VALUE;
     }
 
+    /** Hastens the work after which no earlier leader can commit, because a commit pause is waiting for it (C3). */
+    default void settleEarlierTerms() {}
+
     /** Returns how far the retention horizon may advance now, at most to {@code target}. */
     default Horizon limitHorizon(Horizon target, long now) {
         return target;

@@ -6,9 +6,11 @@ import io.assent.protocol.Member;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.TransactionId;
+import io.assent.protocol.pause.PauseScope;
 import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.LogRecord;
 import io.assent.protocol.state.OutcomeReader;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
@@ -64,6 +66,15 @@ public interface Group {
      * @param announcement tells the initiator to commit. It runs on the event loop, and must not block
      */
     record InlineCommit(String participant, boolean acknowledgesLater, Runnable announcement) {}
+
+    /**
+     * The parameters of a commit pause.
+     *
+     * @param key the number with which the reader ends the pause
+     * @param limit the longest time for which commits are held
+     * @param maxWait the longest time for which the request waits for its turn
+     */
+    record Pause(long key, PauseScope scope, Duration limit, Duration maxWait) {}
 
     /** Returns the group number. */
     int number();
@@ -123,6 +134,18 @@ public interface Group {
      * acknowledged before this call has been applied locally.
      */
     CompletableFuture<LeaderResponse> barrier();
+
+    /**
+     * Begins a commit pause. The response is {@link LeaderResponse.Paused} once the earlier commits have finished,
+     * {@link LeaderResponse.NotPaused} or {@link LeaderResponse.Plain}.
+     */
+    CompletableFuture<LeaderResponse> pause(Pause pause);
+
+    /**
+     * Ends a commit pause. The response is {@link LeaderResponse.Paused} only if the pause has lasted until now, and it
+     * then also serves as a read barrier.
+     */
+    CompletableFuture<LeaderResponse> endPause(long key);
 
     /**
      * Appends a change of rows if this node leads the group in the given term. Responds with

@@ -292,6 +292,16 @@ public final class GroupRuntime implements Group, Log.Listener, AutoCloseable {
     }
 
     @Override
+    public CompletableFuture<LeaderResponse> pause(Pause pause) {
+        return offer(new Request.Pause(pause, new CompletableFuture<>()));
+    }
+
+    @Override
+    public CompletableFuture<LeaderResponse> endPause(long key) {
+        return offer(new Request.EndPause(key, new CompletableFuture<>()));
+    }
+
+    @Override
     public CompletableFuture<LeaderResponse> write(LogRecord.RowsChanged record, long term, boolean newWork) {
         return offer(new Request.Write(record, term, newWork, new CompletableFuture<>()));
     }

@@ -119,6 +119,11 @@ final class Handover {
         }
     }
 
+    /** Returns whether no handover is in progress. */
+    boolean isServing() {
+        return stage == Stage.SERVING;
+    }
+
     /** Returns whether the node is stopping and nothing more can be done for this leader's transactions. */
     boolean isStopped() {
         return stage == Stage.STOPPED;

@@ -135,6 +135,13 @@ final class InlineCommits {
         }
     }
 
+    /** Sends every withheld COMMIT now, because a commit pause is waiting for the acknowledgements (C2). */
+    void sendAll() {
+        while (!withheld.isEmpty()) {
+            end(withheld.firstEntry().getKey());
+        }
+    }
+
     /** Returns a transaction to ordinary delivery, and sends its withheld COMMIT if that is still needed. */
     void end(TransactionId id) {
         offers.remove(id);

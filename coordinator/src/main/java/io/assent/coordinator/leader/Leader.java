@@ -124,6 +124,7 @@ final class Leader {
     /** Withdraws this leader's queued messages and completes its pending requests. The table is left unchanged. */
     void retire() {
         context.delivery().withdraw(outbox);
+        driver.pauses().retire();
         driver.abandon();
         pipeline.abandon();
         protocols.retire();
@@ -157,6 +158,7 @@ final class Leader {
         if (context.settings().capacity().isHeapShort()) {
             table.clearRecent();
         }
+        driver.pauses().runDueTasks(now, handover.isServing());
         inlineCommits().sendOverdue(now);
         instances.runDueTasks(now);
         table.unconfirmedAborts().resendIfDue(outbox, now);
@@ -194,7 +196,7 @@ final class Leader {
         long next = Math.min(nextHeartbeatAt(), Math.min(table.nextTimerAt(), retention.nextCheckAt()));
         next = Math.min(next, Math.min(protocols.nextTaskAt(), registration.nextCheckAt()));
         next = Math.min(next, Math.min(handover.nextCheckAt(), inlineCommits().nextDueAt()));
-        next = Math.min(next, instances.nextCheckAt());
+        next = Math.min(next, Math.min(instances.nextCheckAt(), driver.pauses().nextTaskAt()));
         return Math.max(0, Math.min(next - now, pipeline.millisUntilFlush(now)));
     }
 
@@ -325,6 +327,8 @@ final class Leader {
             case Request.Begin begin -> begin(begin);
             case Request.Barrier barrier -> pipeline.addBarrier(barrier.response());
             case Request.Acknowledge ack -> driver.acknowledge(ack.id(), ack.participant());
+            case Request.Pause pause -> driver.pauses().begin(pause);
+            case Request.EndPause end -> driver.pauses().end(end);
             case Request.Write write -> write(write);
             case Request.Settle settle -> {
                 driver.recover(settle.id());

@@ -2,12 +2,14 @@ package io.assent.coordinator.leader;
 
 import io.assent.protocol.RequestRefusal;
 import io.assent.protocol.TransactionId;
+import io.assent.protocol.pause.PauseRefusal;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
 
 /** The response of a group's leader to a request. A rejection is a regular response, not an exception. */
 public sealed interface LeaderResponse {
@@ -38,6 +40,16 @@ public sealed interface LeaderResponse {
 
     /** A completed read barrier: everything acknowledged before the request has been applied locally. */
     record Barrier(long index, long term) implements LeaderResponse {}
+
+    /** A commit pause is confirmed, or has lasted until the request to end it. */
+    record Paused(long ticket) implements LeaderResponse {}
+
+    /**
+     * A commit pause was refused, or has not lasted until the request to end it.
+     *
+     * @param refusal the reason for a refusal, otherwise null
+     */
+    record NotPaused(@Nullable PauseRefusal refusal) implements LeaderResponse {}
 
     /** Responses that contain no data. */
     enum Plain implements LeaderResponse {

@@ -32,7 +32,8 @@ final class Mailbox {
 
     /** Queues a request, or completes it with {@code OVERLOADED} if there is no capacity. */
     void offer(Request request) {
-        boolean finishesTransaction = request instanceof Request.OfTransaction && !(request instanceof Request.Enlist);
+        boolean finishesTransaction = request instanceof Request.EndPause
+                || (request instanceof Request.OfTransaction && !(request instanceof Request.Enlist));
         if (requests.offer(request) || (finishesTransaction && reservedRequests.offer(request))) {
             wake();
         } else {

@@ -1,6 +1,7 @@
 package io.assent.coordinator.leader;
 
 import io.assent.protocol.coordinator.Phase;
+import io.assent.protocol.pause.PauseQueue;
 
 /** Receives transaction lifecycle events for metrics. Called on the group's event loop, so it must not block. */
 public interface Observer {
@@ -16,4 +17,7 @@ public interface Observer {
 
     /** Called when this leader adopts a transaction that an earlier leader began. */
     void adopted(Transaction transaction);
+
+    /** Called when a commit pause ends, with the time for which it has held commits. */
+    void paused(PauseQueue.Ending ending, long millis);
 }

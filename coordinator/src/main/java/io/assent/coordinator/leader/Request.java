@@ -48,6 +48,10 @@ sealed interface Request {
 
     record Barrier(CompletableFuture<LeaderResponse> response) implements Request {}
 
+    record Pause(Group.Pause pause, CompletableFuture<LeaderResponse> response) implements Request {}
+
+    record EndPause(long key, CompletableFuture<LeaderResponse> response) implements Request {}
+
     record Write(LogRecord.RowsChanged record, long term, boolean newWork, CompletableFuture<LeaderResponse> response)
             implements Request {}
 

@@ -37,6 +37,7 @@ final class TransactionDriver {
     private final PendingResolutions resolutions;
     private final Protocols protocols;
     private final InlineCommits inlineCommits;
+    private final PauseDriver pauses;
     private boolean deposed;
 
     TransactionDriver(
@@ -53,11 +54,16 @@ final class TransactionDriver {
         this.waiters = waiters;
         this.resolutions = resolutions;
         inlineCommits = new InlineCommits(outbox);
+        pauses = new PauseDriver(context, table, this, pipeline);
         protocols = new Protocols(context.paxosCommit().apply(new LeaderAccess(this, table, context, pipeline)));
     }
 
     InlineCommits inlineCommits() {
         return inlineCommits;
+    }
+
+    PauseDriver pauses() {
+        return pauses;
     }
 
     Protocols protocols() {
@@ -81,7 +87,7 @@ final class TransactionDriver {
         boolean isNew = request instanceof Request.Enlist
                 && step.next().members().size() > entry.role().members().size();
         RequestRefusal rejection = step.rejection();
-        if (rejection == RequestRefusal.ADOPTING) {
+        if (rejection == RequestRefusal.ADOPTING || pauses.holds(entry, step)) {
             entry.defer(request);
         } else if (rejection != null) {
             request.response().complete(new LeaderResponse.Rejected(rejection, entry.toView()));
@@ -113,6 +119,13 @@ final class TransactionDriver {
                 pipeline.markAwaited();
             }
         }
+    }
+
+    /** Applies a transaction's deferred requests in their order. Those that must still wait are deferred again. */
+    void acceptDeferred(TransactionTable.Entry entry) {
+        List<Request.OfTransaction> deferred = new ArrayList<>(entry.deferred());
+        entry.deferred().clear();
+        deferred.forEach(request -> accept(entry, request));
     }
 
     /** Queues an outcome again for each member whose fallback endpoint a repeated commit request has supplied. */
@@ -246,9 +259,7 @@ final class TransactionDriver {
         }
         inlineCommits.afterStep(entry, context.nanos());
         if (next.phase() != Phase.ADOPTING && !entry.deferred().isEmpty()) {
-            List<Request.OfTransaction> deferred = new ArrayList<>(entry.deferred());
-            entry.deferred().clear();
-            deferred.forEach(request -> accept(entry, request));
+            acceptDeferred(entry);
         }
         if (entry.role().settled() && table.contains(next.id())) {
             evict(entry);

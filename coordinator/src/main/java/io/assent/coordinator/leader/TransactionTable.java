@@ -155,7 +155,7 @@ final class TransactionTable implements LeaderTable {
             setDeliveryStatus(branch, last.attempts(), last.lastError(), true);
         }
 
-        /** Returns the requests that are deferred until the log has applied the record that they depend on. */
+        /** Returns the requests that are deferred until the log has applied a record, or until a commit pause ends. */
         List<Request.OfTransaction> deferred() {
             return deferred;
         }

@@ -4,6 +4,7 @@ import io.assent.coordinator.leader.AbortCause;
 import io.assent.coordinator.leader.Observer;
 import io.assent.coordinator.leader.Transaction;
 import io.assent.protocol.coordinator.Phase;
+import io.assent.protocol.pause.PauseQueue;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
@@ -15,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 import org.springframework.stereotype.Component;
 
 /**
- * Records metrics for transaction outcomes, phase durations and adoptions. Called on the groups' event loops, so it
+ * Records metrics for transaction outcomes, phase durations, adoptions and commit pauses. Called on the groups' event loops, so it
  * does not block.
  */
 @Component
@@ -102,6 +103,16 @@ public final class TransactionMetrics implements Observer {
     @Override
     public void adopted(Transaction transaction) {
         adopted.increment();
+    }
+
+    @Override
+    public void paused(PauseQueue.Ending ending, long millis) {
+        Timer.builder("assent.pauses")
+                .description("Time for which a commit pause held the commits of a group that this node leads. The"
+                        + " result is ended (by its reader), expired (at its limit or a change of leader) or refused")
+                .tag("result", tag(ending))
+                .register(meters)
+                .record(millis, TimeUnit.MILLISECONDS);
     }
 
     private static String tag(Enum<?> constant) {

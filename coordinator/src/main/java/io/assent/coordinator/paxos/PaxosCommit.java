@@ -38,7 +38,7 @@ public final class PaxosCommit implements CommitProtocol {
     private static final int PAGE_SIZE = 1_000;
     private static final long SEARCH_INTERVAL_MILLIS = 10_000;
 
-    /** The interval while a replica change waits for new acceptors and for the floor to pass the old ones (E4). */
+    /** The interval while a replica change (E4) or a commit pause (C3) waits for the floor to pass earlier acceptors. */
     private static final long CHANGE_INTERVAL_MILLIS = 500;
 
     private static final long SEAL_TIMEOUT_MILLIS = 10_000;
@@ -54,6 +54,7 @@ public final class PaxosCommit implements CommitProtocol {
     private final Settlement settlement;
     private final ForgetFence fence;
     private long lastSearchAt;
+    private boolean pauseWaiting;
 
     /** Creates the protocol for a new term and registers it as the only listener for votes. */
     public PaxosCommit(LeaderAccess leader, Acceptors acceptors) {
@@ -162,7 +163,9 @@ public final class PaxosCommit implements CommitProtocol {
         registry.resumeWaiting();
         AcceptorLists lists = state().acceptors();
         boolean used = !lists.all().isEmpty();
-        long interval = state().areAcceptorsInPlace() ? SEARCH_INTERVAL_MILLIS : CHANGE_INTERVAL_MILLIS;
+        long interval =
+                state().areAcceptorsInPlace() && !pauseWaiting ? SEARCH_INTERVAL_MILLIS : CHANGE_INTERVAL_MILLIS;
+        pauseWaiting = false;
         if (used && now >= lastSearchAt + interval) {
             lastSearchAt = now;
             registry.refresh();
@@ -177,6 +180,11 @@ public final class PaxosCommit implements CommitProtocol {
         fence.work(now);
         settlement.settle(fence.sealed(), leader.table().ids()).ifPresent(leader::append);
         return Math.min(used ? lastSearchAt + interval : Long.MAX_VALUE, calls.sendDue(now));
+    }
+
+    @Override
+    public void settleEarlierTerms() {
+        pauseWaiting = true;
     }
 
     private void search(AcceptorList.Entry acceptor, @Nullable TransactionId after) {

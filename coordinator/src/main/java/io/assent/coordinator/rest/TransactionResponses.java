@@ -92,6 +92,8 @@ final class TransactionResponses {
             case LeaderResponse.KeyAtHome home -> Optional.of(redirect(home.group(), path));
             case LeaderResponse.Shortage shortage -> Optional.of(problem(problemOf(shortage), group, path));
             case LeaderResponse.Barrier barrier -> throw new IllegalStateException("Unexpected barrier result");
+            case LeaderResponse.Paused paused -> throw new IllegalStateException("Unexpected result of a pause");
+            case LeaderResponse.NotPaused refused -> throw new IllegalStateException("Unexpected result of a pause");
         };
     }
 

@@ -4,6 +4,7 @@ import static io.assent.coordinator.security.Role.INITIATOR;
 import static io.assent.coordinator.security.Role.NODE;
 import static io.assent.coordinator.security.Role.OPERATOR;
 import static io.assent.coordinator.security.Role.PARTICIPANT;
+import static io.assent.coordinator.security.Role.PAUSER;
 import static io.assent.coordinator.security.Role.VIEWER;
 
 import io.assent.protocol.wire.ApiPaths;
@@ -43,6 +44,10 @@ public final class AccessRules {
             rule(POST, ApiPaths.LEASES, INITIATOR),
             rule(POST, ApiPaths.LEASES_RELEASE, INITIATOR),
             rule(POST, ApiPaths.BATCH, Role.values()), // Each batch item is checked against its own rule.
+            rule(POST, ApiPaths.PAUSES, PAUSER),
+            rule("DELETE", ApiPaths.PAUSE, PAUSER),
+            rule(POST, ApiPaths.CLUSTER_PAUSE, PAUSER), // A node forwards these two with the reader's credential.
+            rule(POST, ApiPaths.CLUSTER_RESUME, PAUSER),
             rule(POST, ApiPaths.OUTCOMES_LOOKUP, PARTICIPANT),
             rule(POST, ApiPaths.WAITS, PARTICIPANT),
             rule(POST, ApiPaths.ACTIONS, PARTICIPANT),

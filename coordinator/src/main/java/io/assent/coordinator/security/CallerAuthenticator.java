@@ -178,7 +178,7 @@ public final class CallerAuthenticator {
     boolean limitedCallersCanNameEndpoints() {
         Stream<Role> ofClients = clients.stream().flatMap(client -> client.caller().roles().stream());
         return Stream.concat(ofClients, jwtCallers == null ? Stream.empty() : jwtCallers.possibleRoles().stream())
-                .anyMatch(role -> role != Role.OPERATOR && role != Role.VIEWER);
+                .anyMatch(role -> role != Role.OPERATOR && role != Role.VIEWER && role != Role.PAUSER);
     }
 
     /**

@@ -79,7 +79,7 @@ final class ClientReader {
         require(
                 !client.roles().isEmpty(),
                 property + ".roles is missing, so the client \"" + client.name() + "\" has no permissions.",
-                "Set at least one of INITIATOR, PARTICIPANT, OPERATOR, VIEWER and NODE.");
+                "Set at least one of INITIATOR, PARTICIPANT, OPERATOR, VIEWER, PAUSER and NODE.");
         boolean isParticipant = client.roles().contains(Role.PARTICIPANT);
         require(
                 !isParticipant || !client.participants().isEmpty(),

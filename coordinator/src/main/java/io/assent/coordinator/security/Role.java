@@ -13,6 +13,8 @@ public enum Role {
     OPERATOR,
     /** Has read-only access to transactions, participants, cluster state and metrics. */
     VIEWER,
+    /** Pauses commits for a consistent read, which can halve the time in which they flow. */
+    PAUSER,
     /** Another coordinator of the cluster. */
     NODE
 }

@@ -18,8 +18,8 @@ import org.springframework.util.Assert;
  * @param secretFile File that contains the shared secret and is reloaded when it changes. During a rotation it contains
  *     two values separated by whitespace: both are accepted, and the first is sent.
  * @param clients Services and people with their own credentials and permissions. Each has a name, a secret, secret-file
- *     or certificate, roles (INITIATOR, PARTICIPANT, OPERATOR, VIEWER, NODE) and, for a PARTICIPANT, participants. Must
- *     be the same on every node.
+ *     or certificate, roles (INITIATOR, PARTICIPANT, OPERATOR, VIEWER, PAUSER, NODE) and, for a PARTICIPANT,
+ *     participants. Must be the same on every node.
  * @param participantSecret Secret sent to participants that do not verify signatures, which configure it as their
  *     assent.security.secret. It grants no permissions on the coordinator. Defaults to the shared secret.
  * @param participantSecretFile File that contains the participant secret and is reloaded when it changes.

@@ -14,6 +14,7 @@ import io.assent.protocol.coordinator.IntentLog;
 import io.assent.protocol.coordinator.Phase;
 import io.assent.protocol.message.Message;
 import io.assent.protocol.message.Reply;
+import io.assent.protocol.pause.PauseQueue;
 import io.assent.protocol.state.ApplyResult;
 import io.assent.protocol.state.GroupState;
 import io.assent.protocol.state.LogRecord;
@@ -54,6 +55,7 @@ final class LeaderFixture {
     final ScriptedCapacity capacity = new ScriptedCapacity();
     final Map<Phase, Duration> phases = new EnumMap<>(Phase.class);
     final List<Duration> commitLatencies = new ArrayList<>();
+    final List<String> pauses = new ArrayList<>();
     private final AtomicLong nanos = new AtomicLong();
     private final SteadyClock clock = new SteadyClock(1_000_000, nanos::get);
     private final Mailbox mailbox;
@@ -457,6 +459,11 @@ final class LeaderFixture {
 
         @Override
         public void adopted(Transaction transaction) {}
+
+        @Override
+        public void paused(PauseQueue.Ending ending, long millis) {
+            pauses.add(ending + " " + millis);
+        }
     }
 
     /** Records the types of the live events that are published while {@code subscribed} is set. */
