@@ -18,4 +18,8 @@ interface AccountRepository extends JpaRepository<Account, String> {
     @Modifying(flushAutomatically = true, clearAutomatically = true)
     @Query("update Account a set a.balance = a.balance + :amount where a.id = :id and a.balance + :amount >= 0")
     int add(String id, BigDecimal amount);
+
+    /** Returns the sum of all balances. One statement reads from one snapshot, and takes no locks. */
+    @Query("select coalesce(sum(a.balance), 0) from Account a")
+    BigDecimal total();
 }

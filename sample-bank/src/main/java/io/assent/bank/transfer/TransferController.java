@@ -1,12 +1,7 @@
 package io.assent.bank.transfer;
 
 import jakarta.validation.Valid;
-import java.net.URI;
-import java.util.Locale;
 import org.jspecify.annotations.Nullable;
-import org.springframework.http.HttpStatus;
-import org.springframework.http.ProblemDetail;
-import org.springframework.web.ErrorResponseException;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RequestBody;
 import org.springframework.web.bind.annotation.RequestHeader;
@@ -17,11 +12,11 @@ import org.springframework.web.bind.annotation.RestController;
 class TransferController {
 
     private final Transfers transfers;
-    private final TransferProperties properties;
+    private final BankUrls bankUrls;
 
-    TransferController(Transfers transfers, TransferProperties properties) {
+    TransferController(Transfers transfers, BankUrls bankUrls) {
         this.transfers = transfers;
-        this.properties = properties;
+        this.bankUrls = bankUrls;
     }
 
     @PostMapping("/transfers")
@@ -29,31 +24,11 @@ class TransferController {
             @Valid @RequestBody Transfer transfer,
             @RequestHeader(name = "Idempotency-Key", required = false) @Nullable String key) {
         if (key != null && key.isBlank()) {
-            throw badRequest("Idempotency-Key is empty. Send a value that identifies the transfer, or omit the header");
+            throw BankUrls.badRequest(
+                    "Idempotency-Key is empty. Send a value that identifies the transfer, or omit the header");
         }
-        validateBankUrl("from.bank", transfer.from().bank());
-        validateBankUrl("to.bank", transfer.to().bank());
+        bankUrls.validate("from.bank", transfer.from().bank());
+        bankUrls.validate("to.bank", transfer.to().bank());
         return transfers.execute(transfer, key);
-    }
-
-    private void validateBankUrl(String field, URI bank) {
-        boolean http = "http".equalsIgnoreCase(bank.getScheme()) || "https".equalsIgnoreCase(bank.getScheme());
-        if (!http
-                || bank.getHost() == null
-                || bank.getRawUserInfo() != null
-                || bank.getRawQuery() != null
-                || bank.getRawFragment() != null) {
-            throw badRequest(field + " must be the base URL of a bank, for example http://127.0.0.1:8091");
-        }
-        if (!properties.allowedHosts().contains(bank.getHost().toLowerCase(Locale.ROOT))) {
-            throw badRequest(
-                    field + ": the host " + bank.getHost() + " is not allowed. Add it to bank.transfer.allowed-hosts.");
-        }
-    }
-
-    private static ErrorResponseException badRequest(String detail) {
-        ProblemDetail problem = ProblemDetail.forStatusAndDetail(HttpStatus.BAD_REQUEST, detail);
-        problem.setType(URI.create("urn:assent:bank:invalid-request"));
-        return new ErrorResponseException(HttpStatus.BAD_REQUEST, problem, null);
     }
 }

@@ -1,4 +1,4 @@
-/** Transfers between accounts at the same bank or at different banks: the initiator side of a transfer. */
+/** Operations that involve several banks: initiating a transfer, and reading a consistent total. */
 @NullMarked
 package io.assent.bank.transfer;
 

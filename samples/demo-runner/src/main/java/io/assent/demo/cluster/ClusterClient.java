@@ -83,6 +83,29 @@ public final class ClusterClient {
                 .toBodilessEntity();
     }
 
+    /** Returns the sum of the banks' totals, which are read one after another. */
+    public Optional<BigDecimal> plainTotal(List<Server> banks) {
+        Optional<BigDecimal> sum = Optional.of(BigDecimal.ZERO);
+        for (Server bank : banks) {
+            sum = sum.flatMap(earlier -> get(bank, "/total", Total.class).map(own -> earlier.add(own.total())));
+        }
+        return sum;
+    }
+
+    /** Returns the total of all banks, as one of them reads it in a commit pause. */
+    public Optional<BigDecimal> consistentTotal(Server reader, List<Server> banks) {
+        return get(reader, consistentTotalPath(banks), Total.class).map(Total::total);
+    }
+
+    /** Returns the path and the query at which any bank serves the consistent total of these banks. */
+    public static String consistentTotalPath(List<Server> banks) {
+        return banks.stream()
+                .map(bank -> bank.name() + "=" + bank.url())
+                .collect(Collectors.joining("&", "/total/consistent?", ""));
+    }
+
+    private record Total(BigDecimal total) {}
+
     /** Returns the leader of the first group, as this coordinator sees it. */
     public Optional<String> leader(Server coordinator) {
         return firstGroup(coordinator).map(ClusterView.Group::leader);
