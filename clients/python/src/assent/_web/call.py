@@ -222,24 +222,33 @@ class Call:
         elif self._branch and not successful:
             scope.abort(f"The handler responded with status {outcome}.")
         if self._branch:
-            try:
-                await self._branch.finish()
-            finally:
-                explain_retry(scope, scope.failure)
-                if scope.failure and self._must_vote_no(scope, outcome):
-                    await self._branch.vote_no(outcome if isinstance(outcome, int) and is_error else None)
+            await self._finish_branch(self._branch, scope, outcome)
+        self._end_scope(scope)
+        if scope.failure:
+            return None if is_error else self._report_failure(scope)
+        if successful:
+            self._state = _State.SUCCEEDED
+            if self.held and self._branch:
+                self.held.count(scope)
+        return None
+
+    async def _finish_branch(self, branch: CallBranch, scope: Scope, outcome: int | BaseException) -> None:
+        """Prepares the branch, or rolls it back if the scope has failed. A rollback may also abort the transaction."""
+        try:
+            await branch.finish()
+        finally:
+            explain_retry(scope, scope.failure)
+            if scope.failure and self._must_vote_no(scope, outcome):
+                await branch.vote_no(outcome if isinstance(outcome, int) and outcome >= 400 else None)
+
+    def _end_scope(self, scope: Scope) -> None:
+        """Leaves later code, such as a teardown, without a branch. Only a caller's transaction forbids its writes."""
         if scope.failure and scope.has_own_commit and self._on_undone_commit:
             self._on_undone_commit(self._request.route)
-        # Later code, such as a teardown, has no branch. Only a caller's transaction still forbids its writes.
         self._context.client = None
         if not scope.distributed:
             self._context.scope = None
         scope.end()
-        if successful and not scope.failure:
-            self._state = _State.SUCCEEDED
-            if self.held and self._branch:
-                self.held.count(scope)
-        return self._report_failure(scope) if scope.failure and not is_error else None
 
     def _must_vote_no(self, scope: Scope, outcome: int | BaseException) -> bool:
         """Returns whether a failed call aborts the transaction. Otherwise, its caller decides."""
@@ -269,27 +278,39 @@ class Call:
 
     def seal(self, status: int, headers: Any) -> int:
         """Ends the request's part in its saga, sets the client's response headers, and returns the status to send."""
-        report = self._branch.header if self._branch else None
-        own = {"Assent-Branch": report, "Cache-Control": "no-store"} if report else {}
         if self.held and self._branch and self._state is _State.SUCCEEDED and status >= 400:
             self.held.scope.abort(f"A middleware replaced the response to a successful call with status {status}.")
         if self.saga:
             self.saga.end()
-            # A route that only forwards its request passes on the effects that it has copied.
-            if self.saga.has_effects or "Assent-Call-Effects" not in headers:
-                own |= self.saga.response_headers()
-            if self.saga.failure and status < 400:
-                log.error("The request's status was replaced with 500. %s", self.saga.failure)
-        distributed = self.scope and self.scope.distributed
-        for name, requested in (("Assent-Branch", distributed), ("Assent-Call-Effects", self.saga)):
-            if name in headers and not requested:
-                del headers[name]
-        for name, value in own.items():
-            headers[name] = value
-        if self._escaped and status < 400:
+        self._set_branch_headers(headers)
+        self._set_saga_headers(headers)
+        return status if status >= 400 else self._checked_success(status)
+
+    def _set_branch_headers(self, headers: Any) -> None:
+        """Names the branch. A caller without a transaction must not see a header that the route has copied."""
+        if "Assent-Branch" in headers and not (self.scope and self.scope.distributed):
+            del headers["Assent-Branch"]
+        if self._branch and (report := self._branch.header):
+            headers["Assent-Branch"] = report
+            headers["Cache-Control"] = "no-store"
+
+    def _set_saga_headers(self, headers: Any) -> None:
+        """Reports the request's effects. A route that only forwards its request passes on those that it has copied."""
+        copied = "Assent-Call-Effects" in headers
+        if copied and not self.saga:
+            del headers["Assent-Call-Effects"]
+        if self.saga and (self.saga.has_effects or not copied):
+            for name, value in self.saga.response_headers().items():
+                headers[name] = value
+
+    def _checked_success(self, status: int) -> int:
+        """Returns the status, or 500 if it would hide a failure."""
+        saga_failure = self.saga.failure if self.saga else None
+        if saga_failure:
+            log.error("The request's status was replaced with 500. %s", saga_failure)
+        if self._escaped:
             log.error("The status of %r was replaced with 500. %s", self._request.route[:200], self._escaped)
-            return 500
-        return 500 if status < 400 and any(scope and scope.failure for scope in (self.scope, self.saga)) else status
+        return 500 if saga_failure or self._escaped or (self.scope and self.scope.failure) else status
 
     @property
     def has_callbacks(self) -> bool:
