@@ -139,8 +139,8 @@
         <test.jvm>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=512m -XX:-UseCodeCacheFlushing -XX:+UseSerialGC -Xms1g -XX:MetaspaceSize=512m</test.jvm>
         <!-- Saves page faults, which are expensive in virtual machines. The option exists only on Linux. -->
         <test.hugePages>-XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages</test.hugePages>
-        <!-- Loading classes dominates many tests. The servers that a test starts inherit these options. Classes are still
-             verified in the training runs of the coordinator and the bank (TestJars), and on Spring Boot 3.5. -->
+        <!-- Loading classes dominates many tests, so only the second tier verifies them. The servers that a test starts
+             inherit these options. -->
         <test.classes>-XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</test.classes>
         <!-- By default, each Tomcat creates a temporary directory and never deletes it. -->
         <test.tomcat>-Dserver.tomcat.basedir=target/tomcat</test.tomcat>
@@ -169,6 +169,7 @@
         <release.skip.archive>true</release.skip.archive>
     </properties>
 
+    <!-- Only the dependencies that several modules use. -->
     <dependencyManagement>
         <dependencies>
             <dependency>
@@ -219,34 +220,9 @@
                 <version>${project.version}</version>
             </dependency>
             <dependency>
-                <groupId>org.apache.ratis</groupId>
-                <artifactId>ratis-server</artifactId>
-                <version>${ratis.version}</version>
-            </dependency>
-            <dependency>
-                <groupId>org.apache.ratis</groupId>
-                <artifactId>ratis-client</artifactId>
-                <version>${ratis.version}</version>
-            </dependency>
-            <dependency>
-                <groupId>org.apache.ratis</groupId>
-                <artifactId>ratis-grpc</artifactId>
-                <version>${ratis.version}</version>
-            </dependency>
-            <dependency>
-                <groupId>org.apache.ratis</groupId>
-                <artifactId>ratis-metrics-dropwizard3</artifactId>
-                <version>${ratis.version}</version>
-            </dependency>
-            <dependency>
                 <groupId>info.picocli</groupId>
                 <artifactId>picocli</artifactId>
                 <version>${picocli.version}</version>
-            </dependency>
-            <dependency>
-                <groupId>org.rocksdb</groupId>
-                <artifactId>rocksdbjni</artifactId>
-                <version>${rocksdb.version}</version>
             </dependency>
             <dependency>
                 <groupId>io.github.resilience4j</groupId>
@@ -254,33 +230,8 @@
                 <version>${resilience4j.version}</version>
             </dependency>
             <dependency>
-                <groupId>io.github.openfeign</groupId>
-                <artifactId>feign-core</artifactId>
-                <version>${feign.version}</version>
-            </dependency>
-            <dependency>
-                <groupId>io.github.openfeign</groupId>
-                <artifactId>feign-hc5</artifactId>
-                <version>${feign.version}</version>
-            </dependency>
-            <dependency>
-                <groupId>io.github.openfeign</groupId>
-                <artifactId>feign-slf4j</artifactId>
-                <version>${feign.version}</version>
-            </dependency>
-            <dependency>
-                <groupId>io.github.resilience4j</groupId>
-                <artifactId>resilience4j-spring6</artifactId>
-                <version>${resilience4j.version}</version>
-            </dependency>
-            <dependency>
                 <groupId>org.springframework.cloud</groupId>
                 <artifactId>spring-cloud-commons</artifactId>
-                <version>${spring-cloud.version}</version>
-            </dependency>
-            <dependency>
-                <groupId>org.springframework.cloud</groupId>
-                <artifactId>spring-cloud-openfeign-core</artifactId>
                 <version>${spring-cloud.version}</version>
             </dependency>
             <dependency>
@@ -296,16 +247,6 @@
                 </exclusions>
             </dependency>
             <dependency>
-                <groupId>org.springframework.cloud</groupId>
-                <artifactId>spring-cloud-starter</artifactId>
-                <version>${spring-cloud.version}</version>
-            </dependency>
-            <dependency>
-                <groupId>org.springframework.modulith</groupId>
-                <artifactId>spring-modulith-events-core</artifactId>
-                <version>${spring-modulith.version}</version>
-            </dependency>
-            <dependency>
                 <groupId>org.springframework.modulith</groupId>
                 <artifactId>spring-modulith-events-jackson</artifactId>
                 <version>${spring-modulith.version}</version>
@@ -316,155 +257,14 @@
                 <version>${spring-modulith.version}</version>
             </dependency>
             <dependency>
-                <groupId>org.springframework.retry</groupId>
-                <artifactId>spring-retry</artifactId>
-                <version>${spring-retry.version}</version>
-            </dependency>
-            <dependency>
-                <groupId>com.alibaba</groupId>
-                <artifactId>druid</artifactId>
-                <version>${druid.version}</version>
-            </dependency>
-            <dependency>
-                <groupId>com.baomidou</groupId>
-                <artifactId>dynamic-datasource-spring</artifactId>
-                <version>${dynamic-datasource.version}</version>
-            </dependency>
-            <dependency>
-                <groupId>com.alibaba</groupId>
-                <artifactId>druid-spring-boot-4-starter</artifactId>
-                <version>${druid.version}</version>
-            </dependency>
-            <dependency>
-                <groupId>com.baomidou</groupId>
-                <artifactId>dynamic-datasource-spring-boot4-starter</artifactId>
-                <version>${dynamic-datasource.version}</version>
-                <exclusions>
-                    <!-- Its auto-configuration would apply to every test. -->
-                    <exclusion>
-                        <groupId>com.oracle.database.spring</groupId>
-                        <artifactId>*</artifactId>
-                    </exclusion>
-                </exclusions>
-            </dependency>
-            <dependency>
-                <groupId>com.baomidou</groupId>
-                <artifactId>mybatis-plus-spring-boot4-starter</artifactId>
-                <version>${mybatis-plus.version}</version>
-            </dependency>
-            <dependency>
-                <groupId>cn.dev33</groupId>
-                <artifactId>sa-token-spring-boot3-starter</artifactId>
-                <version>${sa-token.version}</version>
-                <exclusions>
-                    <exclusion>
-                        <groupId>org.springframework.boot</groupId>
-                        <artifactId>*</artifactId>
-                    </exclusion>
-                    <exclusion>
-                        <groupId>cn.dev33</groupId>
-                        <artifactId>sa-token-jackson</artifactId>
-                    </exclusion>
-                </exclusions>
-            </dependency>
-            <dependency>
-                <groupId>p6spy</groupId>
-                <artifactId>p6spy</artifactId>
-                <version>${p6spy.version}</version>
-            </dependency>
-            <dependency>
-                <groupId>software.amazon.jdbc</groupId>
-                <artifactId>aws-advanced-jdbc-wrapper</artifactId>
-                <version>${aws-jdbc-wrapper.version}</version>
-            </dependency>
-            <dependency>
-                <groupId>net.ttddyy</groupId>
-                <artifactId>datasource-proxy</artifactId>
-                <version>${datasource-proxy.version}</version>
-            </dependency>
-            <dependency>
-                <groupId>io.vavr</groupId>
-                <artifactId>vavr</artifactId>
-                <version>${vavr.version}</version>
-            </dependency>
-            <dependency>
-                <groupId>org.springdoc</groupId>
-                <artifactId>springdoc-openapi-starter-webmvc-ui</artifactId>
-                <version>${springdoc.version}</version>
-            </dependency>
-            <dependency>
                 <groupId>org.greenbytes.http</groupId>
                 <artifactId>structured-fields</artifactId>
                 <version>${structured-fields.version}</version>
             </dependency>
             <dependency>
-                <groupId>org.hdrhistogram</groupId>
-                <artifactId>HdrHistogram</artifactId>
-                <version>${hdrhistogram.version}</version>
-            </dependency>
-            <dependency>
-                <groupId>org.apache.commons</groupId>
-                <artifactId>commons-math3</artifactId>
-                <version>${commons-math3.version}</version>
-            </dependency>
-            <dependency>
                 <groupId>com.tngtech.archunit</groupId>
                 <artifactId>archunit-junit5</artifactId>
                 <version>${archunit.version}</version>
-                <scope>test</scope>
-            </dependency>
-            <!-- Helm as a library, for tests on Linux; for other systems it would bring as much again. -->
-            <dependency>
-                <groupId>com.marcnuri.helm-java</groupId>
-                <artifactId>helm-java</artifactId>
-                <version>${helm-java.version}</version>
-                <scope>test</scope>
-                <exclusions>
-                    <exclusion>
-                        <groupId>com.marcnuri.helm-java</groupId>
-                        <artifactId>darwin-amd64</artifactId>
-                    </exclusion>
-                    <exclusion>
-                        <groupId>com.marcnuri.helm-java</groupId>
-                        <artifactId>darwin-arm64</artifactId>
-                    </exclusion>
-                    <exclusion>
-                        <groupId>com.marcnuri.helm-java</groupId>
-                        <artifactId>linux-arm64</artifactId>
-                    </exclusion>
-                    <exclusion>
-                        <groupId>com.marcnuri.helm-java</groupId>
-                        <artifactId>windows-amd64</artifactId>
-                    </exclusion>
-                </exclusions>
-            </dependency>
-            <dependency>
-                <groupId>org.jdbi</groupId>
-                <artifactId>jdbi3-core</artifactId>
-                <version>${jdbi.version}</version>
-                <scope>test</scope>
-            </dependency>
-            <dependency>
-                <groupId>net.javacrumbs.shedlock</groupId>
-                <artifactId>shedlock-provider-jdbc</artifactId>
-                <version>${shedlock.version}</version>
-                <scope>test</scope>
-            </dependency>
-            <dependency>
-                <groupId>net.javacrumbs.shedlock</groupId>
-                <artifactId>shedlock-provider-jdbc-template</artifactId>
-                <version>${shedlock.version}</version>
-                <scope>test</scope>
-            </dependency>
-            <dependency>
-                <groupId>org.mybatis</groupId>
-                <artifactId>mybatis</artifactId>
-                <version>${mybatis.version}</version>
-            </dependency>
-            <dependency>
-                <groupId>org.mybatis</groupId>
-                <artifactId>mybatis-spring</artifactId>
-                <version>${mybatis-spring.version}</version>
                 <scope>test</scope>
             </dependency>
             <dependency>
@@ -740,6 +540,7 @@
                 <!-- A class may have tests in both tiers. Its second report must not replace the first. -->
                 <surefire.reportNameSuffix>system</surefire.reportNameSuffix>
                 <excludedGroups>full</excludedGroups>
+                <test.classes/>
                 <test.forks>2</test.forks>
                 <test.slowTierForks>2</test.slowTierForks>
                 <test.quiet>false</test.quiet>

@@ -136,11 +136,13 @@
         <dependency>
             <groupId>io.github.openfeign</groupId>
             <artifactId>feign-core</artifactId>
+            <version>${feign.version}</version>
             <optional>true</optional>
         </dependency>
         <dependency>
             <groupId>io.github.resilience4j</groupId>
             <artifactId>resilience4j-spring6</artifactId>
+            <version>${resilience4j.version}</version>
             <optional>true</optional>
         </dependency>
         <dependency>
@@ -151,16 +153,19 @@
         <dependency>
             <groupId>org.springframework.cloud</groupId>
             <artifactId>spring-cloud-openfeign-core</artifactId>
+            <version>${spring-cloud.version}</version>
             <optional>true</optional>
         </dependency>
         <dependency>
             <groupId>com.alibaba</groupId>
             <artifactId>druid</artifactId>
+            <version>${druid.version}</version>
             <optional>true</optional>
         </dependency>
         <dependency>
             <groupId>com.baomidou</groupId>
             <artifactId>dynamic-datasource-spring</artifactId>
+            <version>${dynamic-datasource.version}</version>
             <optional>true</optional>
         </dependency>
         <dependency>
@@ -186,11 +191,13 @@
         <dependency>
             <groupId>org.springframework.modulith</groupId>
             <artifactId>spring-modulith-events-core</artifactId>
+            <version>${spring-modulith.version}</version>
             <optional>true</optional>
         </dependency>
         <dependency>
             <groupId>org.mybatis</groupId>
             <artifactId>mybatis</artifactId>
+            <version>${mybatis.version}</version>
             <optional>true</optional>
         </dependency>
         <dependency>
@@ -337,16 +344,19 @@
                 <dependency>
                     <groupId>org.jdbi</groupId>
                     <artifactId>jdbi3-core</artifactId>
+                    <version>${jdbi.version}</version>
                     <scope>test</scope>
                 </dependency>
                 <dependency>
                     <groupId>net.javacrumbs.shedlock</groupId>
                     <artifactId>shedlock-provider-jdbc</artifactId>
+                    <version>${shedlock.version}</version>
                     <scope>test</scope>
                 </dependency>
                 <dependency>
                     <groupId>net.javacrumbs.shedlock</groupId>
                     <artifactId>shedlock-provider-jdbc-template</artifactId>
+                    <version>${shedlock.version}</version>
                     <scope>test</scope>
                 </dependency>
                 <dependency>
@@ -377,16 +387,19 @@
                 <dependency>
                     <groupId>org.mybatis</groupId>
                     <artifactId>mybatis-spring</artifactId>
+                    <version>${mybatis-spring.version}</version>
                     <scope>test</scope>
                 </dependency>
                 <dependency>
                     <groupId>io.github.openfeign</groupId>
                     <artifactId>feign-hc5</artifactId>
+                    <version>${feign.version}</version>
                     <scope>test</scope>
                 </dependency>
                 <dependency>
                     <groupId>io.github.openfeign</groupId>
                     <artifactId>feign-slf4j</artifactId>
+                    <version>${feign.version}</version>
                     <scope>test</scope>
                 </dependency>
                 <dependency>
@@ -397,6 +410,7 @@
                 <dependency>
                     <groupId>org.springframework.cloud</groupId>
                     <artifactId>spring-cloud-starter</artifactId>
+                    <version>${spring-cloud.version}</version>
                     <scope>test</scope>
                 </dependency>
                 <dependency>
@@ -407,6 +421,7 @@
                 <dependency>
                     <groupId>org.springframework.retry</groupId>
                     <artifactId>spring-retry</artifactId>
+                    <version>${spring-retry.version}</version>
                     <scope>test</scope>
                 </dependency>
                 <dependency>
@@ -422,41 +437,66 @@
                 <dependency>
                     <groupId>com.alibaba</groupId>
                     <artifactId>druid-spring-boot-4-starter</artifactId>
+                    <version>${druid.version}</version>
                     <scope>test</scope>
                 </dependency>
                 <dependency>
                     <groupId>com.baomidou</groupId>
                     <artifactId>dynamic-datasource-spring-boot4-starter</artifactId>
+                    <version>${dynamic-datasource.version}</version>
                     <scope>test</scope>
+                    <exclusions>
+                        <!-- Its auto-configuration would apply to every test. -->
+                        <exclusion>
+                            <groupId>com.oracle.database.spring</groupId>
+                            <artifactId>*</artifactId>
+                        </exclusion>
+                    </exclusions>
                 </dependency>
                 <dependency>
                     <groupId>com.baomidou</groupId>
                     <artifactId>mybatis-plus-spring-boot4-starter</artifactId>
+                    <version>${mybatis-plus.version}</version>
                     <scope>test</scope>
                 </dependency>
                 <dependency>
                     <groupId>cn.dev33</groupId>
                     <artifactId>sa-token-spring-boot3-starter</artifactId>
+                    <version>${sa-token.version}</version>
                     <scope>test</scope>
+                    <exclusions>
+                        <exclusion>
+                            <groupId>org.springframework.boot</groupId>
+                            <artifactId>*</artifactId>
+                        </exclusion>
+                        <exclusion>
+                            <groupId>cn.dev33</groupId>
+                            <artifactId>sa-token-jackson</artifactId>
+                        </exclusion>
+                    </exclusions>
                 </dependency>
                 <dependency>
                     <groupId>p6spy</groupId>
                     <artifactId>p6spy</artifactId>
+                    <version>${p6spy.version}</version>
                     <scope>test</scope>
                 </dependency>
                 <dependency>
                     <groupId>software.amazon.jdbc</groupId>
                     <artifactId>aws-advanced-jdbc-wrapper</artifactId>
+                    <version>${aws-jdbc-wrapper.version}</version>
                     <scope>test</scope>
                 </dependency>
                 <dependency>
                     <groupId>net.ttddyy</groupId>
                     <artifactId>datasource-proxy</artifactId>
+                    <version>${datasource-proxy.version}</version>
                     <scope>test</scope>
                 </dependency>
                 <dependency>
                     <groupId>io.vavr</groupId>
                     <artifactId>vavr</artifactId>
+                    <version>${vavr.version}</version>
                     <scope>test</scope>
                 </dependency>
                 <dependency>

@@ -224,10 +224,30 @@
                     </exclusions>
                     <scope>test</scope>
                 </dependency>
+                <!-- Helm as a library, for tests on Linux; for other systems it would bring as much again. -->
                 <dependency>
                     <groupId>com.marcnuri.helm-java</groupId>
                     <artifactId>helm-java</artifactId>
+                    <version>${helm-java.version}</version>
                     <scope>test</scope>
+                    <exclusions>
+                        <exclusion>
+                            <groupId>com.marcnuri.helm-java</groupId>
+                            <artifactId>darwin-amd64</artifactId>
+                        </exclusion>
+                        <exclusion>
+                            <groupId>com.marcnuri.helm-java</groupId>
+                            <artifactId>darwin-arm64</artifactId>
+                        </exclusion>
+                        <exclusion>
+                            <groupId>com.marcnuri.helm-java</groupId>
+                            <artifactId>linux-arm64</artifactId>
+                        </exclusion>
+                        <exclusion>
+                            <groupId>com.marcnuri.helm-java</groupId>
+                            <artifactId>windows-amd64</artifactId>
+                        </exclusion>
+                    </exclusions>
                 </dependency>
             </dependencies>
         </profile>
