@@ -140,12 +140,21 @@ public record JsonCodec(JsonMapper json, JavaType type, String description) {
      * @param salt empty for the hash that earlier releases stored
      */
     public String digest(@Nullable Object value, String salt) {
-        // The declared type names a subtype, and the actual class has that subtype's properties.
-        String text = salt.isEmpty()
-                ? textOf(value, ReadOnceMapper.INSTANCE.writer())
-                : textOf(value, CanonicalMapper.INSTANCE.writerFor(type))
-                        + textOf(value, CanonicalMapper.INSTANCE.writer());
+        String text = salt.isEmpty() ? textOf(value, ReadOnceMapper.INSTANCE.writer()) : canonicalText(value);
         return HexFormat.of().formatHex(Sha256.of(salt + text));
+    }
+
+    /**
+     * Returns the JSON for the declared type, which names a subtype, and then that for the actual class, which has the
+     * subtype's properties. Usually, both are the same. Stored hashes depend on that repetition.
+     */
+    private String canonicalText(@Nullable Object value) {
+        String declared = textOf(value, CanonicalMapper.INSTANCE.writerFor(type));
+        boolean same = value != null
+                && type.hasRawClass(value.getClass())
+                && !type.hasGenericTypes()
+                && !type.hasContentType();
+        return declared + (same ? declared : textOf(value, CanonicalMapper.INSTANCE.writer()));
     }
 
     private String textOf(@Nullable Object value, ObjectWriter writer) {

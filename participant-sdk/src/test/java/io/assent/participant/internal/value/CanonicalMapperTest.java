@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.annotation.JsonIdentityInfo;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.ObjectIdGenerators;
+import io.assent.protocol.api.Sha256;
 import java.time.DayOfWeek;
 import java.util.HashSet;
+import java.util.HexFormat;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -65,6 +67,24 @@ class CanonicalMapperTest {
         assertThat(hash(new Order(Set.of("a"), List.of())))
                 .isEqualTo(hash(new LaterOrder(Set.of("a"), List.of(), null)))
                 .isNotEqualTo(hash(new LaterOrder(Set.of("a"), List.of(), "free")));
+    }
+
+    static class Counted {
+        private transient int reads;
+        private final int amount = 7;
+
+        public int getAmount() {
+            reads++;
+            return amount;
+        }
+    }
+
+    @Test
+    void valueOfTheDeclaredClassIsWrittenOnceAndKeepsItsStoredHash() {
+        Counted value = new Counted();
+
+        assertThat(hash(value)).isEqualTo(HexFormat.of().formatHex(Sha256.of("salt{\"amount\":7}{\"amount\":7}")));
+        assertThat(value.reads).isOne();
     }
 
     sealed interface Payment {}
