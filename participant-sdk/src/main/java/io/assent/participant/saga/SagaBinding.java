@@ -1,5 +1,6 @@
 package io.assent.participant.saga;
 
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,6 +33,11 @@ public final class SagaBinding {
     /** Gives the current thread this saga, or none, until the returned scope is closed. */
     public static SagaContext.Scope bind(@Nullable SagaContext saga) {
         return replace(saga == null ? null : new SagaBinding(saga));
+    }
+
+    /** Returns the place for the record of a context's work. It has no type, because the API must not depend on that. */
+    public static AtomicReference<@Nullable Object> stateOf(SagaContext saga) {
+        return saga.state;
     }
 
     static SagaContext.Scope suspend() {

@@ -2,6 +2,7 @@ package io.assent.participant.saga;
 
 import io.assent.protocol.wire.LraPaths;
 import java.net.URL;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -24,6 +25,9 @@ public final class SagaContext {
 
     private final String url;
     private final String id;
+
+    /** The SDK's record of the work in this context. See {@link SagaBinding#stateOf}. */
+    final AtomicReference<@Nullable Object> state = new AtomicReference<>();
 
     /** A binding that must be closed on the thread that created it. */
     @FunctionalInterface

@@ -46,11 +46,6 @@ public final class RejectedWork {
         return Optional.ofNullable((String) request.getAttribute(ESCAPED));
     }
 
-    /** Returns whether any exception has escaped from the handler. */
-    public static boolean hasHandlerFailed(ServletRequest request) {
-        return handlerFailure(request) != null;
-    }
-
     /** Returns the exception that has escaped from the handler, or null. */
     public static @Nullable Throwable handlerFailure(ServletRequest request) {
         return (Throwable) request.getAttribute(FAILED);

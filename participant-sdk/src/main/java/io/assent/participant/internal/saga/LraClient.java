@@ -2,6 +2,7 @@ package io.assent.participant.internal.saga;
 
 import io.assent.participant.CoordinatorUnavailableException;
 import io.assent.participant.Deadline;
+import io.assent.participant.internal.concurrent.Interrupts;
 import io.assent.participant.internal.context.IndependentWork;
 import io.assent.participant.internal.http.coordinator.TextRequests;
 import io.assent.participant.internal.saga.LraRequests.CloseResult;
@@ -94,8 +95,8 @@ public final class LraClient implements Sagas, SagaLifecycle {
     }
 
     @Override
-    public SagaContext begin(String name, @Nullable String key, Duration timeout) {
-        return SagaContext.of(key == null ? start(name, timeout) : start(name, key, timeout));
+    public Sagas sagas() {
+        return this;
     }
 
     /** Returns whether work on this thread would survive the cancellation of a saga that its caller did not send. */
@@ -224,27 +225,25 @@ public final class LraClient implements Sagas, SagaLifecycle {
 
     /** Sends the cancellation after a failure, also on an interrupted thread, and adds its own failure to that one. */
     static void cancelQuietly(Runnable cancellation, SagaContext saga, Throwable failure) {
-        boolean interrupted = Thread.interrupted();
-        try {
-            cancellation.run();
-        } catch (RuntimeException e) {
-            LOG.warn("Failed to cancel a saga. If it is still active, its timeout will cancel it: saga={}", saga, e);
-            failure.addSuppressed(e);
-        } finally {
-            restoreInterrupt(interrupted);
-        }
-    }
-
-    private static void restoreInterrupt(boolean interrupted) {
-        if (interrupted) {
-            Thread.currentThread().interrupt();
-        }
+        Interrupts.postponed(() -> {
+            try {
+                cancellation.run();
+            } catch (RuntimeException e) {
+                LOG.warn(
+                        "Failed to cancel a saga. If it is still active, its timeout will cancel it: saga={}", saga, e);
+                failure.addSuppressed(e);
+            }
+            return failure;
+        });
     }
 
     @Override
     public boolean awaitCompensations(SagaContext saga) {
-        Deadline until = Deadline.in(requests.timeout());
-        boolean interrupted = Thread.interrupted(); // An interrupt may be the reason why the work has failed.
+        // An interrupt may be the reason why the work has failed.
+        return Interrupts.postponed(() -> awaitCompensations(saga, Deadline.in(requests.timeout())));
+    }
+
+    private boolean awaitCompensations(SagaContext saga, Deadline until) {
         try {
             SagaStatus status = status(saga.url()).orElse(null);
             while (status == SagaStatus.CANCELLING && !until.isOver()) {
@@ -253,13 +252,11 @@ public final class LraClient implements Sagas, SagaLifecycle {
             }
             return status != SagaStatus.CANCELLING && status != SagaStatus.FAILED_TO_CANCEL;
         } catch (InterruptedException e) {
-            interrupted = true;
+            Thread.currentThread().interrupt();
             return false;
         } catch (CoordinatorUnavailableException | SagaException e) {
             LOG.warn("Failed to get the status of a cancelled saga: saga={}", saga, e);
             return false;
-        } finally {
-            restoreInterrupt(interrupted);
         }
     }
 

@@ -33,7 +33,7 @@ import org.springframework.http.HttpStatusCode;
  * Sends the requests of the coordinators' LRA routes, and translates the responses into results and exceptions. It has no
  * state, and leaves all decisions about a saga to its callers.
  */
-final class LraRequests {
+record LraRequests(TextRequests requests) {
 
     /** The response to a close request. A link is the {@code compensate} URL of a step. */
     sealed interface CloseResult {}
@@ -49,27 +49,6 @@ final class LraRequests {
 
     /** The server has not executed a strict close. */
     record Unchecked(String reason) implements CloseResult {}
-
-    /** A route that ends a saga, and its verb in error messages. */
-    private enum EndRoute {
-        CLOSE(LraPaths.CLOSE, "close"),
-        STRICT_CLOSE(LraPaths.STRICT_CLOSE, "close"),
-        CANCEL(LraPaths.CANCEL, "cancel");
-
-        private final String path;
-        private final String verb;
-
-        EndRoute(String path, String verb) {
-            this.path = path;
-            this.verb = verb;
-        }
-    }
-
-    private final TextRequests requests;
-
-    LraRequests(TextRequests requests) {
-        this.requests = requests;
-    }
 
     /** Returns how long a request is retried. */
     Duration timeout() {
@@ -141,16 +120,16 @@ final class LraRequests {
 
     /** Closes the saga without presenting receipts. */
     CloseResult close(SagaContext saga) {
-        Reply reply = requestEnd(saga, EndRoute.CLOSE, Map.of());
+        Reply reply = requestEnd(saga, LraPaths.CLOSE, Map.of());
         return isConflict(reply) && reply.body().startsWith("http")
                 ? new SurplusStep(reply.body())
-                : new Ended(statusOf(saga, EndRoute.CLOSE, reply));
+                : new Ended(statusOf(saga, "close", reply));
     }
 
     /** Closes the saga if the receipts account for this initiator's steps (rule S14). */
     CloseResult close(SagaContext saga, Map<String, String> receipts) {
-        Reply reply = requestEnd(saga, EndRoute.CLOSE, receipts);
-        return isConflict(reply) ? new HiddenStep(reply.body()) : new Ended(statusOf(saga, EndRoute.CLOSE, reply));
+        Reply reply = requestEnd(saga, LraPaths.CLOSE, receipts);
+        return isConflict(reply) ? new HiddenStep(reply.body()) : new Ended(statusOf(saga, "close", reply));
     }
 
     /**
@@ -158,12 +137,12 @@ final class LraRequests {
      * that a coordinator without the check does not close the saga.
      */
     CloseResult closeStrictly(SagaContext saga, Map<String, String> receipts) {
-        Reply reply = requestEnd(saga, EndRoute.STRICT_CLOSE, receipts);
+        Reply reply = requestEnd(saga, LraPaths.STRICT_CLOSE, receipts);
         if (isConflict(reply)) {
             return new HiddenStep(reply.body());
         }
         if (parse(reply).isPresent()) {
-            return new Ended(statusOf(saga, EndRoute.STRICT_CLOSE, reply));
+            return new Ended(statusOf(saga, "close", reply));
         }
         return new Unchecked(
                 reply.status() == HttpStatus.NOT_FOUND.value()
@@ -175,25 +154,25 @@ final class LraRequests {
     SagaStatus cancel(SagaContext saga, String cause, String text) {
         Map<String, String> reason =
                 Map.of(LraHeaders.REASON, (cause + " " + encode(cut(text, SagaLimits.REASON))).strip());
-        return statusOf(saga, EndRoute.CANCEL, requestEnd(saga, EndRoute.CANCEL, reason));
+        return statusOf(saga, "cancel", requestEnd(saga, LraPaths.CANCEL, reason));
     }
 
-    private Reply requestEnd(SagaContext saga, EndRoute route, Map<String, String> headers) {
+    private Reply requestEnd(SagaContext saga, String route, Map<String, String> headers) {
         try {
-            return requests.send(new Request(HttpMethod.PUT, Urls.expand(route.path, saga.id()), headers, true));
+            return requests.send(new Request(HttpMethod.PUT, Urls.expand(route, saga.id()), headers, true));
         } catch (CoordinatorUnavailableException e) {
-            throw unknown(saga, route.verb, String.valueOf(e.getMessage()), e);
+            throw unknown(saga, route.equals(LraPaths.CANCEL) ? "cancel" : "close", String.valueOf(e.getMessage()), e);
         }
     }
 
     /** Returns the status of a saga that has ended in either way. A rejection names it too. */
-    private static SagaStatus statusOf(SagaContext saga, EndRoute route, Reply reply) {
+    private static SagaStatus statusOf(SagaContext saga, String verb, Reply reply) {
         if (!isTooLate(reply) && !HttpStatusCode.valueOf(reply.status()).is2xxSuccessful()) {
-            throw rejected(route.verb + " the saga " + saga, reply);
+            throw rejected(verb + " the saga " + saga, reply);
         }
         return parse(reply)
                 .filter(found -> found != SagaStatus.ACTIVE)
-                .orElseThrow(() -> unknown(saga, route.verb, describe(reply), null));
+                .orElseThrow(() -> unknown(saga, verb, describe(reply), null));
     }
 
     /** Returns the status of the saga, or empty if the coordinators do not know it. */

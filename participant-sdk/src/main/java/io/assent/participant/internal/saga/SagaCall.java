@@ -47,8 +47,8 @@ public final class SagaCall implements AutoCloseable {
         }
         tag = SagaTag.of(saga);
         work = SagaWork.of(saga);
-        assigned = work.acquireId(
-                method + " " + url + " " + (body == null ? UUID.randomUUID() : UUID.nameUUIDFromBytes(body)));
+        assigned = work.outgoingIds()
+                .acquire(method + " " + url + " " + (body == null ? UUID.randomUUID() : UUID.nameUUIDFromBytes(body)));
         earlierAttemptInDoubt = work.hasDoubt(assigned.id());
         // The query and the user information can hold secrets.
         String subject = "its request " + method + " " + url.split("[?#]", 2)[0].replaceFirst("//[^/]*@", "//");

@@ -79,7 +79,7 @@ public final class SagaInterceptor implements MethodInterceptor {
     public @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
         Settings method = settings.get(invocation);
         IdempotencyKeyExpression key = method.key();
-        Predicate<@Nullable Object> isError = ErrorResponses.watch(invocation);
+        Predicate<@Nullable Object> isError = CurrentRequest.watchForError(invocation);
         SagaScope.Work<@Nullable Object, Throwable> work = () -> {
             Object returned = MethodOutcomes.proceedUnchecked(invocation);
             Object result = method.returnsFuture() && returned instanceof Future<?> future ? await(future) : returned;

@@ -1,11 +1,12 @@
 package io.assent.participant.internal.saga;
 
 import io.assent.participant.internal.advice.ThrowingCall;
+import io.assent.participant.saga.SagaBinding;
 import io.assent.participant.saga.SagaContext;
-import java.util.Collections;
-import java.util.Map;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Optional;
-import java.util.WeakHashMap;
 import java.util.concurrent.CancellationException;
 import org.jspecify.annotations.Nullable;
 
@@ -18,18 +19,32 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SagaTask {
 
-    /** An entry ends with its context. */
-    private static final Map<SagaContext, TaskCalls> ALL = Collections.synchronizedMap(new WeakHashMap<>());
-
+    final SagaWork work;
     private final SagaContext context;
-    private final SagaWork work;
-    private final TaskCalls calls;
+    private final String name;
+    private final @Nullable SagaTask parent;
+
+    /** Whether the SDK sees the application stop waiting for the task. */
+    private final boolean attended;
+
+    /** The calls so far, including those of the tasks within this one. */
+    private final List<TrackedCall> calls = new ArrayList<>();
+
+    private int delivered;
+    private boolean overflowed;
+    private volatile boolean abandoned;
 
     private SagaTask(SagaContext saga, String name, boolean attended) {
-        context = SagaContext.of(saga.url());
-        work = SagaWork.share(saga, context);
-        calls = new TaskCalls(name, work, ALL.get(saga), attended);
-        ALL.put(context, calls);
+        this.work = SagaWork.of(saga);
+        this.context = SagaContext.of(saga.url());
+        this.name = name;
+        this.parent = of(saga);
+        this.attended = attended;
+        SagaBinding.stateOf(context).set(this);
+    }
+
+    private static @Nullable SagaTask of(SagaContext saga) {
+        return SagaBinding.stateOf(saga).get() instanceof SagaTask task ? task : null;
     }
 
     /**
@@ -39,7 +54,7 @@ public final class SagaTask {
      */
     public static SagaTask begin(SagaContext saga, String name) {
         SagaTask task = beginOptional(saga, name);
-        task.work.unfinishedTasks().add(task.calls);
+        task.work.unfinishedTasks().add(task);
         return task;
     }
 
@@ -58,7 +73,7 @@ public final class SagaTask {
 
     /** Begins an optional task within this one. */
     public SagaTask beginPart() {
-        return beginOptional(context, calls.name);
+        return beginOptional(context, name);
     }
 
     /** Runs the work on this thread, as a task if the thread has a saga. An exception abandons the task. */
@@ -80,8 +95,18 @@ public final class SagaTask {
 
     /** Adds a call to the tasks that enclose this context. */
     static void add(SagaContext saga, TrackedCall call) {
-        for (TaskCalls task = ALL.get(saga); task != null; task = task.parent) {
+        for (SagaTask task = of(saga); task != null; task = task.parent) {
             task.add(call);
+        }
+    }
+
+    private synchronized void add(TrackedCall call) {
+        if (abandoned) {
+            lose(call);
+        } else if (calls.size() < SagaWork.MAX_DOUBTS) {
+            calls.add(call);
+        } else {
+            overflowed = true;
         }
     }
 
@@ -91,8 +116,8 @@ public final class SagaTask {
      * @throws CancellationException if an enclosing attended task is abandoned, and the saga continues
      */
     static void requireNotAbandoned(SagaContext saga) {
-        for (TaskCalls task = ALL.get(saga); task != null; task = task.parent) {
-            if (task.isAbandoned() && task.attended && !SagaWork.of(saga).hasEnded()) {
+        for (SagaTask task = of(saga); task != null; task = task.parent) {
+            if (task.abandoned && task.attended && !task.work.hasEnded()) {
                 throw new CancellationException("The call was not made, because " + task.name + " has failed or timed"
                         + " out, and the saga " + saga
                         + " continues without it. Leave a host that has no steps out of assent.propagation.hosts.");
@@ -105,29 +130,47 @@ public final class SagaTask {
         return context;
     }
 
-    /** Returns the doubt that the loss of the task's result would cause, or empty if no call has succeeded. */
-    Optional<Doubt> doubtIfLost() {
-        return calls.doubt(Doubt.Kind.TASK_FAILED);
+    /** Returns the strongest doubt that the loss of the task's result would cause, or empty if no call has succeeded. */
+    synchronized Optional<Doubt> doubt(Doubt.Kind kind) {
+        return overflowed
+                ? Optional.of(tooMany())
+                : calls.stream()
+                        .flatMap(call -> call.doubtIfApplied(kind, name).stream())
+                        .max(Comparator.comparing(Doubt::certain));
     }
 
     /** Notes that the result is available to the application, which can still abandon it. */
     public void complete() {
-        work.unfinishedTasks().remove(calls);
+        work.unfinishedTasks().remove(this);
     }
 
     /** Notes that the application receives one of several results, which stands for the calls so far. */
-    void onDelivery() {
-        calls.onDelivery();
+    synchronized void onDelivery() {
+        delivered = calls.size();
     }
 
     /** Notes that the application wants no further result. */
-    void loseUndelivered() {
-        calls.loseUndelivered();
+    synchronized void loseUndelivered() {
+        calls.subList(delivered, calls.size()).forEach(this::lose);
     }
 
     /** Notes that the application continues without the result. */
-    public void abandon() {
-        calls.abandon();
+    public synchronized void abandon() {
+        abandoned = true;
+        calls.forEach(this::lose);
+        calls.clear();
+        delivered = 0;
+        if (overflowed) {
+            work.addDoubt("", tooMany());
+        }
         complete();
+    }
+
+    private void lose(TrackedCall call) {
+        call.onResultLost(Doubt.Kind.TASK_FAILED, name);
+    }
+
+    private Doubt tooMany() {
+        return Doubt.Kind.TOO_MANY.of(name, SagaWork.MAX_DOUBTS, true);
     }
 }

@@ -1,15 +1,15 @@
 package io.assent.participant.internal.saga;
 
+import io.assent.participant.saga.SagaBinding;
 import io.assent.participant.saga.SagaContext;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
-import java.util.WeakHashMap;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -36,14 +36,11 @@ public final class SagaWork {
 
     private static final Logger LOG = LoggerFactory.getLogger(SagaWork.class);
 
-    /** An entry ends with its context. */
-    private static final Map<SagaContext, SagaWork> ALL = Collections.synchronizedMap(new WeakHashMap<>());
-
     private final String callId;
     private final StepReceipts receipts;
     private final CallIds outgoingIds;
     private final Set<String> unkeyedSteps = ConcurrentHashMap.newKeySet();
-    private final Set<TaskCalls> unfinished = ConcurrentHashMap.newKeySet();
+    private final Set<SagaTask> unfinished = ConcurrentHashMap.newKeySet();
 
     /** The doubts, by the ID of their request, step or nested saga. */
     private final Map<String, Doubt> doubts = new LinkedHashMap<>();
@@ -61,9 +58,11 @@ public final class SagaWork {
         }
     }
 
-    /** Returns the work of this context. */
+    /** Returns the work of this context. The context of a {@link SagaTask} contributes to the work that has begun it. */
     public static SagaWork of(SagaContext saga) {
-        return ALL.computeIfAbsent(saga, unused -> new SagaWork("", "", CallIds.ofInitiator()));
+        Object state = SagaBinding.stateOf(saga)
+                .updateAndGet(known -> known != null ? known : new SagaWork("", "", CallIds.ofInitiator()));
+        return state instanceof SagaTask task ? task.work : (SagaWork) Objects.requireNonNull(state);
     }
 
     /**
@@ -76,7 +75,7 @@ public final class SagaWork {
         String[] parts = identity.split(";", 2);
         String initiator = parts.length == 2 ? parts[1] : "";
         CallIds ids = CallIds.ofRequest(saga.id(), parts[0], StepReceipts.isToken(initiator));
-        ALL.put(saga, new SagaWork(CallIdAllocator.digest(parts[0]), initiator, ids));
+        SagaBinding.stateOf(saga).set(new SagaWork(CallIdAllocator.digest(parts[0]), initiator, ids));
     }
 
     /** Begins work that presents its receipts to a coordinator. It shares the token of a parent that has one. */
@@ -85,14 +84,7 @@ public final class SagaWork {
         CallIds ids =
                 parent == null ? CallIds.ofInitiator() : of(parent).outgoingIds.nest();
         SagaWork work = new SagaWork("", inherited.isEmpty() ? StepReceipts.newToken() : inherited, ids);
-        ALL.put(saga, work);
-        return work;
-    }
-
-    /** Lets another context of the same saga contribute to the work of this one, and returns that work. */
-    static SagaWork share(SagaContext saga, SagaContext other) {
-        SagaWork work = of(saga);
-        ALL.put(other, work);
+        SagaBinding.stateOf(saga).set(work);
         return work;
     }
 
@@ -105,10 +97,6 @@ public final class SagaWork {
         return callId;
     }
 
-    CallIdAllocator.AssignedId acquireId(String request) {
-        return outgoingIds.acquire(request);
-    }
-
     CallIds outgoingIds() {
         return outgoingIds;
     }
@@ -119,7 +107,7 @@ public final class SagaWork {
     }
 
     /** Returns the modifiable set of the tasks for which the application has to wait. */
-    Set<TaskCalls> unfinishedTasks() {
+    Set<SagaTask> unfinishedTasks() {
         return unfinished;
     }
 

@@ -28,7 +28,8 @@ final class StepCall {
         this.step = step;
         this.row = StepRecord.of(saga, step.name(), key, arguments);
         this.work = SagaWork.of(saga);
-        this.lastingId = work.outgoingIds().areLasting() ? work.acquireId("step " + step.name() + " " + key) : null;
+        this.lastingId =
+                work.outgoingIds().areLasting() ? work.outgoingIds().acquire("step " + step.name() + " " + key) : null;
     }
 
     /** Notes that the step has joined the saga, and that its method is about to run. */

@@ -134,9 +134,9 @@ final class StepRecorder {
     /** A step that tells its caller of a failure must not commit. */
     private static @Nullable Object callMethod(StepCall call, MethodInvocation invocation) throws Throwable {
         call.beforeMethod();
-        Predicate<@Nullable Object> isError = ErrorResponses.watch(invocation);
+        Predicate<@Nullable Object> isError = CurrentRequest.watchForError(invocation);
         Object result = MethodOutcomes.proceedAndRequireSuccess(invocation);
-        if (ErrorResponses.isError(result)) {
+        if (CurrentRequest.isError(result)) {
             throw new Declined(result);
         }
         // The result does not show this error, so a caller in the same service would take it for a success.

@@ -16,7 +16,6 @@ import io.assent.participant.saga.SagaContext;
 import io.assent.participant.saga.SagaEndedException;
 import io.assent.participant.saga.SagaStep;
 import java.util.List;
-import java.util.Set;
 import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
@@ -193,8 +192,12 @@ public final class StepRunner {
             addDoubts(call, inner, failure);
             throw failure;
         }
-        Set<String> unkeyed = call.work.unkeyedSteps();
-        TrackedCall.addSuccess(call.saga, call.row.id(), call.subjectOfDoubt(), true, () -> unkeyed.remove(name));
+        TrackedCall.addSuccess(
+                call.saga,
+                call.row.id(),
+                call.subjectOfDoubt(),
+                true,
+                () -> call.work.unkeyedSteps().remove(name));
         return result;
     }
 
@@ -209,7 +212,8 @@ public final class StepRunner {
 
     /** Adds a doubt if a failed step has left an effect, through a call that it made or through its own commit. */
     private void addDoubts(StepCall call, SagaTask inner, Throwable failure) {
-        inner.doubtIfLost().ifPresent(lost -> call.addDoubt(Doubt.Kind.FAILED_AFTER_CALL, lost.certain()));
+        inner.doubt(Doubt.Kind.TASK_FAILED)
+                .ifPresent(lost -> call.addDoubt(Doubt.Kind.FAILED_AFTER_CALL, lost.certain()));
         if (mayHaveCommitted(call, failure)) {
             call.addDoubt(Doubt.Kind.FAILED_AFTER_COMMIT, true);
         }

@@ -36,7 +36,7 @@ final class TrackedCall {
      *
      * @param id the ID of the call's doubt
      * @param subject the start of the description of a doubt, such as "its request POST /rooms"
-     * @param allowRetry lets an equal call count as a retry; must not refer to the context, which it would keep alive
+     * @param allowRetry lets an equal call count as a retry
      */
     static TrackedCall begin(SagaContext saga, String id, String subject, Runnable allowRetry) {
         TrackedCall call = new TrackedCall(saga, id, subject, allowRetry);

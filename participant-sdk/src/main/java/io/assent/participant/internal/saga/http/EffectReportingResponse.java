@@ -36,7 +36,8 @@ final class EffectReportingResponse extends InterceptedResponse {
 
     @Override
     protected boolean beforeSending(int status) {
-        boolean handlerFailed = RejectedWork.hasHandlerFailed(request) && !SafeMethods.contains(request.getMethod());
+        boolean handlerFailed =
+                RejectedWork.handlerFailure(request) != null && !SafeMethods.contains(request.getMethod());
         if (handlerFailed
                 && status < SC_BAD_REQUEST
                 && RejectedWork.escaped(request).isPresent()) {
