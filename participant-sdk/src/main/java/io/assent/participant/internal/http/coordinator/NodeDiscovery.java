@@ -13,7 +13,6 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.http.HttpMethod;
 
 /**
  * Refreshes the list of the cluster's nodes, and detects that the configured addresses no longer lead to any of them.
@@ -75,8 +74,7 @@ final class NodeDiscovery {
     /** Adds a node's view to the list, and returns whether a coordinator responded, if only with a rejection. */
     private boolean query(URI node, List<ClusterView> views) {
         try {
-            views.add(http.send(HttpMethod.GET, URI.create(node + ApiPaths.CLUSTER), null, ClusterView.class)
-                    .body());
+            views.add(http.get(node, ApiPaths.CLUSTER, ClusterView.class).body());
         } catch (CoordinatorRefusedException e) {
             LOG.debug("A coordinator refused to list the cluster's nodes: url={}", node, e);
         } catch (NoResponseException e) {

@@ -5,10 +5,12 @@ import static io.assent.participant.internal.http.coordinator.MemberConverter.co
 import io.assent.participant.CoordinatorRefusedException;
 import io.assent.participant.Deadline;
 import io.assent.participant.OutcomeUnknownException;
+import io.assent.participant.TransactionAbortedException;
 import io.assent.participant.internal.concurrent.Interrupts;
 import io.assent.participant.internal.http.coordinator.CoordinatorHttp.Response;
 import io.assent.participant.internal.http.coordinator.CoordinatorRetry.Limits;
 import io.assent.participant.internal.http.coordinator.LocalParticipants.InlineCommit;
+import io.assent.protocol.AbortReason;
 import io.assent.protocol.Member;
 import io.assent.protocol.Outcome;
 import io.assent.protocol.TransactionId;
@@ -18,6 +20,7 @@ import io.assent.protocol.api.BranchView;
 import io.assent.protocol.api.CommitBranch;
 import io.assent.protocol.api.CommitRequest;
 import io.assent.protocol.api.ProblemType;
+import io.assent.protocol.api.ReasonView;
 import io.assent.protocol.api.TransactionView;
 import io.assent.transport.RemoteText;
 import java.net.URI;
@@ -34,25 +37,15 @@ import org.slf4j.LoggerFactory;
  *
  * <p>An abort must not fail because of its details. If a coordinator rejects one, it is repeated with fewer: first
  * without the mark of a deadlock victim, then without the branches, and last without the message.
+ *
+ * @param coordinators the configured coordinators, which an exception names
  */
-final class OutcomeRequests {
+record OutcomeRequests(RequestRouter router, BatchSender batches, List<URI> coordinators) {
 
     /** The longest that one commit request waits at a coordinator. It is retried while the outcome is unknown. */
     private static final Duration COMMIT_WAIT = Duration.ofSeconds(5);
 
     private static final Logger LOG = LoggerFactory.getLogger(OutcomeRequests.class);
-
-    private final RequestRouter router;
-    private final BatchSender batches;
-
-    /** The configured coordinators, which an exception names. */
-    private final List<URI> coordinators;
-
-    OutcomeRequests(RequestRouter router, BatchSender batches, List<URI> coordinators) {
-        this.router = router;
-        this.batches = batches;
-        this.coordinators = coordinators;
-    }
 
     /** Commits the transaction, and offers the inline commit of a local branch unless that is null. */
     TransactionView commit(
@@ -65,13 +58,50 @@ final class OutcomeRequests {
                 return requireDecided(batches.send(
                         node, new BatchRequest.Item(transaction.toString(), null, null, request, null), inline));
             } catch (CoordinatorRefusedException e) {
-                throw new Rejection(transaction, e, coordinators).ofCommit();
+                throw translateRejectedCommit(transaction, e);
             }
         });
         if ("COMMITTING".equals(committed.state()) || "PRE_COMMITTING".equals(committed.state())) {
             warnOfWaitingBranches(committed, inline != null && inline.isAcknowledged() ? inline.participant() : null);
         }
         return committed;
+    }
+
+    /** Returns the exception that states the outcome, if the rejection reveals that. */
+    private RuntimeException translateRejectedCommit(TransactionId transaction, CoordinatorRefusedException rejection) {
+        ProblemType type = rejection.type().orElse(null);
+        if (type == ProblemType.TRANSACTION_ABORTED) {
+            return new TransactionAbortedException(
+                    transaction, reason(rejection.problem().reason()));
+        }
+        TransactionView current = rejection.problem().current();
+        if (type == ProblemType.BRANCH_MISMATCH
+                && current != null
+                && Outcome.ABORTED.name().equals(current.outcome())) {
+            return new TransactionAbortedException(transaction, reason(current.reason()));
+        }
+        return type == ProblemType.EXPIRED ? expired(transaction, rejection) : rejection;
+    }
+
+    private static AbortReason reason(@Nullable ReasonView reason) {
+        if (reason == null) {
+            return new AbortReason(AbortReason.Code.PRESUMED, null, "the reason is no longer known");
+        }
+        for (AbortReason.Code code : AbortReason.Code.values()) {
+            if (code.name().equals(reason.code())) {
+                return new AbortReason(code, reason.branch(), reason.message());
+            }
+        }
+        // A newer coordinator may report a reason code that this version does not know.
+        return new AbortReason(AbortReason.Code.PRESUMED, reason.branch(), reason.code());
+    }
+
+    private OutcomeUnknownException expired(TransactionId transaction, CoordinatorRefusedException rejection) {
+        return new OutcomeUnknownException(
+                transaction,
+                coordinators,
+                "its record has expired on the coordinators, so an operator must check the participants' data",
+                rejection);
     }
 
     /** Leaves out a branch that has committed inline, whose acknowledgement is only delayed. */
@@ -136,7 +166,7 @@ final class OutcomeRequests {
                 if (type == ProblemType.ALREADY_COMMITTED) {
                     return Response.of(Outcome.COMMITTED);
                 }
-                throw type == ProblemType.EXPIRED ? new Rejection(transaction, e, coordinators).expired() : e;
+                throw type == ProblemType.EXPIRED ? expired(transaction, e) : e;
             }
         });
     }

@@ -1,5 +1,7 @@
 package io.assent.participant.internal.http.coordinator;
 
+import static io.assent.participant.internal.http.coordinator.CoordinatorDirectory.SAGAS;
+
 import io.assent.participant.CoordinatorRefusedException;
 import io.assent.participant.CoordinatorUnavailableException;
 import io.assent.participant.internal.http.coordinator.CoordinatorHttp.Response;
@@ -46,7 +48,7 @@ final class RequestRouter {
                 response.leader().ifPresent(leader -> recordLeader(group, node, leader));
                 return response.body();
             } catch (NoResponseException e) {
-                if (e.isUnreachable()) {
+                if (e.isUnreachable() && group != SAGAS) {
                     onUnreachable.run();
                 }
                 throw e;
@@ -68,8 +70,17 @@ final class RequestRouter {
         }
     }
 
+    /** Like {@link #callOrThrowUnavailable}, for a saga. It affects neither the leases nor the known nodes. */
+    <T> T callForSaga(Limits limits, Function<URI, Response<T>> request) {
+        try {
+            return call(SAGAS, limits, request);
+        } catch (NoResponseException e) {
+            throw unavailable("No coordinator of " + coordinators.configured() + " responded in time", e);
+        }
+    }
+
     /** Returns the exception for the application, with the remedy for the last error. */
-    static CoordinatorUnavailableException unavailable(String failure, NoResponseException last) {
+    private static CoordinatorUnavailableException unavailable(String failure, NoResponseException last) {
         String remedy = last.isUnreachable()
                 ? "Start the coordinators (for development, with \"assent dev\"), or correct assent.coordinators"
                 : "Check the cluster with \"assent status\", and retry later";
@@ -79,7 +90,9 @@ final class RequestRouter {
 
     /** Records the leader that a response names. An unknown node is accepted only if the cluster lists it. */
     private void recordLeader(int group, URI responder, URI leader) {
-        if (leader.equals(responder)) {
+        if (group == SAGAS) {
+            coordinators.recordLeader(group, leader);
+        } else if (leader.equals(responder)) {
             coordinators.confirmLeader(group, leader);
         } else if (!coordinators.recordLeader(group, leader) && coordinators.mayRefresh()) {
             try {

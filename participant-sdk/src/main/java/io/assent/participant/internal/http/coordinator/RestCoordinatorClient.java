@@ -117,7 +117,7 @@ public final class RestCoordinatorClient implements CoordinatorClient {
 
     /** Returns a client for sagas that shares the connections and the known nodes, and retries for the given time. */
     public TextRequests textRequests(Duration timeout) {
-        return new TextRequests(coordinators, http, timeout);
+        return new TextRequests(router, http, timeout);
     }
 
     /** Returns a client for commit pauses that shares the connections and the known nodes. */

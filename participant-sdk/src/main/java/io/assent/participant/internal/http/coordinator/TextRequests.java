@@ -11,7 +11,7 @@ import org.springframework.http.HttpMethod;
 /** Sends requests without a body to whichever coordinator responds, and returns the responses as text. */
 public final class TextRequests {
 
-    private final CoordinatorDirectory coordinators;
+    private final RequestRouter router;
     private final CoordinatorHttp http;
     private final Duration timeout;
 
@@ -26,8 +26,8 @@ public final class TextRequests {
     /** A response that a retry would not change. The body of a problem response is reduced to its detail. */
     public record Reply(int status, String body) {}
 
-    TextRequests(CoordinatorDirectory coordinators, CoordinatorHttp http, Duration timeout) {
-        this.coordinators = coordinators;
+    TextRequests(RequestRouter router, CoordinatorHttp http, Duration timeout) {
+        this.router = router;
         this.http = http;
         this.timeout = timeout;
     }
@@ -45,15 +45,8 @@ public final class TextRequests {
     public Reply send(Request request) {
         Deadline until = Deadline.in(timeout);
         Limits limits = request.essential() ? Limits.until(until) : Limits.whileReachable(until);
-        try {
-            return CoordinatorRetry.call(coordinators, CoordinatorDirectory.SAGAS, limits, node -> {
-                CoordinatorHttp.Response<Reply> response =
-                        http.sendForText(request.method(), URI.create(node + request.target()), request.headers());
-                response.leader().ifPresent(leader -> coordinators.recordLeader(CoordinatorDirectory.SAGAS, leader));
-                return response.body();
-            });
-        } catch (NoResponseException e) {
-            throw RequestRouter.unavailable("No coordinator of " + coordinators.configured() + " responded in time", e);
-        }
+        return router.callForSaga(
+                limits,
+                node -> http.sendForText(request.method(), URI.create(node + request.target()), request.headers()));
     }
 }

@@ -21,7 +21,7 @@
  *
  * <p>A {@code NoResponseException} means that a retry may succeed. When the time is up, the caller receives an {@code
  * OutcomeUnknownException} for a commit or an abort, and otherwise a {@code CoordinatorUnavailableException}. A {@code
- * CoordinatorRefusedException} is final. {@code Rejection} translates one that states the outcome of a transaction.
+ * CoordinatorRefusedException} is final. {@code OutcomeRequests} translates one that states the outcome of a transaction.
  *
  * <h2>Saving requests</h2>
  *
