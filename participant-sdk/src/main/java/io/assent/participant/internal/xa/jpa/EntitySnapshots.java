@@ -1,8 +1,6 @@
 package io.assent.participant.internal.xa.jpa;
 
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collection;
 import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -11,7 +9,6 @@ import java.util.Optional;
 import java.util.Set;
 import org.hibernate.Hibernate;
 import org.hibernate.bytecode.enhance.spi.LazyPropertyInitializer;
-import org.hibernate.collection.spi.PersistentCollection;
 import org.hibernate.engine.spi.SessionImplementor;
 import org.hibernate.persister.collection.CollectionPersister;
 import org.hibernate.persister.entity.EntityPersister;
@@ -22,25 +19,22 @@ import org.jspecify.annotations.Nullable;
 /**
  * The last saved state of the entities that one {@code @DistributedTransactional} method has seen. Each local
  * transaction in such a method has its own session, so Hibernate does not notice a change made between them.
+ *
+ * <p>{@link HibernateSupport} reports each load, write and merge, and asks two questions. At a merge: would the entity
+ * overwrite a newer state of its row? At the method's end: does an entity have a change that was never saved?
  */
 final class EntitySnapshots {
 
     /** Entities beyond this number are not watched, so that a batch job's memory stays bounded. */
     static final int LIMIT = 10_000;
 
+    /** The values of an entity's properties. That of a collection is a {@link CollectionSnapshot}. */
     private record Snapshot(EntityPersister persister, List<@Nullable Object> values) {}
 
-    /**
-     * A collection property.
-     *
-     * @param instance the collection that the entity held
-     * @param saved its elements if it had changes when they were saved, otherwise null
-     */
-    private record Elements(
-            @Nullable Object instance, @Nullable List<Object> saved) {}
+    private final Set<Object> known = Collections.newSetFromMap(new IdentityHashMap<>());
 
-    /** An entity without a snapshot has been saved or deleted, and its later changes do not matter. */
-    private final IdentityHashMap<Object, @Nullable Snapshot> snapshots = new IdentityHashMap<>();
+    /** The known entities whose changes matter. The others are immutable, deleted, evicted, or were new when merged. */
+    private final IdentityHashMap<Object, Snapshot> snapshots = new IdentityHashMap<>();
 
     private final Set<Object> everMerged = Collections.newSetFromMap(new IdentityHashMap<>());
     private final EntityCopies copies = new EntityCopies();
@@ -54,13 +48,15 @@ final class EntitySnapshots {
     void ignore(Object factory) {
         ignoredFactory = factory;
         copies.ignore(factory);
-        snapshots
-                .values()
-                .removeIf(snapshot -> snapshot != null && snapshot.persister().getFactory() == factory);
+        known.removeIf(entity -> {
+            Snapshot snapshot = snapshots.get(entity);
+            return snapshot != null && snapshot.persister().getFactory() == factory;
+        });
+        snapshots.keySet().retainAll(known);
     }
 
     boolean contains(Object entity) {
-        return snapshots.containsKey(entity);
+        return known.contains(entity);
     }
 
     /** Records the state that the database has now. */
@@ -74,7 +70,7 @@ final class EntitySnapshots {
     }
 
     private void record(Object entity, EntityPersister persister, @Nullable Object[] values, boolean saved) {
-        if (persister.getFactory() == ignoredFactory || (snapshots.size() >= LIMIT && !contains(entity))) {
+        if (persister.getFactory() == ignoredFactory || (known.size() >= LIMIT && !contains(entity))) {
             return;
         }
         if (!contains(entity)) {
@@ -85,15 +81,16 @@ final class EntitySnapshots {
         for (int i = 0; i < values.length; i++) {
             Object value = values[i];
             if (types[i] instanceof CollectionType type) {
-                CollectionPersister collection = descriptor(persister, type);
-                copy[i] = new Elements(
-                        value, saved && !isClean(value, collection) ? copyOfElements(value, collection) : null);
+                copy[i] = CollectionSnapshot.of(descriptor(persister, type), value, saved);
             } else {
                 boolean fetched = value != LazyPropertyInitializer.UNFETCHED_PROPERTY;
                 copy[i] = fetched ? types[i].deepCopy(value, persister.getFactory()) : value;
             }
         }
-        snapshots.put(entity, persister.isMutable() ? new Snapshot(persister, Arrays.asList(copy)) : null);
+        known.add(entity);
+        if (persister.isMutable()) {
+            snapshots.put(entity, new Snapshot(persister, Arrays.asList(copy)));
+        }
     }
 
     /** Returns whether saving the entity would overwrite a change that was made through another instance. */
@@ -182,16 +179,16 @@ final class EntitySnapshots {
 
     /** Stops watching an entity. */
     void release(Object entity) {
-        if (snapshots.size() < LIMIT || contains(entity)) {
-            snapshots.put(entity, null);
+        snapshots.remove(entity);
+        if (known.size() < LIMIT) {
+            known.add(entity);
         }
     }
 
     /** Returns the entity and property of a change that has not been saved, if there is one. */
     Optional<String> firstUnsavedChange() {
-        for (Map.Entry<Object, @Nullable Snapshot> entry : snapshots.entrySet()) {
-            Snapshot snapshot = entry.getValue();
-            String property = snapshot == null ? null : changedProperty(entry.getKey(), snapshot);
+        for (Map.Entry<Object, Snapshot> entry : snapshots.entrySet()) {
+            String property = changedProperty(entry.getKey(), entry.getValue());
             if (property != null) {
                 return Optional.of(entry.getKey().getClass().getSimpleName() + "." + property);
             }
@@ -205,8 +202,8 @@ final class EntitySnapshots {
         Type[] types = persister.getPropertyTypes();
         for (int i = 0; i < current.length; i++) {
             Object before = snapshot.values().get(i);
-            boolean changed = before instanceof Elements elements
-                    ? hasChanged(elements, current[i], descriptor(persister, (CollectionType) types[i]))
+            boolean changed = before instanceof CollectionSnapshot collection
+                    ? collection.hasUnsavedChange(current[i], copies::isUntouched, this::isUnknown)
                     : persister.getPropertyUpdateability()[i]
                             && !(persister.isVersioned() && i == persister.getVersionPropertyIndex())
                             && before != LazyPropertyInitializer.UNFETCHED_PROPERTY
@@ -230,85 +227,8 @@ final class EntitySnapshots {
         return owner.getFactory().getMappingMetamodel().getCollectionDescriptor(type.getRole());
     }
 
-    private boolean hasChanged(Elements before, @Nullable Object current, CollectionPersister collection) {
-        if (isClean(current, collection) || before.instance() == LazyPropertyInitializer.UNFETCHED_PROPERTY) {
-            return false;
-        }
-        List<Object> elements = elements(current);
-        if (collection.hasOrphanDelete() && hasOrphan(current, elements)) {
-            return true;
-        }
-        // The other side owns an inverse collection. Only an element that was never saved would be lost.
-        return collection.isInverse()
-                ? snapshots.size() < LIMIT
-                        && elements.stream()
-                                .anyMatch(element -> Hibernate.isInitialized(element)
-                                        && !contains(Hibernate.unproxy(element))
-                                        && !wasLoadedIn(current, element))
-                : !areSame(elements, before.saved(), collection) && !(current == null && before.instance() == null);
-    }
-
-    private static boolean wasLoadedIn(@Nullable Object collection, Object element) {
-        return collection instanceof PersistentCollection<?> persistent
-                && elements(persistent.getStoredSnapshot()).stream().anyMatch(loaded -> loaded == element);
-    }
-
-    private boolean hasOrphan(@Nullable Object current, List<Object> elements) {
-        return current instanceof PersistentCollection<?> persistent
-                && elements(persistent.getStoredSnapshot()).stream()
-                        .anyMatch(loaded -> copies.isUntouched(loaded) && !elements.contains(loaded));
-    }
-
-    /** Editing an embeddable does not mark its collection as dirty. */
-    private static boolean isClean(@Nullable Object value, CollectionPersister collection) {
-        if (!(value instanceof PersistentCollection<?> persistent)) {
-            return false;
-        }
-        return !persistent.wasInitialized()
-                || (!persistent.isDirty()
-                        && (!elementType(collection).isComponentType()
-                                || persistent.getStoredSnapshot() == null
-                                || areSame(elements(value), elements(persistent.getStoredSnapshot()), collection)));
-    }
-
-    @SuppressWarnings("removal") // The mapping model has no replacement for copying and comparing values.
-    private static Type elementType(CollectionPersister collection) {
-        return collection.getElementType();
-    }
-
-    private static List<Object> copyOfElements(@Nullable Object value, CollectionPersister collection) {
-        Type type = elementType(collection);
-        return type.isComponentType()
-                ? elements(value).stream()
-                        .map(each -> type.deepCopy(each, collection.getFactory()))
-                        .toList()
-                : elements(value);
-    }
-
-    private static boolean areSame(List<Object> current, @Nullable List<Object> saved, CollectionPersister collection) {
-        Type type = elementType(collection);
-        if (saved == null || !type.isComponentType()) {
-            return current.equals(saved);
-        }
-        List<Object> unmatched = new ArrayList<>(saved);
-        for (Object element : current) {
-            int index = 0;
-            while (index < unmatched.size() && !type.isSame(element, unmatched.get(index))) {
-                index++;
-            }
-            if (index == unmatched.size()) {
-                return false;
-            }
-            unmatched.remove(index);
-        }
-        return unmatched.isEmpty();
-    }
-
-    private static List<Object> elements(@Nullable Object collection) {
-        return switch (collection) {
-            case Collection<?> elements -> new ArrayList<>(elements);
-            case Map<?, ?> entries -> new ArrayList<>(entries.values());
-            case null, default -> List.of();
-        };
+    /** Beyond the limit, an entity may have been loaded or saved without being recorded. */
+    private boolean isUnknown(Object entity) {
+        return known.size() < LIMIT && Hibernate.isInitialized(entity) && !contains(Hibernate.unproxy(entity));
     }
 }
