@@ -21,6 +21,10 @@ import org.springframework.util.function.ThrowingConsumer;
 /**
  * Tests a branch on PostgreSQL at REPEATABLE READ, whose row is inserted only before its first query, because the
  * insert takes the snapshot.
+ *
+ * <p>Each test runs statements in a branch, while another connection commits in between. A row that the branch sees
+ * shows that it had no snapshot yet. Afterwards, {@code assent_branch} has "C" for a branch that has committed with its
+ * row, and "A" for a tombstone.
  */
 @SystemTest
 class DeferredRowTest {
@@ -62,6 +66,7 @@ class DeferredRowTest {
                 for (String undone : List.of("first attempt", "second attempt")) {
                     service.insert(undone);
                     rollBack(service, first);
+                    // The row has been inserted again, so a tombstone has to wait for its key.
                     assertThatThrownBy(() -> commitElsewhere("SET lock_timeout = '1ms'; " + tombstone()))
                             .hasMessageContaining("lock timeout");
                 }
@@ -91,9 +96,9 @@ class DeferredRowTest {
     }
 
     @Test
-    void branchCommitsWithItsRowHoweverItBegins() {
+    void branchCommitsWithItsRowWhateverItsFirstStatementIs() {
         run(service -> {
-            service.inBranch(() -> null);
+            service.inBranch(() -> null); // No statement at all.
             service.inBranch(() -> service.jdbc().update("LOCK TABLE item; INSERT INTO item VALUES ('locked')"));
             service.inBranch(() -> service.jdbc().update("SET TRANSACTION READ ONLY"));
             service.inBranch(() -> {
@@ -132,7 +137,7 @@ class DeferredRowTest {
     void branchFailsIfItsTransactionExpiresBeforeTheFirstQueryAndTheErrorIsCaught_P7() {
         run(service -> {
             Callable<?> work = () -> {
-                commitElsewhere("INSERT INTO assent_meta VALUES ('horizon:%.16s', '%<s')".formatted(transaction()));
+                commitElsewhere(horizonAtThisTransaction());
                 assertThatThrownBy(() -> service.insert("late")).hasMessageContaining("ended or opened elsewhere");
                 return assertThatThrownBy(() -> service.insert("later"))
                         .hasMessageContaining("ended or opened elsewhere");
@@ -161,6 +166,12 @@ class DeferredRowTest {
         });
     }
 
+    /** Returns the insert of a horizon, whose key has the first 16 characters of the transaction's ID. */
+    private static String horizonAtThisTransaction() {
+        return "INSERT INTO assent_meta VALUES ('horizon:%.16s', '%<s')".formatted(transaction());
+    }
+
+    /** Returns the insert with which another instance would abort the current transaction's branch. */
     private static String tombstone() {
         return "INSERT INTO assent_branch VALUES ('%s', 'shop', 'A')".formatted(transaction());
     }
