@@ -13,7 +13,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -24,7 +27,7 @@ import org.springframework.transaction.support.TransactionSynchronization;
 /**
  * Internal: the SDK's view of a {@link TransactionContext}. This class is thread-safe.
  *
- * <p>It is a facade without mutable state of its own. Each subject has one class:
+ * <p>It holds the callbacks for the response and for the outcome. Each other subject has one class:
  *
  * <ul>
  *   <li>{@code LazyBegin} has the transaction's ID and deadline.
@@ -32,7 +35,6 @@ import org.springframework.transaction.support.TransactionSynchronization;
  *   <li>{@link OutgoingCalls} tracks the calls that this service makes.
  *   <li>{@link IncomingCall} describes the call that this service is serving.
  *   <li>{@code ContextBranches} collects the members for that call's response, or for the commit request.
- *   <li>{@code ContextCallbacks} holds the callbacks for that response, or for the outcome.
  * </ul>
  *
  * <p>This class was part of an earlier release's API, so it stays in this package and keeps its methods. "Answer" in
@@ -54,7 +56,9 @@ public final class ContextState {
     private final OutgoingCalls outgoing;
     private final IncomingCall incoming;
     private final ContextBranches branches = new ContextBranches();
-    private final ContextCallbacks callbacks = new ContextCallbacks();
+    private final Queue<Runnable> beforeResponse = new ConcurrentLinkedQueue<>();
+    private final Queue<Runnable> afterCommit = new ConcurrentLinkedQueue<>();
+    private final List<TransactionSynchronization> synchronizations = new CopyOnWriteArrayList<>();
 
     private ContextState(Protocol protocol, boolean repeatableCalls, LazyBegin begin, @Nullable ReceivedCall call) {
         this.protocol = protocol;
@@ -311,12 +315,12 @@ public final class ContextState {
      * opportunity to call {@link #reportOwn}.
      */
     public void beforeAnswer(Runnable action) {
-        callbacks.addBeforeResponse(action);
+        beforeResponse.add(action);
     }
 
     /** Runs each action registered with {@link #beforeAnswer} once. */
     public void prepareAnswer() {
-        callbacks.runBeforeResponse();
+        drain(beforeResponse);
     }
 
     // The initiator's commit
@@ -345,24 +349,32 @@ public final class ContextState {
             throw new IllegalTransactionStateException("Another service decides this transaction. Register the callback"
                     + " with TransactionSynchronizationManager in a method with @Branch.");
         }
-        callbacks.addSynchronization(synchronization);
+        synchronizations.add(synchronization);
     }
 
     /** Returns the registered callbacks, in the order of their registration. */
     public List<TransactionSynchronization> synchronizations() {
-        return callbacks.synchronizations();
+        return List.copyOf(synchronizations);
     }
 
     /**
      * Registers an action to run when this service learns that the transaction has committed. Equal actions run only
      * once. Actions never run in a received transaction, because another service completes it.
      */
-    public void afterCommit(Runnable action) {
-        callbacks.addAfterCommit(action);
+    public synchronized void afterCommit(Runnable action) {
+        if (!afterCommit.contains(action)) {
+            afterCommit.add(action);
+        }
     }
 
     /** Runs the actions registered with {@link #afterCommit}. Called once the transaction has committed. */
     public void committed() {
-        callbacks.runAfterCommit();
+        drain(afterCommit);
+    }
+
+    private static void drain(Queue<Runnable> actions) {
+        for (Runnable action = actions.poll(); action != null; action = actions.poll()) {
+            action.run();
+        }
     }
 }

@@ -101,7 +101,8 @@ public final class ActionAutoConfiguration {
                     () -> new ConfirmationGate(
                             own.get(ActionJournal.class),
                             own.get(ActionWorker.class),
-                            Set.of(FileChanges.NAME, CacheInvalidation.NAME)));
+                            Set.of(FileChanges.NAME, CacheInvalidation.NAME),
+                            ConfirmationGate.MAX_WAIT));
         }
 
         private static ActionJournal journal(ParticipantBeans own) throws SQLException {

@@ -4,11 +4,8 @@ import io.assent.participant.internal.transaction.CoroutinePropagation;
 import kotlinx.coroutines.ThreadContextElement;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.support.DefaultPointcutAdvisor;
-import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
-import org.springframework.context.annotation.Bean;
-import org.springframework.context.annotation.Role;
 
 /** Propagates a request's distributed transaction to the Kotlin coroutine that handles the request. */
 @AutoConfiguration
@@ -16,8 +13,7 @@ import org.springframework.context.annotation.Role;
 @ConditionalOnClass(ThreadContextElement.class)
 public final class CoroutineAutoConfiguration {
 
-    @Bean
-    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    @InfrastructureBean
     static Advisor assentCoroutineAdvisor() {
         CoroutinePropagation propagation = new CoroutinePropagation();
         return new DefaultPointcutAdvisor(propagation, propagation);

@@ -16,7 +16,6 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.aop.Advisor;
-import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
@@ -27,7 +26,6 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Lazy;
-import org.springframework.context.annotation.Role;
 import org.springframework.util.function.SingletonSupplier;
 
 /** Runs the annotations and the template as local transactions if {@code assent.enabled} is false. */
@@ -60,8 +58,7 @@ public final class DisabledAutoConfiguration {
         };
     }
 
-    @Bean
-    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    @InfrastructureBean
     static Advisor assentBranchAdvisor(ConfigurableBeanFactory beans, ApplicationContext context) {
         return new TransactionalPositionAdvisor(
                 AnnotationPointcuts.BRANCH,

@@ -25,15 +25,13 @@ import org.springframework.context.annotation.Role;
 @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
 final class DistributedAdviceConfiguration {
 
-    @Bean
-    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    @InfrastructureBean
     static BeanFactoryPostProcessor assentAdvisorPositions() {
         return TransactionalPositionAdvisor::placeDefinitions;
     }
 
     /** The provider keeps this early bean from initializing the client and the data sources. */
-    @Bean
-    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    @InfrastructureBean
     static Advisor assentDistributedTransactionAdvisor(
             ObjectProvider<DistributedTransactions> transactions,
             ConfigurableBeanFactory beans,
@@ -51,8 +49,7 @@ final class DistributedAdviceConfiguration {
         return new DistributedTransactionTemplate(transactions);
     }
 
-    @Bean
-    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    @InfrastructureBean
     static Advisor assentBranchRollbackAdvisor() {
         return new DefaultPointcutAdvisor(
                 AnnotationPointcuts.BRANCH, (MethodInterceptor) BranchInterceptor::passOnRollbackOnly);

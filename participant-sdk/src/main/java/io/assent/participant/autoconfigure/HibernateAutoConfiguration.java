@@ -16,12 +16,10 @@ import org.hibernate.boot.spi.SessionFactoryOptions;
 import org.hibernate.engine.spi.SessionFactoryImplementor;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
-import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.context.annotation.Bean;
-import org.springframework.context.annotation.Role;
 import org.springframework.orm.jpa.EntityManagerHolder;
 
 /**
@@ -35,8 +33,7 @@ import org.springframework.orm.jpa.EntityManagerHolder;
 @ConditionalOnBean({EntityManagerFactory.class, XaParticipant.class})
 public final class HibernateAutoConfiguration {
 
-    @Bean
-    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    @InfrastructureBean
     static InheritedFilters assentInheritedFilters(UnitOfWorkTracker units) {
         return new InheritedFilters(units);
     }

@@ -8,13 +8,11 @@ import org.slf4j.LoggerFactory;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;
-import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
-import org.springframework.context.annotation.Role;
 import org.springframework.util.ClassUtils;
 
 /**
@@ -27,8 +25,7 @@ public final class InactiveAutoConfiguration {
 
     private static final Logger LOG = LoggerFactory.getLogger(InactiveAutoConfiguration.class);
 
-    @Bean
-    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    @InfrastructureBean
     static AnnotationCheck assentAnnotationCheck(ListableBeanFactory beans) {
         LOG.info("Assent is inactive, because assent.coordinators is not set");
         return new AnnotationCheck(beans);

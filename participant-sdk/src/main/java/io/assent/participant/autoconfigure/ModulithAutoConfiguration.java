@@ -18,7 +18,6 @@ import org.springframework.aop.Advisor;
 import org.springframework.aop.support.DefaultPointcutAdvisor;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
-import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -28,7 +27,6 @@ import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
-import org.springframework.context.annotation.Role;
 import org.springframework.context.support.AbstractApplicationContext;
 import org.springframework.core.env.Environment;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -58,16 +56,14 @@ public final class ModulithAutoConfiguration {
 
     private static final Logger LOG = LoggerFactory.getLogger(ModulithAutoConfiguration.class);
 
-    @Bean
-    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    @InfrastructureBean
     static Advisor assentAbortedPublicationsAdvisor(
             ObjectProvider<EventPublicationRegistry> registry, UnitOfWorkTracker units) {
         AbortedPublications advice = new AbortedPublications(registry::getObject, units);
         return new DefaultPointcutAdvisor(advice, advice);
     }
 
-    @Bean
-    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    @InfrastructureBean
     static Advisor assentEventTableAdvisor(
             UnitOfWorkTracker units, ObjectProvider<JdbcTemplate> jdbc, Environment environment) {
         boolean qualified = StringUtils.hasText(environment.getProperty("spring.modulith.events.jdbc.schema"));
@@ -75,22 +71,19 @@ public final class ModulithAutoConfiguration {
         return new DefaultPointcutAdvisor(advice, advice);
     }
 
-    @Bean
-    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    @InfrastructureBean
     static Advisor assentSingleCompletionAdvisor() {
         SingleCompletion advice = new SingleCompletion();
         return new DefaultPointcutAdvisor(advice, advice);
     }
 
-    @Bean
-    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    @InfrastructureBean
     static Advisor assentStoredEventChecksAdvisor() {
         StoredEventChecks advice = new StoredEventChecks();
         return new DefaultPointcutAdvisor(advice, advice);
     }
 
-    @Bean
-    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    @InfrastructureBean
     @ConditionalOnBean(EventExternalizationConfiguration.class)
     static ExternalizedEvents assentExternalizedEvents(
             UnitOfWorkTracker units, ObjectProvider<EventExternalizationConfiguration> routing) {

@@ -7,7 +7,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.springframework.beans.BeanUtils;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.support.BeanDefinitionRegistry;
@@ -23,17 +22,23 @@ import org.springframework.util.function.ThrowingSupplier;
 /**
  * Defines and finds the beans that exist once for each participant of the service. Those of the main participant are
  * primary. They are ordinary beans, so life cycle callbacks and post-processors apply to all of them.
+ *
+ * <p>A {@link Registrar} lists the types of such beans, each with a factory. Spring AOT cannot generate code for a
+ * lambda, so the bean definitions name only the registrar, the type and the participant. {@link #create} then has the
+ * registrar list its factories again, and calls the one for that type.
  */
 final class ParticipantBeans {
 
+    private static final String MAIN = "";
+
     private final ConfigurableListableBeanFactory beans;
 
-    /** The key in {@code assent.participant.databases}, or null for the main participant. */
-    private final @Nullable String key;
+    /** The key in {@code assent.participant.databases}, or {@link #MAIN}. */
+    private final String key;
 
     private final Map<Class<?>, ThrowingSupplier<?>> factories = new LinkedHashMap<>();
 
-    private ParticipantBeans(ConfigurableListableBeanFactory beans, @Nullable String key) {
+    private ParticipantBeans(ConfigurableListableBeanFactory beans, String key) {
         this.beans = beans;
         this.key = key;
     }
@@ -56,9 +61,8 @@ final class ParticipantBeans {
     static List<ParticipantBeans> all(ConfigurableListableBeanFactory beans) {
         Set<String> keys =
                 databaseKeys(beans.getBean(ConfigurableApplicationContext.ENVIRONMENT_BEAN_NAME, Environment.class));
-        return Stream.concat(
-                        Stream.of(new ParticipantBeans(beans, null)),
-                        keys.stream().sorted().map(key -> new ParticipantBeans(beans, key)))
+        return Stream.concat(Stream.of(MAIN), keys.stream().sorted())
+                .map(key -> new ParticipantBeans(beans, key))
                 .toList();
     }
 
@@ -76,10 +80,10 @@ final class ParticipantBeans {
         factories.put(type, factory);
     }
 
-    /** The factory method of all these beans. Spring AOT cannot generate code for an instance supplier. */
+    /** The factory method of all these beans. Spring injects the last argument. */
     static <T> T create(
             Class<T> type, Class<? extends Registrar> registrar, String key, ConfigurableListableBeanFactory beans) {
-        ParticipantBeans own = new ParticipantBeans(beans, key.isEmpty() ? null : key);
+        ParticipantBeans own = new ParticipantBeans(beans, key);
         BeanUtils.instantiateClass(registrar).define(own);
         return type.cast(Objects.requireNonNull(own.factories.get(type)).get());
     }
@@ -91,8 +95,8 @@ final class ParticipantBeans {
         definition.setAutowireMode(RootBeanDefinition.AUTOWIRE_CONSTRUCTOR);
         definition.getConstructorArgumentValues().addIndexedArgumentValue(0, type);
         definition.getConstructorArgumentValues().addIndexedArgumentValue(1, registrar);
-        definition.getConstructorArgumentValues().addIndexedArgumentValue(2, key == null ? "" : key);
-        definition.setPrimary(key == null);
+        definition.getConstructorArgumentValues().addIndexedArgumentValue(2, key);
+        definition.setPrimary(isMain());
         ((BeanDefinitionRegistry) beans).registerBeanDefinition(beanName(type), definition);
     }
 
@@ -107,7 +111,7 @@ final class ParticipantBeans {
     }
 
     String beanName(Class<?> type) {
-        return "assent" + type.getSimpleName() + (key == null ? "" : "." + key);
+        return "assent" + type.getSimpleName() + (isMain() ? "" : "." + key);
     }
 
     /** Returns a bean that all participants share. */
@@ -125,7 +129,7 @@ final class ParticipantBeans {
 
     /** Returns the properties of an additional database, or empty for the main participant. */
     Optional<ParticipantProperties.Database> additional() {
-        return Optional.ofNullable(key).map(properties().databases()::get);
+        return Optional.ofNullable(properties().databases().get(key));
     }
 
     String id() {
@@ -134,6 +138,10 @@ final class ParticipantBeans {
 
     /** Returns what follows the main participant's endpoint in the URL of this one's. */
     String endpointSuffix() {
-        return key == null ? "" : "/" + id();
+        return isMain() ? "" : "/" + id();
+    }
+
+    private boolean isMain() {
+        return key.equals(MAIN);
     }
 }

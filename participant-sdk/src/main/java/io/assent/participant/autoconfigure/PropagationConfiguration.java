@@ -22,7 +22,6 @@ import io.micrometer.observation.ObservationRegistry;
 import jakarta.servlet.DispatcherType;
 import org.springframework.aop.Advisor;
 import org.springframework.beans.factory.ObjectProvider;
-import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
@@ -35,7 +34,6 @@ import org.springframework.boot.webclient.WebClientCustomizer;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
-import org.springframework.context.annotation.Role;
 import org.springframework.core.Ordered;
 import org.springframework.core.annotation.Order;
 import org.springframework.util.function.SingletonSupplier;
@@ -56,7 +54,7 @@ final class PropagationConfiguration {
     Propagator assentPropagator(
             CoordinatorClient coordinators, PropagationProperties properties, SagaHeaderOwnership ownership) {
         return new Propagator(
-                coordinators,
+                coordinators.coordinators(),
                 () -> !(coordinators instanceof RestCoordinatorClient rest) || rest.acceptsVotes(),
                 properties.toPredicate(),
                 ownership);
@@ -68,21 +66,18 @@ final class PropagationConfiguration {
         return new PropagationInterceptor(propagator);
     }
 
-    @Bean
-    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    @InfrastructureBean
     static ResilientMethods assentResilientMethods() {
         return new ResilientMethods();
     }
 
-    @Bean
-    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    @InfrastructureBean
     @ConditionalOnClass(name = "org.springframework.cloud.client.circuitbreaker.CircuitBreakerFactory")
     static Advisor assentCircuitBreakerAdvisor() {
         return PropagatingCircuitBreaker.advisor();
     }
 
-    @Bean
-    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    @InfrastructureBean
     @ConditionalOnClass(name = "io.github.resilience4j.spring6.fallback.FallbackDecorators")
     static Advisor assentFallbackAdvisor() {
         return FallbackPropagation.advisor();
@@ -127,14 +122,12 @@ final class PropagationConfiguration {
             return interceptor::addTo;
         }
 
-        @Bean
-        @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+        @InfrastructureBean
         static StreamingRequests assentStreamingRequests() {
             return new StreamingRequests();
         }
 
-        @Bean
-        @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+        @InfrastructureBean
         static RestClientBeans assentRestClientBeans(ObjectProvider<Propagator> propagator) {
             return new RestClientBeans(SingletonSupplier.of(propagator::getObject));
         }
@@ -167,8 +160,7 @@ final class PropagationConfiguration {
     @ConditionalOnClass(WebClient.class)
     static final class WebClients {
 
-        @Bean
-        @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+        @InfrastructureBean
         static WebClientBeans assentWebClientBeans(ObjectProvider<Propagator> propagator) {
             return new WebClientBeans(SingletonSupplier.of(propagator::getObject));
         }

@@ -16,7 +16,6 @@ import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
-import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Role;
 import org.springframework.util.function.SingletonSupplier;
@@ -27,38 +26,33 @@ import org.springframework.util.function.SingletonSupplier;
 @ConditionalOnSdkMode(SdkMode.ACTIVE)
 final class SagaAdviceConfiguration {
 
-    @Bean
-    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    @InfrastructureBean
     static Advisor assentSagaAdvisor(ObjectProvider<Sagas> sagas, ConfigurableListableBeanFactory beans) {
         return new TransactionalPositionAdvisor(SagaMethods.SAGAS, new SagaInterceptor(sagas::getObject, beans), beans);
     }
 
-    @Bean
-    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    @InfrastructureBean
     static Advisor assentSagaStepAdvisor(ObjectProvider<StepRunner> provider, ConfigurableBeanFactory beans) {
         Supplier<StepRunner> runner = SingletonSupplier.of(() -> requireRunner(provider));
         return new TransactionalPositionAdvisor(
                 SagaMethods.STEPS, (MethodInterceptor) call -> runner.get().enter(call), beans);
     }
 
-    @Bean
-    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    @InfrastructureBean
     static Advisor assentSagaRecordAdvisor(ObjectProvider<StepRunner> provider) {
         Supplier<StepRunner> runner = SingletonSupplier.of(() -> requireRunner(provider));
         return new DefaultPointcutAdvisor(
                 SagaMethods.STEPS, (MethodInterceptor) call -> runner.get().record(call));
     }
 
-    @Bean
-    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    @InfrastructureBean
     static Advisor assentSagaClaimAdvisor(ObjectProvider<StepCallbacks> provider) {
         Supplier<StepCallbacks> callbacks = SingletonSupplier.of(provider::getObject);
         return new DefaultPointcutAdvisor(SagaMethods.COMPENSATIONS, (MethodInterceptor)
                 call -> callbacks.get().claim(call));
     }
 
-    @Bean
-    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    @InfrastructureBean
     static MethodOutcomes assentSagaMethodOutcomes() {
         return new MethodOutcomes();
     }

@@ -15,7 +15,6 @@ import java.util.function.Supplier;
 import org.springframework.aop.Advisor;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
-import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
@@ -25,7 +24,6 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Lazy;
-import org.springframework.context.annotation.Role;
 import org.springframework.util.function.SingletonSupplier;
 
 /** Configures {@link Sagas} and the saga annotations, and checks the application's use of them. */
@@ -90,8 +88,7 @@ public final class SagaAutoConfiguration {
             return new DisabledSagas();
         }
 
-        @Bean
-        @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+        @InfrastructureBean
         static Advisor assentSagaAdvisor(ObjectProvider<Sagas> sagas, ConfigurableListableBeanFactory beans) {
             return SagaAdviceConfiguration.assentSagaAdvisor(sagas, beans);
         }

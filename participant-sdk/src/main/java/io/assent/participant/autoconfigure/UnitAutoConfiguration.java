@@ -26,7 +26,6 @@ import org.springframework.aop.support.DefaultPointcutAdvisor;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
-import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 import org.springframework.beans.factory.config.EmbeddedValueResolver;
@@ -36,7 +35,6 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.cache.interceptor.CacheInterceptor;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
-import org.springframework.context.annotation.Role;
 import org.springframework.core.env.Environment;
 import org.springframework.transaction.ConfigurableTransactionManager;
 import org.springframework.transaction.PlatformTransactionManager;
@@ -52,8 +50,7 @@ import org.springframework.util.function.SingletonSupplier;
 public final class UnitAutoConfiguration {
 
     /** Looks up the participant's beans lazily, because these infrastructure beans are created before all others. */
-    @Bean
-    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    @InfrastructureBean
     static UnitOfWorkTracker assentUnits(ObjectProvider<OwnParticipants> participants, ListableBeanFactory beans) {
         return new UnitOfWorkTracker(
                 SingletonSupplier.of(() -> participants.getIfAvailable(() -> OwnParticipants.NONE)),
@@ -66,8 +63,7 @@ public final class UnitAutoConfiguration {
                 : Optional.of(new CallerContext(beans)::carry);
     }
 
-    @Bean
-    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    @InfrastructureBean
     static BeanPostProcessor assentBranchListeners(UnitOfWorkTracker units) {
         return new BeanPostProcessor() {
             @Override
@@ -84,8 +80,7 @@ public final class UnitAutoConfiguration {
         };
     }
 
-    @Bean
-    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    @InfrastructureBean
     static Advisor assentBranchAdvisor(
             UnitOfWorkTracker units, ConfigurableBeanFactory beans, ApplicationContext context) {
         Supplier<LocalCallObserver> localCalls = SingletonSupplier.of(
@@ -96,8 +91,7 @@ public final class UnitAutoConfiguration {
                 beans);
     }
 
-    @Bean
-    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    @InfrastructureBean
     static Advisor assentLocalTransactionAdvisor(
             UnitOfWorkTracker units,
             ObjectProvider<PlatformTransactionManager> manager,
@@ -108,8 +102,7 @@ public final class UnitAutoConfiguration {
         return new TransactionalPositionAdvisor(interceptor, interceptor, beans);
     }
 
-    @Bean
-    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    @InfrastructureBean
     static Advisor assentInitiatorSessionAdvisor(
             UnitOfWorkTracker units, ConfigurableBeanFactory beans, ApplicationContext context) {
         return new TransactionalPositionAdvisor(
@@ -118,8 +111,7 @@ public final class UnitAutoConfiguration {
                 beans);
     }
 
-    @Bean
-    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    @InfrastructureBean
     @ConditionalOnBean(CacheInterceptor.class)
     @ConditionalOnProperty("assent.participant.id")
     static Advisor assentUnlistedCacheAdvisor(UnitOfWorkTracker units, Environment environment) {
@@ -135,14 +127,12 @@ public final class UnitAutoConfiguration {
     }
 
     /** Intercepts statements outside a Spring transaction, which would otherwise escape the distributed transaction. */
-    @Bean
-    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    @InfrastructureBean
     static DataSourcePostProcessor assentDataSources(UnitOfWorkTracker units) {
         return new DataSourcePostProcessor(units);
     }
 
-    @Bean
-    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    @InfrastructureBean
     static TransactionalEvents assentTransactionalEvents(UnitOfWorkTracker units) {
         return new TransactionalEvents(units);
     }

@@ -4,6 +4,7 @@ import io.assent.participant.internal.action.journal.ActionJournal;
 import io.assent.participant.internal.action.journal.ActionJournal.Backlog;
 import io.assent.participant.internal.action.journal.PendingAction;
 import io.assent.participant.internal.concurrent.BackgroundThreads;
+import io.assent.participant.internal.concurrent.PhasedLifecycle;
 import io.assent.participant.internal.xa.branch.BranchDrain;
 import io.assent.participant.internal.xa.branch.BranchRegistry;
 import io.assent.protocol.TransactionId;
@@ -18,7 +19,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.context.SmartLifecycle;
 import org.springframework.dao.TransientDataAccessResourceException;
 import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
 
@@ -29,7 +29,7 @@ import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
  * retries and for the actions of instances that have stopped. Each handler has its own limits, so one that hangs does
  * not delay the others.
  */
-public final class ActionWorker implements SmartLifecycle {
+public final class ActionWorker extends PhasedLifecycle {
 
     static final int MAX_ACTIONS_PER_BRANCH = 1000;
     static final int MAX_BACKLOG = 100_000;
@@ -52,19 +52,18 @@ public final class ActionWorker implements SmartLifecycle {
     private final Map<TransactionId, Integer> watched = new ConcurrentHashMap<>();
 
     private volatile ActionStatus status = ActionStatus.NOT_SCANNED;
-    private volatile boolean running;
 
     /** Creates the worker for one participant. */
     public ActionWorker(
             ActionJournal journal, ActionHandlers handlers, BranchRegistry branches, ActionProperties settings) {
+        // Stops after the drain, so that the branches that end during it still get their calls.
+        super(BranchDrain.LAST_PHASE - 256);
         this.journal = journal;
         this.handlers = handlers;
         this.branches = branches;
         this.settings = settings;
         this.completion = new ActionCompletion(journal, settings);
-        scheduler.setWaitForTasksToCompleteOnShutdown(true); // Never interrupted, for the sake of H2.
-        scheduler.setAwaitTerminationMillis(SHUTDOWN_TIMEOUT.toMillis());
-        scheduler.setThreadFactory(BackgroundThreads.platform("assent-action-scan-"));
+        BackgroundThreads.configure(scheduler, "assent-action-scan-", SHUTDOWN_TIMEOUT);
         scheduler.setErrorHandler(failure -> LOG.warn("A scan of the action journal failed", failure));
     }
 
@@ -129,7 +128,7 @@ public final class ActionWorker implements SmartLifecycle {
 
     private Runnable whileRunning(Runnable task) {
         return () -> {
-            if (running) {
+            if (isRunning()) {
                 task.run();
             }
         };
@@ -200,7 +199,7 @@ public final class ActionWorker implements SmartLifecycle {
         if (settings.paused()) {
             LOG.warn("No action is confirmed or cancelled by this instance, because assent.actions.paused is true");
         }
-        running = true;
+        super.start();
         scheduler.initialize();
         // Both tasks end with the scheduler, and failures go to the error handler.
         ScheduledFuture<?> unusedScan = scheduler.scheduleWithFixedDelay(this::scan, settings.scanInterval());
@@ -210,21 +209,10 @@ public final class ActionWorker implements SmartLifecycle {
     /** Starts no further attempts, and waits a limited time for those in progress. The rest stays in the journal. */
     @Override
     public void stop() {
-        running = false;
+        super.stop();
         scheduler.shutdown();
         List<CompletableFuture<Void>> ends = new ArrayList<>(probes.ends());
         attemptsByHandler.values().forEach(attempts -> ends.addAll(attempts.ends()));
         KeyedTasks.await(ends, SHUTDOWN_TIMEOUT);
-    }
-
-    @Override
-    public boolean isRunning() {
-        return running;
-    }
-
-    /** Stops after {@link BranchDrain}, so that the branches that end during the drain still get their calls. */
-    @Override
-    public int getPhase() {
-        return BranchDrain.LAST_PHASE - 256;
     }
 }

@@ -19,26 +19,18 @@ import org.slf4j.LoggerFactory;
  * Acknowledges COMMIT only after all committed actions of the transaction have been confirmed (rule R6). Until then,
  * the coordinator reports the transaction as COMMITTING and retries the message.
  *
+ * @param dataHandlers the names of the handlers that change data that a callback may read
  * @param maxWait how long one review waits for the confirmations of a transaction
  */
 public record ConfirmationGate(ActionJournal journal, ActionWorker worker, Set<String> dataHandlers, Duration maxWait)
         implements CommitGate {
 
     /** Short, because the request that carries the COMMIT waits too. */
-    private static final Duration MAX_WAIT = Duration.ofSeconds(1);
+    public static final Duration MAX_WAIT = Duration.ofSeconds(1);
 
     private static final Duration MAX_DATA_WAIT = Duration.ofSeconds(30);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
     private static final Logger LOG = LoggerFactory.getLogger(ConfirmationGate.class);
-
-    /**
-     * Creates the gate for one participant.
-     *
-     * @param dataHandlers the names of the handlers that change data that a callback may read
-     */
-    public ConfirmationGate(ActionJournal journal, ActionWorker worker, Set<String> dataHandlers) {
-        this(journal, worker, dataHandlers, MAX_WAIT);
-    }
 
     @Override
     public Optional<Reply> review(Reply.Acknowledged acknowledgement) {

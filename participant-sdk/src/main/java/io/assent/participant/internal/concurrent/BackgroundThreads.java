@@ -1,6 +1,8 @@
 package io.assent.participant.internal.concurrent;
 
+import java.time.Duration;
 import java.util.concurrent.ThreadFactory;
+import org.springframework.scheduling.concurrent.ExecutorConfigurationSupport;
 
 /**
  * Creates daemon threads that inherit no {@link InheritableThreadLocal}.
@@ -25,6 +27,13 @@ public final class BackgroundThreads {
     /** Returns a factory of platform threads. */
     public static ThreadFactory platform(String name) {
         return factory(Thread.ofPlatform().daemon(), name);
+    }
+
+    /** Gives an executor platform threads that its shutdown awaits. An interrupt would make H2 close the database file. */
+    public static void configure(ExecutorConfigurationSupport executor, String name, Duration shutdownTimeout) {
+        executor.setThreadFactory(platform(name));
+        executor.setWaitForTasksToCompleteOnShutdown(true);
+        executor.setAwaitTerminationMillis(shutdownTimeout.toMillis());
     }
 
     /** Runs the task on a new virtual thread, and returns that thread. */

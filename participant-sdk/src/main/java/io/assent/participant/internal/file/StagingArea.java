@@ -58,10 +58,8 @@ public final class StagingArea implements SmartLifecycle {
      * @param cleanUp whether to remove directories that belong to no action in the journal
      */
     public static StagingArea open(FileRoot root, ActionJournal journal, boolean cleanUp) {
-        String volume = journal.sharedValues()
-                .computeIfAbsent(
-                        "file-volume",
-                        () -> createVolume(root, UUID.randomUUID().toString()));
+        String volume = journal.sharedValue(
+                "file-volume", () -> createVolume(root, UUID.randomUUID().toString()));
         Path directory = root.staging().resolve(volume);
         if (!Files.isDirectory(directory)) {
             throw new StartupRefusedException(

@@ -25,7 +25,7 @@ record VolumeRevision(Path volume, ActionJournal journal) {
 
     /** Fails if this root lacks a change that an instance has applied. */
     void requireCurrent() throws IOException {
-        long stored = Long.parseLong(journal.sharedValues().computeIfAbsent(KEY, () -> format(0)));
+        long stored = Long.parseLong(journal.sharedValue(KEY, () -> format(0)));
         if (read() < stored && readAfresh() < stored) {
             throw new IOException("The directory in assent.files.root is a copy that lacks committed changes. Mount"
                     + " the same volume in all instances. To accept a restored copy, create the empty file "
@@ -46,7 +46,7 @@ record VolumeRevision(Path volume, ActionJournal journal) {
             return; // Another change has just raised the number, which covers this one too.
         }
         DurableFiles.sync(staging());
-        journal.sharedValues().raise(KEY, format(current + 1));
+        journal.raiseSharedValue(KEY, format(current + 1));
     }
 
     /** Changes the directory first, so that the client of a network file system discards its cached listing. */

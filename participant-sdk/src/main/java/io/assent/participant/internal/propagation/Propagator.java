@@ -1,7 +1,6 @@
 package io.assent.participant.internal.propagation;
 
 import io.assent.participant.ContextState;
-import io.assent.participant.CoordinatorClient;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.context.AsyncMethod;
 import io.assent.participant.internal.context.IndependentWork;
@@ -45,14 +44,6 @@ public final class Propagator {
      * @param listed whether the host of a URL takes part in transactions and sagas, or null if all hosts do
      */
     public Propagator(
-            CoordinatorClient coordinators,
-            BooleanSupplier acceptsVotes,
-            @Nullable Predicate<URI> listed,
-            SagaHeaderOwnership ownership) {
-        this(coordinators.coordinators(), acceptsVotes, listed, ownership);
-    }
-
-    Propagator(
             List<URI> coordinators,
             BooleanSupplier acceptsVotes,
             @Nullable Predicate<URI> listed,
@@ -63,18 +54,20 @@ public final class Propagator {
         this.ownership = ownership;
     }
 
-    /** Returns the call for a request that takes part in nothing, or null if the request needs {@link #start}. */
-    @Nullable
-    OutgoingCall startIfOutside(Caller caller, String method, URI uri) {
-        boolean takesPart = takesPart(uri);
+    /** Returns whether a request to the URL carries its caller's transaction or saga. */
+    boolean carriesContext(Caller caller, URI uri) {
+        return caller.hasContext() && takesPart(uri);
+    }
+
+    /** Warns if a call to a host that takes part lacks the transaction or saga of the code further up. */
+    private void warnIfIndependent(Caller caller, String method, URI uri) {
         String asyncMethod = AsyncMethod.current();
-        if (takesPart && caller.transaction() == null && asyncMethod != null) {
+        if (caller.transaction() == null && asyncMethod != null) {
             warnings.report(OutsideCallWarnings.Source.ofAsyncMethod(asyncMethod), uri);
         }
-        if (takesPart && !caller.hasContext() && !SafeMethods.contains(method)) {
+        if (!caller.hasContext() && !SafeMethods.contains(method)) {
             IndependentWork.report("calls another service");
         }
-        return caller.hasContext() && takesPart ? null : new OutgoingCall(method, uri, marksOf(caller, method));
     }
 
     /** Returns the headers of a request that does not carry its caller's transaction and saga. */
@@ -95,9 +88,11 @@ public final class Propagator {
      * @param template the URI template, or null
      */
     OutgoingCall start(Caller caller, String method, URI uri, HttpHeaders headers, @Nullable String template) {
-        OutgoingCall outside = startIfOutside(caller, method, uri);
-        if (outside != null) {
-            return outside;
+        if (takesPart(uri)) {
+            warnIfIndependent(caller, method, uri);
+        }
+        if (!carriesContext(caller, uri)) {
+            return new OutgoingCall(method, uri, marksOf(caller, method));
         }
         Map<String, String> fixed = new HashMap<>();
         SagaContext saga = caller.saga();

@@ -1,12 +1,12 @@
 package io.assent.participant.internal.propagation;
 
+import io.assent.participant.internal.concurrent.PhasedLifecycle;
 import io.assent.participant.internal.propagation.OutsideCallWarnings.Source;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 import org.springframework.beans.PropertyAccessorFactory;
 import org.springframework.beans.factory.config.BeanPostProcessor;
-import org.springframework.context.SmartLifecycle;
 import org.springframework.core.Ordered;
 import org.springframework.http.client.ClientHttpRequestInterceptor;
 import org.springframework.web.client.RestClient;
@@ -19,17 +19,17 @@ import org.springframework.web.client.RestTemplate;
  *
  * <p>Templates are adapted when the application starts, because Spring Cloud and other beans configure them until then.
  */
-public final class RestClientBeans implements BeanPostProcessor, SmartLifecycle, Ordered {
+public final class RestClientBeans extends PhasedLifecycle implements BeanPostProcessor, Ordered {
 
     /** Other implementations, such as mocks, are left alone. */
     private static final String SPRING_CLASSES = RestClient.class.getPackageName() + ".DefaultRestClient";
 
     private final Supplier<Propagator> propagator;
     private final List<Runnable> atStart = new ArrayList<>();
-    private boolean running;
 
     /** Creates the post-processor, which obtains the propagator at the first call in a transaction or a saga. */
     public RestClientBeans(Supplier<Propagator> propagator) {
+        super(Integer.MIN_VALUE);
         this.propagator = propagator;
     }
 
@@ -109,7 +109,7 @@ public final class RestClientBeans implements BeanPostProcessor, SmartLifecycle,
     }
 
     private synchronized void whenRunning(Runnable action) {
-        if (running) {
+        if (isRunning()) {
             action.run();
         } else {
             atStart.add(action);
@@ -117,24 +117,9 @@ public final class RestClientBeans implements BeanPostProcessor, SmartLifecycle,
     }
 
     @Override
-    public int getPhase() {
-        return Integer.MIN_VALUE;
-    }
-
-    @Override
     public synchronized void start() {
-        running = true;
+        super.start();
         atStart.forEach(Runnable::run);
         atStart.clear();
-    }
-
-    @Override
-    public synchronized void stop() {
-        running = false;
-    }
-
-    @Override
-    public synchronized boolean isRunning() {
-        return running;
     }
 }

@@ -100,14 +100,14 @@ public final class StreamingRequests implements BeanPostProcessor {
 
         @Override
         protected ClientHttpRequest createRequest(URI uri, HttpMethod method, ClientHttpRequestFactory direct) {
-            OutgoingCall call =
-                    interceptors.size() == 1 && interceptors.getFirst() instanceof PropagationInterceptor own
-                            ? own.propagator().startIfOutside(Caller.current(), method.name(), uri)
-                            : null;
-            if (call == null) {
-                return super.createRequest(uri, method, direct);
+            Caller caller = Caller.current();
+            if (interceptors.size() == 1
+                    && interceptors.getFirst() instanceof PropagationInterceptor own
+                    && !own.propagator().carriesContext(caller, uri)) {
+                OutgoingCall call = own.propagator().start(caller, method.name(), uri, HttpHeaders.EMPTY, null);
+                return new DirectRequest(uri, method, direct, call);
             }
-            return new DirectRequest(uri, method, direct, call);
+            return super.createRequest(uri, method, direct);
         }
     }
 

@@ -222,8 +222,8 @@ class RejectedCallTest extends InitiatorFixture {
         bankB.respondWithBranches(A);
         RestClient listing = RestClient.builder()
                 .requestFactory(requestFactory(TIMEOUT))
-                .requestInterceptor(
-                        new PropagationInterceptor(new Propagator(client, () -> true, url -> true, () -> true)))
+                .requestInterceptor(new PropagationInterceptor(
+                        new Propagator(client.coordinators(), () -> true, url -> true, () -> true)))
                 .build();
 
         template().execute(transaction -> callWithCredentials(listing));

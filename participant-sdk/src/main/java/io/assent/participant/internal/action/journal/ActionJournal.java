@@ -7,6 +7,7 @@ import io.assent.participant.internal.jdbc.sql.Sql;
 import io.assent.participant.internal.xa.connection.BranchSession;
 import io.assent.participant.internal.xa.spring.BranchAccess;
 import io.assent.participant.internal.xa.store.BranchRecordStore;
+import io.assent.participant.internal.xa.store.DatabaseLedger;
 import io.assent.participant.internal.xa.store.ParticipantTables;
 import io.assent.protocol.TransactionId;
 import java.sql.Connection;
@@ -19,12 +20,14 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.springframework.dao.CannotAcquireLockException;
 import org.springframework.dao.DataAccessException;
 import org.springframework.dao.DataAccessResourceFailureException;
 import org.springframework.dao.DuplicateKeyException;
+import org.springframework.util.function.ThrowingSupplier;
 
 /**
  * The durable record of a participant's actions in the tables {@code assent_action} and {@code assent_action_result},
@@ -59,7 +62,7 @@ public class ActionJournal {
 
     private final Dialect dialect;
     private final BranchRecordStore records;
-    private final SharedValues sharedValues;
+    private final DatabaseLedger ledger;
     private final LocalTransactions transactions;
     private final String intents;
     private final String results;
@@ -108,7 +111,7 @@ public class ActionJournal {
     public ActionJournal(ParticipantTables tables) {
         this.dialect = tables.dialect();
         this.records = tables.records();
-        this.sharedValues = new SharedValues(tables.ledger());
+        this.ledger = tables.ledger();
         this.transactions = new LocalTransactions(tables.spares(), tables.dialect());
         this.intents = tables.traits().tablePrefix() + "assent_action";
         this.results = tables.traits().tablePrefix() + "assent_action_result";
@@ -116,9 +119,19 @@ public class ActionJournal {
                 + " r ON r.transaction_id = a.transaction_id AND r.action_id = a.action_id";
     }
 
-    /** Returns the values that the participant's instances share beside their actions. */
-    public SharedValues sharedValues() {
-        return sharedValues;
+    /**
+     * Returns a value in {@code assent_meta} that all instances of the participant share, such as the ID of its file
+     * volume, after storing the initial one if there is none yet.
+     *
+     * @param initial supplies at most 64 ASCII characters
+     */
+    public String sharedValue(String name, Supplier<String> initial) {
+        return translating("store \"" + name + "\" in assent_meta", () -> ledger.computeIfAbsent(name, initial));
+    }
+
+    /** Replaces an existing shared value if the given one sorts after it. */
+    public void raiseSharedValue(String name, String value) {
+        translating("update \"" + name + "\" in assent_meta", () -> ledger.raise(name, value));
     }
 
     /**
@@ -178,11 +191,7 @@ public class ActionJournal {
      * about a second if a branch is open.
      */
     public boolean hasBranchEnded(TransactionId transaction) {
-        try {
-            return records.hasEnded(transaction);
-        } catch (SQLException e) {
-            throw failure("check whether a branch has ended", e);
-        }
+        return translating("check whether a branch has ended", () -> records.hasEnded(transaction));
     }
 
     /** Sets the next attempt time of the transaction's actions that have had no attempt. */
@@ -339,11 +348,7 @@ public class ActionJournal {
     }
 
     private <T> T read(LocalTransactions.Work<T> query) {
-        try {
-            return transactions.read(query);
-        } catch (SQLException e) {
-            throw failure("read the action journal", e);
-        }
+        return translating("read the action journal", () -> transactions.read(query));
     }
 
     private <T> T write(String operation, LocalTransactions.Work<T> work) {
@@ -366,7 +371,11 @@ public class ActionJournal {
         return Long.toString(time.toEpochMilli());
     }
 
-    static DataAccessException failure(String operation, SQLException cause) {
+    private static <T> T translating(String operation, ThrowingSupplier<T> work) {
+        return work.get((message, cause) -> failure(operation, cause));
+    }
+
+    private static DataAccessException failure(String operation, Exception cause) {
         return new DataAccessResourceFailureException("Failed to " + operation + ": " + cause.getMessage(), cause);
     }
 }

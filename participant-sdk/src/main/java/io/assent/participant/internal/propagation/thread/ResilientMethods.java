@@ -1,14 +1,17 @@
 package io.assent.participant.internal.propagation.thread;
 
 import io.assent.participant.CarriedTransaction;
+import io.assent.participant.ContextState;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.advice.AnnotationPointcuts;
 import io.assent.participant.internal.advice.SpringTransactions;
 import io.assent.participant.internal.context.AsyncMethod;
+import io.assent.participant.internal.context.LateCommitWarning;
 import io.assent.participant.saga.SagaContext;
 import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Method;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiPredicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.aopalliance.intercept.MethodInterceptor;
@@ -26,6 +29,7 @@ import org.springframework.aop.support.StaticMethodMatcherPointcut;
 import org.springframework.beans.factory.config.SmartInstantiationAwareBeanPostProcessor;
 import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.scheduling.annotation.Async;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ClassUtils;
 
 /**
@@ -43,27 +47,11 @@ public final class ResilientMethods implements SmartInstantiationAwareBeanPostPr
     /** The call whose advice this thread runs. */
     private static final ThreadLocal<@Nullable FutureCall> ADVISED = new ThreadLocal<>();
 
-    private static final Pointcut FUTURES = new StaticMethodMatcherPointcut() {
-        @Override
-        public boolean matches(Method method, Class<?> type) {
-            return returnsFuture(method)
-                    && (has(method, type, RESILIENCE4J) || has(method, type, Async.class.getName()));
-        }
-    };
-
-    private static final Pointcut BLOCKING = new StaticMethodMatcherPointcut() {
-        @Override
-        public boolean matches(Method method, Class<?> type) {
-            return !returnsFuture(method) && has(method, type, RESILIENCE4J);
-        }
-    };
-
-    private static final Pointcut ASYNC = new StaticMethodMatcherPointcut() {
-        @Override
-        public boolean matches(Method method, Class<?> type) {
-            return has(method, type, Async.class.getName());
-        }
-    };
+    private static final Pointcut FUTURES = pointcut((method, type) ->
+            returnsFuture(method) && (has(method, type, RESILIENCE4J) || has(method, type, Async.class.getName())));
+    private static final Pointcut BLOCKING =
+            pointcut((method, type) -> !returnsFuture(method) && has(method, type, RESILIENCE4J));
+    private static final Pointcut ASYNC = pointcut((method, type) -> has(method, type, Async.class.getName()));
 
     private static final Advisor FIRST = advisor(FUTURES, ResilientMethods::begin);
     private static final Advisor BETWEEN = advisor(FUTURES, ResilientMethods::resume);
@@ -71,7 +59,19 @@ public final class ResilientMethods implements SmartInstantiationAwareBeanPostPr
     private static final Advisor FIRST_OF_BLOCKING = advisor(BLOCKING, BlockingAttempt::observeAdvice);
     private static final Advisor LAST_OF_BLOCKING = advisor(BLOCKING, BlockingAttempt::run);
 
-    private final Advisor asyncAfterBranch = advisor(ASYNC, new AsyncAfterBranch());
+    private final LateCommitWarning lateCommit = new LateCommitWarning(
+            "was started asynchronously",
+            "Start it from a @TransactionalEventListener for an event of the @Branch method.");
+    private final Advisor asyncAfterBranch = advisor(ASYNC, this::warnIfAfterBranch);
+
+    private static Pointcut pointcut(BiPredicate<Method, Class<?>> methods) {
+        return new StaticMethodMatcherPointcut() {
+            @Override
+            public boolean matches(Method method, Class<?> type) {
+                return methods.test(method, type);
+            }
+        };
+    }
 
     private static Advisor advisor(Pointcut methods, MethodInterceptor advice) {
         return new DefaultPointcutAdvisor(methods, advice);
@@ -134,6 +134,18 @@ public final class ResilientMethods implements SmartInstantiationAwareBeanPostPr
                 && advice.getAspectJAdviceMethod().getDeclaringClass().getName().startsWith(RESILIENCE4J);
     }
 
+    /** Notices an {@code @Async} method which a request starts between or after its branch methods. */
+    private @Nullable Object warnIfAfterBranch(MethodInvocation invocation) throws Throwable {
+        TransactionContext context = TransactionContext.current();
+        if (context != null
+                && !context.isInitiated()
+                && !TransactionSynchronizationManager.isActualTransactionActive()
+                && ContextState.of(context).incoming().hasUsedChanges()) {
+            lateCommit.report(ClassUtils.getQualifiedMethodName(invocation.getMethod()));
+        }
+        return invocation.proceed();
+    }
+
     /** Returns the call whose advice this thread runs, if it has a saga or a transaction. */
     static @Nullable FutureCall advised() {
         return ADVISED.get();
@@ -190,7 +202,7 @@ public final class ResilientMethods implements SmartInstantiationAwareBeanPostPr
                 named) {
             return ((ProxyMethodInvocation) invocation).getUserAttribute(CALL) instanceof FutureCall call
                     ? call.attempt(invocation)
-                    : resume(invocation);
+                    : invocation.proceed();
         }
     }
 

@@ -2,6 +2,7 @@ package io.assent.participant.internal.xa.branch;
 
 import io.assent.participant.Deadline;
 import io.assent.participant.TransactionContext;
+import io.assent.participant.internal.concurrent.PhasedLifecycle;
 import io.assent.protocol.participant.BranchEvent;
 import java.time.Duration;
 import java.util.Set;
@@ -11,7 +12,6 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.context.SmartLifecycle;
 
 /**
  * Shuts a participant down gracefully, in two steps.
@@ -23,15 +23,15 @@ import org.springframework.context.SmartLifecycle;
  * <p>Work that has not been prepared by then is abandoned. Prepared branches stay prepared in the resource, and are
  * recovered at the next startup.
  */
-public final class BranchDrain implements SmartLifecycle {
+public final class BranchDrain extends PhasedLifecycle {
 
     /**
      * Spring Boot's web server stops accepting connections and finishes its requests at {@code DEFAULT_PHASE - 1024}.
      */
-    private static final int FIRST_PHASE = SmartLifecycle.DEFAULT_PHASE - 512;
+    private static final int FIRST_PHASE = DEFAULT_PHASE - 512;
 
     /** The phase after which no branch works any more. */
-    public static final int LAST_PHASE = SmartLifecycle.DEFAULT_PHASE - 1536;
+    public static final int LAST_PHASE = DEFAULT_PHASE - 1536;
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
     private static final Logger LOG = LoggerFactory.getLogger(BranchDrain.class);
@@ -44,7 +44,6 @@ public final class BranchDrain implements SmartLifecycle {
 
     private volatile boolean draining;
     private volatile boolean closed;
-    private volatile boolean running;
 
     /**
      * Creates the lifecycle bean.
@@ -52,6 +51,7 @@ public final class BranchDrain implements SmartLifecycle {
      * @param timeout how long each step waits for branches to be decided
      */
     public BranchDrain(BranchRegistry branches, Duration timeout) {
+        super(FIRST_PHASE);
         this.branches = branches;
         this.timeout = timeout;
     }
@@ -77,7 +77,7 @@ public final class BranchDrain implements SmartLifecycle {
     public void start() {
         draining = false;
         closed = false;
-        running = true;
+        super.start();
     }
 
     @Override
@@ -86,7 +86,7 @@ public final class BranchDrain implements SmartLifecycle {
         Set<LiveBranch> open = Set.copyOf(branches.all());
         await(() -> accepted.isEmpty() && noneIsBusy(branch -> !branch.isOwn() || open.contains(branch)));
         abandon(branch -> !branch.isOwn());
-        running = false;
+        super.stop();
     }
 
     private boolean noneIsBusy(Predicate<LiveBranch> selected) {
@@ -109,24 +109,11 @@ public final class BranchDrain implements SmartLifecycle {
                 .forEach(branch -> branch.dispatch(new BranchEvent.WorkAbandoned(BranchEvent.AbandonReason.SHUTDOWN)));
     }
 
-    @Override
-    public boolean isRunning() {
-        return running;
-    }
-
-    @Override
-    public int getPhase() {
-        return FIRST_PHASE;
-    }
-
     /** The second step. No coordinator can reach this instance any more, so its branches look their outcomes up. */
-    public final class AfterRequests implements SmartLifecycle {
+    public final class AfterRequests extends PhasedLifecycle {
 
-        private volatile boolean started;
-
-        @Override
-        public void start() {
-            started = true;
+        public AfterRequests() {
+            super(LAST_PHASE);
         }
 
         @Override
@@ -141,17 +128,7 @@ public final class BranchDrain implements SmartLifecycle {
                                 + " startup.",
                         prepared);
             }
-            started = false;
-        }
-
-        @Override
-        public boolean isRunning() {
-            return started;
-        }
-
-        @Override
-        public int getPhase() {
-            return LAST_PHASE;
+            super.stop();
         }
     }
 }

@@ -5,6 +5,7 @@ import io.assent.participant.CoordinatorRefusedException;
 import io.assent.participant.CoordinatorUnavailableException;
 import io.assent.participant.Deadline;
 import io.assent.participant.internal.concurrent.BackgroundThreads;
+import io.assent.participant.internal.concurrent.PhasedLifecycle;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.LookupAnswer;
 import io.assent.protocol.api.LookupRequest;
@@ -24,7 +25,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.DisposableBean;
-import org.springframework.context.SmartLifecycle;
+import org.springframework.core.task.TaskRejectedException;
+import org.springframework.scheduling.concurrent.ThreadPoolTaskExecutor;
 import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
 
 /**
@@ -33,9 +35,12 @@ import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
  * <p>It scans the resource for prepared branches at startup and periodically. It then polls the coordinators for the
  * outcome of each in-doubt branch, because a prepared branch never decides on its own.
  */
-public final class BranchRecovery implements SmartLifecycle, DisposableBean {
+public final class BranchRecovery extends PhasedLifecycle implements DisposableBean {
 
     static final int MAX_LOOKUP_SIZE = 1000;
+
+    /** How many branches may wait for the database before others queue. Each wait has a time limit. */
+    private static final int BRANCH_THREADS = 32;
 
     private static final Duration TICK = Duration.ofMillis(250);
     private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(5);
@@ -52,11 +57,14 @@ public final class BranchRecovery implements SmartLifecycle, DisposableBean {
     private final NoticeCounters notices;
     private final Duration scanInterval;
     private final ThreadPoolTaskScheduler scheduler = new ThreadPoolTaskScheduler();
-    private final RecoveryTasks tasks;
+    private final ThreadPoolTaskExecutor branchThreads = new ThreadPoolTaskExecutor();
+
+    /** The branches with an unfinished task. Each has at most one, which bounds the queue by the number of branches. */
+    private final Set<LiveBranch> busy = ConcurrentHashMap.newKeySet();
+
     private final Set<TransactionId> foreign = ConcurrentHashMap.newKeySet();
     private volatile @Nullable Scan lastScan;
     private volatile boolean started;
-    private volatile boolean running;
 
     /** The result and time of one scan for prepared branches. */
     private record Scan(Instant time, Set<TransactionId> transactions) {}
@@ -73,18 +81,18 @@ public final class BranchRecovery implements SmartLifecycle, DisposableBean {
             CoordinatorClient coordinators,
             NoticeCounters notices,
             Duration scanInterval) {
+        super(BranchDrain.LAST_PHASE - 1); // Recovery keeps running while the drain waits for outcomes.
         this.branches = branches;
         this.horizons = horizons;
         this.incarnations = incarnations;
         this.coordinators = coordinators;
         this.notices = notices;
         this.scanInterval = scanInterval;
-        this.tasks = new RecoveryTasks(SHUTDOWN_TIMEOUT);
+        branchThreads.setCorePoolSize(BRANCH_THREADS);
+        branchThreads.setAllowCoreThreadTimeOut(true);
+        BackgroundThreads.configure(branchThreads, "assent-recovery-branch-", SHUTDOWN_TIMEOUT);
         scheduler.setPoolSize(5); // So that a slow database or coordinator cannot delay deadlines.
-        // Never interrupted: H2 closes the database file when a thread that uses it is interrupted.
-        scheduler.setWaitForTasksToCompleteOnShutdown(true);
-        scheduler.setAwaitTerminationMillis(SHUTDOWN_TIMEOUT.toMillis());
-        scheduler.setThreadFactory(BackgroundThreads.platform("assent-recovery-"));
+        BackgroundThreads.configure(scheduler, "assent-recovery-", SHUTDOWN_TIMEOUT);
         scheduler.setErrorHandler(failure -> LOG.warn("A recovery task failed and will be retried", failure));
     }
 
@@ -100,11 +108,11 @@ public final class BranchRecovery implements SmartLifecycle, DisposableBean {
 
     @Override
     public void start() {
-        if (running) {
+        if (isRunning()) {
             return;
         }
-        running = true;
-        tasks.start();
+        super.start();
+        branchThreads.initialize();
         started = true;
         scheduler.initialize();
         scheduler.execute(incarnations::refresh);
@@ -133,12 +141,30 @@ public final class BranchRecovery implements SmartLifecycle, DisposableBean {
         run(branch, () -> branch.dispatch(event));
     }
 
-    /** Before the start, the work is done on the calling thread, so that {@link #startEarly} can wait for it. */
+    /**
+     * Runs a task apart from those of other branches, so that one that waits for a silent connection delays no other. The
+     * task is skipped, and retried later, if the branch still has one. Before the start, it runs on the calling thread,
+     * so that {@link #startEarly} can wait for it.
+     */
     private void run(LiveBranch branch, Runnable task) {
-        if (started) {
-            tasks.submit(branch, task);
-        } else {
+        if (!started) {
             task.run();
+        } else if (busy.add(branch)) {
+            try {
+                branchThreads.execute(() -> runAndRelease(branch, task));
+            } catch (TaskRejectedException e) {
+                busy.remove(branch); // The application is shutting down.
+            }
+        }
+    }
+
+    private void runAndRelease(LiveBranch branch, Runnable task) {
+        try {
+            task.run();
+        } catch (RuntimeException e) {
+            LOG.warn("Recovery of a branch failed and will be retried: transaction={}", branch.transaction(), e);
+        } finally {
+            busy.remove(branch);
         }
     }
 
@@ -189,7 +215,7 @@ public final class BranchRecovery implements SmartLifecycle, DisposableBean {
 
     private void lookUp() {
         List<LiveBranch> due = branches.all().stream()
-                .filter(branch -> !tasks.isBusyWith(branch))
+                .filter(branch -> !busy.contains(branch))
                 .filter(branch -> branch.inDoubt().map(LookupBackoff::isDue).orElse(false))
                 .limit(MAX_LOOKUP_SIZE)
                 .toList();
@@ -240,25 +266,14 @@ public final class BranchRecovery implements SmartLifecycle, DisposableBean {
     /** Stops scheduling new rounds, and waits a limited time for running tasks without interrupting them. */
     @Override
     public void stop() {
-        running = false;
+        super.stop();
         scheduler.shutdown();
-        tasks.stop();
+        branchThreads.shutdown();
     }
 
     /** Recovery may begin before startup has finished, so it must also stop if startup fails. */
     @Override
     public void destroy() {
         stop();
-    }
-
-    @Override
-    public boolean isRunning() {
-        return running;
-    }
-
-    /** Stops after {@link BranchDrain}, so that recovery keeps running while the drain waits for outcomes. */
-    @Override
-    public int getPhase() {
-        return BranchDrain.LAST_PHASE - 1;
     }
 }

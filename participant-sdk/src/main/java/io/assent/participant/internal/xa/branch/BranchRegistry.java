@@ -45,10 +45,12 @@ public final class BranchRegistry implements AutoCloseable {
     private final Map<TransactionId, LiveBranch> live = new ConcurrentHashMap<>();
     private final RecentAborts recentAborts = new RecentAborts();
 
-    private final AdoptedCommits adoptedCommits = new AdoptedCommits();
-
     private volatile CommitGate commitGate = CommitGate.OPEN;
     private volatile @Nullable ObservationRegistry observations;
+    private volatile @Nullable Runnable clearCaches;
+
+    /** Recovery starts before the mapper does, and a cache can outlive the process, so an earlier commit is remembered. */
+    private volatile boolean hasAdoptedCommit;
 
     /** The number of tasks on {@link #callbackThreads} for each transaction that has any. */
     private final Map<TransactionId, Integer> runningCallbacks = new ConcurrentHashMap<>();
@@ -96,8 +98,26 @@ public final class BranchRegistry implements AutoCloseable {
      * Sets the action that clears the mapper's caches after the commit of a branch whose work was done by another
      * process. It runs at once if such a branch has already committed, as it can during startup.
      */
-    public void afterAdoptedCommit(Runnable clearCaches) {
-        adoptedCommits.setAction(clearCaches);
+    public void afterAdoptedCommit(Runnable action) {
+        clearCaches = action;
+        if (hasAdoptedCommit) {
+            action.run();
+        }
+    }
+
+    private void onAdoptedCommit(TransactionId transaction) {
+        hasAdoptedCommit = true;
+        Runnable action = clearCaches;
+        try {
+            if (action != null) {
+                action.run();
+            }
+        } catch (RuntimeException e) {
+            LOG.error(
+                    "Failed to clear the second-level cache, which may now hold obsolete values: transaction={}",
+                    transaction,
+                    e);
+        }
     }
 
     /** Returns the participant id. */
@@ -220,7 +240,7 @@ public final class BranchRegistry implements AutoCloseable {
      */
     private <T> T withBranch(TransactionId transaction, Function<LiveBranch, @Nullable T> work) {
         while (true) {
-            T result = work.apply(live.computeIfAbsent(transaction, this::newBranch));
+            T result = work.apply(getOrCreate(transaction));
             if (result != null) {
                 return result;
             }
@@ -230,7 +250,9 @@ public final class BranchRegistry implements AutoCloseable {
     private LiveBranch newBranch(TransactionId transaction) {
         ResourceOperations operations = new ResourceOperations(
                 resource.branch(transaction),
-                new BranchObserver(participant(), transaction, observations),
+                participant(),
+                transaction,
+                observations,
                 () -> ledger.databaseId() + "." + UUID.randomUUID().toString().substring(9));
         return new LiveBranch(
                 ParticipantBranch.unknown(
@@ -240,8 +262,7 @@ public final class BranchRegistry implements AutoCloseable {
                         recentAborts.of(transaction).orElse(null)),
                 operations,
                 new BranchTimers(new LookupBackoff(initialLookupDelay, maxLookupDelay)),
-                new EndedUnits(
-                        callbacks -> runCallbacks(transaction, callbacks), () -> adoptedCommits.record(transaction)),
+                new EndedUnits(callbacks -> runCallbacks(transaction, callbacks), () -> onAdoptedCommit(transaction)),
                 collaborators);
     }
 

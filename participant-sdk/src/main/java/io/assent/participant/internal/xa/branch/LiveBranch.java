@@ -135,7 +135,7 @@ public final class LiveBranch {
             Collaborators collaborators) {
         this.transaction = state.transaction();
         this.state = state;
-        this.resource = operations.resource();
+        this.resource = operations.resource;
         this.operations = operations;
         this.lock = new BranchLock(transaction);
         this.timers = timers;

@@ -45,7 +45,7 @@ public final class MessageHandler implements ParticipantMessages, AutoCloseable 
     private final DirectVotes directVotes;
     private final CommitGate commitGate;
     private final Semaphore permits;
-    private final Map<Key, CompletableFuture<Optional<Reply>>> inProgress = new ConcurrentHashMap<>();
+    private final Map<Message, CompletableFuture<Optional<Reply>>> inProgress = new ConcurrentHashMap<>();
     private final ExecutorService threads =
             Executors.newThreadPerTaskExecutor(BackgroundThreads.virtual("assent-message-"));
 
@@ -68,15 +68,11 @@ public final class MessageHandler implements ParticipantMessages, AutoCloseable 
         this.permits = new Semaphore(branches.maxConcurrency());
     }
 
-    /** The deduplication key: the identity of a message (rule P5) and the other fields that affect its reply. */
-    private record Key(Message message) {
-        static Key of(Message message) {
-            return new Key(
-                    message instanceof Message.Prepare p
-                            ? new Message.Prepare(
-                                    p.transaction(), p.branch(), p.term(), List.of(), 0, p.token(), p.calls())
-                            : message);
-        }
+    /** Returns the deduplication key: the identity of a message (rule P5) and the other fields that affect its reply. */
+    private static Message keyOf(Message message) {
+        return message instanceof Message.Prepare p
+                ? new Message.Prepare(p.transaction(), p.branch(), p.term(), List.of(), 0, p.token(), p.calls())
+                : message;
     }
 
     @Override
@@ -112,7 +108,7 @@ public final class MessageHandler implements ParticipantMessages, AutoCloseable 
     }
 
     private CompletableFuture<Optional<Reply>> submit(Message message) {
-        Key key = Key.of(message);
+        Message key = keyOf(message);
         CompletableFuture<Optional<Reply>> created = new CompletableFuture<>();
         CompletableFuture<Optional<Reply>> running = inProgress.putIfAbsent(key, created);
         if (running != null) {
@@ -122,7 +118,7 @@ public final class MessageHandler implements ParticipantMessages, AutoCloseable 
         return created;
     }
 
-    private void handle(Key key, Message message, CompletableFuture<Optional<Reply>> result) {
+    private void handle(Message key, Message message, CompletableFuture<Optional<Reply>> result) {
         permits.acquireUninterruptibly();
         CompletableFuture<Optional<Reply>> pendingReply = CompletableFuture.completedFuture(Optional.empty());
         try {

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.slf4j.Logger;
@@ -219,7 +220,7 @@ public final class BranchRecordStore {
     public boolean writeKnown(TransactionId transaction, List<Member> members) {
         try {
             return transactions.run(connection -> {
-                String known = MemberListCodec.write(members);
+                String known = encode(members);
                 dialect.insert(
                         connection,
                         LOCK_TIMEOUT,
@@ -231,11 +232,26 @@ public final class BranchRecordStore {
             });
         } catch (SQLException e) {
             if (dialect.isDuplicateKey(e)) {
-                return completeKnown(transaction, MemberListCodec.write(members));
+                return completeKnown(transaction, encode(members));
             }
             warn("Failed to persist a pre-commit", transaction, e);
             return false;
         }
+    }
+
+    /** Returns one line for each member: the participant ID, a space, and the endpoint. */
+    private static String encode(List<Member> members) {
+        return members.stream()
+                .map(member -> member.participant() + " " + member.endpoint().replaceAll("\\s", ""))
+                .collect(Collectors.joining("\n"));
+    }
+
+    private static List<Member> decode(String text) {
+        return text.lines()
+                .filter(line -> !line.isBlank())
+                .map(line -> line.split(" ", 2))
+                .map(parts -> Member.of(parts[0], parts.length == 1 ? "" : parts[1]))
+                .toList();
     }
 
     /** Adds the members to an existing record that has none, because an outcome lookup does not return them. */
@@ -264,7 +280,7 @@ public final class BranchRecordStore {
     public Optional<List<Member>> known(TransactionId transaction) throws SQLException {
         return transactions.read(connection -> Sql.text(
                         connection, "SELECT members FROM " + knownTable + BY_KEY, transaction.toString(), participant)
-                .map(MemberListCodec::read));
+                .map(BranchRecordStore::decode));
     }
 
     /**

@@ -221,10 +221,10 @@ public final class DatabaseLedger implements Ledger {
         return true;
     }
 
-    /** Replaces the value of an existing entry if the given one sorts after it. */
-    public void raise(String key, String value) throws SQLException {
+    /** Replaces the value of an existing entry if the given one sorts after it, and returns whether it does. */
+    public boolean raise(String key, String value) throws SQLException {
         String update = "UPDATE " + table + " SET meta_value = ? WHERE meta_key = ? AND meta_value < ?";
-        transactions.run(connection -> Sql.execute(connection, update, value, key, value));
+        return transactions.run(connection -> Sql.execute(connection, update, value, key, value)) > 0;
     }
 
     private static String incarnationOf(String id) {

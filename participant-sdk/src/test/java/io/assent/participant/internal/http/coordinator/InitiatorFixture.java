@@ -55,8 +55,8 @@ public abstract class InitiatorFixture {
     public static RestClient http(RestCoordinatorClient client) {
         return RestClient.builder()
                 .requestFactory(requestFactory(TIMEOUT))
-                .requestInterceptor(
-                        new PropagationInterceptor(new Propagator(client, client::acceptsVotes, null, () -> true)))
+                .requestInterceptor(new PropagationInterceptor(
+                        new Propagator(client.coordinators(), client::acceptsVotes, null, () -> true)))
                 .build();
     }
 
