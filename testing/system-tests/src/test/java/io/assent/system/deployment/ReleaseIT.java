@@ -173,13 +173,12 @@ class ReleaseIT {
     @ParameterizedTest
     @ValueSource(
             strings = {
-                "docs/getting-started/tutorial.md",
                 "docs/developing/spring-boot.md",
                 "docs/developing/testing.md",
                 "docs/examples/tutorial/shop/pom.xml",
                 "docs/examples/tutorial/stock/pom.xml",
                 "site/docs/examples/tutorial/index.html",
-                "site/docs/getting-started/tutorial.html",
+                "site/docs/developing/spring-boot.html",
                 "site/javadoc/index.html",
                 "deploy/helm/assent/Chart.yaml"
             })

@@ -1,36 +1,35 @@
 package io.assent.system.deployment;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.contentOf;
 
-import io.assent.demo.cluster.ClusterClient;
+import io.assent.launcher.ChildProcess;
 import io.assent.launcher.Command;
-import io.assent.launcher.Jvm;
 import io.assent.launcher.Ports;
-import io.assent.launcher.Server;
 import io.assent.protocol.FullTierPart;
 import io.assent.protocol.FullTierTest;
-import io.assent.system.PlainHttp;
+import io.assent.protocol.Repository;
 import io.assent.system.RequiredProgram;
-import io.assent.system.ServerGroup;
 import io.assent.system.TestJars;
+import io.assent.system.Timeouts;
 import java.io.IOException;
 import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
-import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Tests that the tutorial works as written. The test builds and tests the two projects of the {@link Tutorial}, starts
- * them and runs the tutorial's curl commands. Only the ports differ from the page. It also runs them on the
- * {@link SecuredClusterPage}'s cluster. {@code -Dassent.pictures=<directory>} saves the tutorial's screenshot.
+ * them with their script and runs the tutorial's curl commands. Only the ports and the timeouts differ from the page. It
+ * also runs them on the {@link SecuredClusterPage}'s cluster.
  *
  * <p>The projects declare only Spring Boot's starters, H2, the SDK and its test support. Maven builds them offline. It
  * can resolve only the artifacts that this project's build has downloaded and those that {@code mvn install} would add.
@@ -48,12 +47,6 @@ class TutorialIT {
     private static final Tutorial TUTORIAL =
             new Tutorial(Map.of(8080, COORDINATOR_URL.getPort(), 8081, STOCK_URL.getPort(), 8082, SHOP_URL.getPort()));
 
-    private static Path stockJar;
-    private static Path shopJar;
-
-    @AutoClose
-    private final ServerGroup servers = new ServerGroup(directory);
-
     @BeforeAll
     static void buildAndTestTheProjects() throws IOException {
         new RequiredProgram("curl", "curl").assumeInstalled();
@@ -61,7 +54,7 @@ class TutorialIT {
         writeTestOfAForgottenRelease();
 
         ExternalBuild build = ExternalBuild.in(directory);
-        stockJar = build.buildJar(directory.resolve("stock"));
+        build.buildJar(directory.resolve("stock"));
         assertTestsPassed(
                 directory.resolve("stock"),
                 "StockTest",
@@ -70,7 +63,7 @@ class TutorialIT {
                 "ForgottenReleaseTest",
                 "TwoStocksTest",
                 "StockLogicTest");
-        shopJar = build.buildJar(directory.resolve("shop"));
+        build.buildJar(directory.resolve("shop"));
     }
 
     @Test
@@ -99,51 +92,59 @@ class TutorialIT {
     }
 
     @Test
-    void servicesCommitOneOrderAndAbortAnother() throws IOException {
-        Server coordinator = startDev(COORDINATOR_URL);
-        Server stock = start("stock", STOCK_URL, stockJar);
-        Server shop = start("shop", SHOP_URL, shopJar);
-        coordinator.awaitReady(ClusterClient.STARTUP_TIMEOUT, coordinator::reportsReady);
-        awaitResponse(stock, "/items");
-        awaitResponse(shop, "/orders");
+    void bothDatabasesCommitOneOrderAndRollBackAnotherWithoutAWarning() throws IOException {
+        Path copy = directory.resolve("assent-tutorial");
+        try (ChildProcess script = startScript(copy)) {
+            script.awaitReady(Duration.ofMinutes(10), () -> outputOf(script).contains("\nReady."));
 
-        assertThat(TUTORIAL.requests().stream().map(TutorialIT::send).toList())
-                .satisfiesExactly(
-                        committed -> assertThat(committed).endsWith("\n200\n"),
-                        TutorialIT::assertOneOrderWasTaken,
-                        aborted -> assertThat(aborted).endsWith("\n409\n"),
-                        TutorialIT::assertOneOrderWasTaken);
-        String pictures = System.getProperty("assent.pictures");
-        if (pictures != null) {
-            saveScreenshotOfTheAbort(Files.createDirectories(Path.of(pictures)).resolve("tutorial-abort.png"));
+            assertThat(TUTORIAL.requests().stream().map(TutorialIT::send).toList())
+                    .satisfiesExactly(
+                            committed -> assertThat(committed).startsWith("Ordered"),
+                            TutorialIT::assertBothDatabasesHaveOneOrder,
+                            aborted -> assertThat(aborted).startsWith("Order aborted"),
+                            TutorialIT::assertBothDatabasesHaveOneOrder);
+
+            script.stop(Duration.ofMinutes(2));
+            assertThat(List.of(COORDINATOR_URL, STOCK_URL, SHOP_URL))
+                    .noneMatch(url -> Ports.isOpen(url.getHost(), url.getPort()));
+            assertThat(outputOf(script)).doesNotContain("[ERROR]", "io.assent");
         }
+        assertThat(List.of("stock.log", "shop.log"))
+                .allSatisfy(log -> assertThat(copy.resolve("target").resolve(log))
+                        .content()
+                        .doesNotContain("WARN", "ERROR"));
     }
 
-    private static void saveScreenshotOfTheAbort(Path file) throws IOException {
-        String found = PlainHttp.get(COORDINATOR_URL + "/v1/transactions?outcome=ABORTED")
-                .body();
-        String id = JsonMapper.shared()
-                .readTree(found)
-                .requiredAt("/transactions/0/id")
-                .asString();
-        Command.of(
-                        "chromium",
-                        "--headless",
-                        // The browser loads only our page, and the sandbox does not work as root.
-                        "--no-sandbox",
-                        "--disable-gpu",
-                        "--hide-scrollbars",
-                        "--disable-background-networking",
-                        "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
-                        "--user-data-dir=" + directory.resolve("browser"),
-                        "--window-size=800,792",
-                        "--virtual-time-budget=1500",
-                        "--screenshot=" + file,
-                        COORDINATOR_URL + "/console/#/transactions/" + id)
-                .output();
+    /** Copies the projects and starts their script, with the repository of the {@link ExternalBuild}. */
+    private static ChildProcess startScript(Path copy) throws IOException {
+        TUTORIAL.writeFiles(copy);
+        Files.writeString(
+                Files.createDirectory(copy.resolve(".mvn")).resolve("maven.config"),
+                "--batch-mode\n--settings=%s\n-Dmaven-surefire-plugin.version=%s\n"
+                        .formatted(
+                                directory.resolve("settings.xml"), System.getProperty("assent.test.surefire-version")));
+        Path file = copy.resolve("run.sh");
+        String dev =
+                "assent dev --port=%d --cache='%s'".formatted(COORDINATOR_URL.getPort(), TestJars.CACHE.directory());
+        Files.writeString(file, Files.readString(file).replace("assent dev", dev));
+
+        ChildProcess script = new ChildProcess("run", List.of("bash", file.toString()), directory);
+        script.startWith(variables -> {
+            List<String> options = Timeouts.withLongServiceTimeouts(List.of("-XX:TieredStopAtLevel=1"));
+            String maven = System.getProperty("maven.home") + "/bin";
+            variables.put("PATH", Repository.path("cli") + ":" + maven + ":" + variables.get("PATH"));
+            variables.put("JAVA_HOME", System.getProperty("java.home"));
+            variables.put("JDK_JAVA_OPTIONS", String.join(" ", options));
+            variables.remove("MAVEN_OPTS"); // It may name a local repository.
+        });
+        return script;
     }
 
-    /** Copies the page's test with a handler that releases nothing, and expects its last assertion to fail. */
+    private static String outputOf(ChildProcess process) {
+        return contentOf(process.log().toFile(), StandardCharsets.UTF_8);
+    }
+
+    /** Copies the example's test with a handler that releases nothing, and expects its last assertion to fail. */
     private static void writeTestOfAForgottenRelease() throws IOException {
         Path original = directory.resolve("stock/src/test/java/com/example/stock/ReservationTest.java");
         String release = "slots.remove(id);";
@@ -166,26 +167,6 @@ class TutorialIT {
         }
     }
 
-    private Server startDev(URI url) {
-        List<String> arguments = List.of(
-                "dev",
-                "--port=" + url.getPort(),
-                "--data=" + directory.resolve("dev"),
-                "--cache=" + TestJars.CACHE.directory());
-        return servers.start(new Server("dev", url, Jvm.command(Jvm.jar(TestJars.TOOL), arguments), directory));
-    }
-
-    /** Starts a service without arguments. H2 resolves the tutorial's relative path against its base directory. */
-    private Server start(String name, URI url, Path jar) {
-        List<String> program = List.of("-Dh2.baseDir=" + directory, "-jar", jar.toString());
-        return servers.start(new Server(name, url, Jvm.command(program, List.of()), directory));
-    }
-
-    /** Waits until the server responds, with any status. */
-    private static void awaitResponse(Server server, String path) {
-        server.awaitReady(ClusterClient.STARTUP_TIMEOUT, () -> PlainHttp.status(server.url() + path) != 0);
-    }
-
     /** Runs the command, checks that it prints what the tutorial shows, and returns that output. */
     private static String send(Tutorial.Request request) {
         String output = Command.of("sh", "-c", request.command()).output();
@@ -193,7 +174,9 @@ class TutorialIT {
         return output;
     }
 
-    private static void assertOneOrderWasTaken(String items) {
-        assertThat(items).contains("{\"name\":\"tea\",\"quantity\":9}", "{\"name\":\"cup\",\"quantity\":9}");
+    private static void assertBothDatabasesHaveOneOrder(String content) {
+        assertThat(content)
+                .startsWith("[{\"items\":\"tea,cup\"}]\n")
+                .contains("{\"name\":\"tea\",\"quantity\":9}", "{\"name\":\"cup\",\"quantity\":9}");
     }
 }

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 public final class ExampleFiles {
 
     /** Matches the sources, but nothing that building or running an example leaves in its directory. */
-    private static final Pattern SOURCE = Pattern.compile("\\w+/(pom\\.xml|src/.*/\\w[^/]*)|[\\w.]+\\.(mjs|py|sql)");
+    private static final Pattern SOURCE = Pattern.compile("\\w+/(pom\\.xml|src/.*/\\w[^/]*)|[\\w.]+\\.(mjs|py|sh|sql)");
 
     private ExampleFiles() {}
 

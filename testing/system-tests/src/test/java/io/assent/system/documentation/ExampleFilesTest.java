@@ -7,45 +7,35 @@ import io.assent.protocol.Repository;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests that the pages show exactly the files in {@code docs/examples}, which the tests of the guides run. */
+/** Tests that the pages show the code of the files in {@code docs/examples}, which the tests of the guides run. */
 @Tag(FullTierPart.PAGES)
 class ExampleFilesTest {
 
-    private static final String TUTORIAL = "docs/getting-started/tutorial.md";
-
-    /** A line with a path in code style and a colon, followed by a fenced block with the file's content. */
+    /** A line with a path in code style and a colon, followed by a fenced block with a part of that file. */
     private static final Pattern FILE = Pattern.compile("(?ms)^`([\\w./-]+)`:\n\n```\\w+\n(.*?)^```$");
 
-    @Test
-    void tutorialAndTestingPageShowEveryFileOfTheProjectsExceptThePoms() throws IOException {
-        String pages = Files.readString(Repository.path(TUTORIAL))
-                + Files.readString(Repository.path("docs/developing/testing.md"));
-        Map<String, String> shown =
-                FILE.matcher(pages).results().collect(Collectors.toMap(file -> file.group(1), file -> file.group(2)));
-        Map<String, String> files = new HashMap<>(ExampleFiles.of("tutorial"));
-        files.keySet().removeIf(name -> name.endsWith("/pom.xml"));
+    @ParameterizedTest
+    @ValueSource(strings = {"docs/getting-started/tutorial.md", "docs/developing/testing.md"})
+    void everySourceBlockIsAPartOfTheFileThatItNames(String path) throws IOException {
+        String page = Files.readString(Repository.path(path));
+        Map<String, String> files = ExampleFiles.of("tutorial");
 
-        assertThat(files)
-                .containsOnlyKeys(shown.keySet())
+        assertThat(FILE.matcher(page).results())
                 .isNotEmpty()
-                .allSatisfy(
-                        (name, content) -> assertThat(shown.get(name)).as(name).isEqualTo(content));
-    }
-
-    @Test
-    void tutorialShowsTheDependenciesAsThePomDeclaresThem() throws IOException {
-        assertThat(ExampleFiles.of("tutorial").get("stock/pom.xml"))
-                .containsIgnoringWhitespaces(CodeBlocks.containing(TUTORIAL, "<dependency>"));
+                .allSatisfy(block -> assertThat(files.get(block.group(1)))
+                        .as(block.group(1))
+                        .containsIgnoringWhitespaces(block.group(2)));
+        assertThat(FILE.matcher(page).replaceAll(""))
+                .as("Each block of source code must follow its path")
+                .doesNotContain("```java", "```properties", "```sql", "```xml");
     }
 
     @ParameterizedTest

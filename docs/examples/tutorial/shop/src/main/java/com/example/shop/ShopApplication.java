@@ -1,40 +1,40 @@
 package com.example.shop;
 
-import io.assent.participant.initiator.DistributedTransactional;
 import java.util.List;
-import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
 import org.springframework.http.HttpStatus;
 import org.springframework.web.bind.annotation.ExceptionHandler;
+import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.ResponseStatus;
 import org.springframework.web.bind.annotation.RestController;
-import org.springframework.web.client.RestClient;
 import org.springframework.web.client.RestClientResponseException;
 
 @SpringBootApplication
 @RestController
 public class ShopApplication {
 
-    private final RestClient stock;
+    private final OrderService orders;
 
-    ShopApplication(RestClient.Builder builder, @Value("${shop.stock-url}") String stockUrl) {
-        this.stock = builder.baseUrl(stockUrl).build();
+    ShopApplication(OrderService orders) {
+        this.orders = orders;
     }
 
     public static void main(String[] args) {
         SpringApplication.run(ShopApplication.class, args);
     }
 
-    @DistributedTransactional
     @PostMapping("/orders")
     public String order(@RequestParam List<String> items) {
-        for (String item : items) {
-            stock.post().uri("/items/{name}/take", item).retrieve().toBodilessEntity();
-        }
+        orders.place(items);
         return "Ordered " + items;
+    }
+
+    @GetMapping("/orders")
+    public List<OrderService.Order> orders() {
+        return orders.orders();
     }
 
     @ExceptionHandler
