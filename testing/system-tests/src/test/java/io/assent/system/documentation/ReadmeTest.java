@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -41,13 +42,14 @@ class ReadmeTest {
     void demoOutputHasOnlyLabelsThatTheDemoPrints() throws IOException {
         Path sources = Repository.path("samples/demo-runner/src/main/java/io/assent/demo");
         String demo = Files.readString(sources.resolve("DemoSummary.java"))
+                + Files.readString(sources.resolve("AbortCause.java"))
                 + Files.readString(sources.resolve("DemoScenario.java"));
 
         assertThat(CodeBlocks.containing("README.md", "Transfers committed")
                         .lines()
                         .filter(line -> !line.isBlank()))
-                .map(line -> line.strip().replaceAll("^OK: | {2,}.*", ""))
-                .allSatisfy(label -> assertThat(demo).contains('"' + label + '"'));
+                .map(line -> line.strip().replaceAll("^OK: |^== | {2,}.*", ""))
+                .allSatisfy(label -> assertThat(demo).containsPattern("\" *" + Pattern.quote(label) + '"'));
     }
 
     @Test
@@ -57,8 +59,7 @@ class ReadmeTest {
                 .map(code -> code.split("\\s", 2)[0])
                 .containsExactlyInAnyOrder(
                         "./demo",
-                        "Transfers",
-                        "flowchart", // A diagram.
+                        "==",
                         "server.address=127.0.0.1",
                         "@Branch",
                         "@DistributedTransactional",
