@@ -64,7 +64,7 @@ for (const [query, expected] of [
     ["assent.cluster.ssl-bundle", "reference/configuration"],
     ["direct-votes", "reference/configuration"],
     ["max_prepared_transactions", "developing/databases"],
-    ["io.assent.participant.WorkOutsideBranchException", "reference/errors"],
+    ["io.assent.participant.WorkOutsideBranchException", "developing/errors"],
     ["No address in assent.coordinators responds: node7:8080", "operating/runbook"],
     ["what happens if the coordinator goes down", "concepts/transactions"],
     ["does it work with Feign", "reference/spring-boot"],

@@ -43,7 +43,6 @@ class PackagesTest {
             Repository.path("docs/developing/spring-boot.md"),
             Repository.path("docs/reference/spring-boot.md"),
             Repository.path("docs/reference/sagas.md"),
-            Repository.path("docs/reference/errors.md"),
             Repository.path("docs/reference/databases.md"),
             Repository.path("docs/developing/errors.md"),
             Repository.path("docs/developing/databases.md"),

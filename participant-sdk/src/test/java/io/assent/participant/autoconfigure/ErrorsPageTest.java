@@ -11,14 +11,14 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests that {@code docs/reference/errors.md} lists every public exception. */
+/** Tests that {@code docs/developing/errors.md} lists every public exception. */
 @Tag(FullTierPart.PAGES)
 class ErrorsPageTest {
 
     private static final Path SOURCES = Path.of("src/main/java/io/assent/participant");
 
     private static String page() throws IOException {
-        return Files.readString(Repository.path("docs/reference/errors.md"));
+        return Files.readString(Repository.path("docs/developing/errors.md"));
     }
 
     @Test

@@ -165,10 +165,10 @@ class LayeredApplicationIT {
 
     @ParameterizedTest
     @FieldSource(SETUPS)
-    void rowLockOfTheSeataGuideKeepsEveryUpdateOfEightCallers(Shop.Setup setup) throws Exception {
+    void rowLockOfTheGuideKeepsEveryUpdateOfEightCallers(Shop.Setup setup) throws Exception {
         assertThat(Adoption.SOURCES.resolve("CartService.java"))
                 .content()
-                .containsIgnoringWhitespaces(CodeBlocks.containing("docs/developing/seata.md", "addPoint"));
+                .containsIgnoringWhitespaces(CodeBlocks.containing("docs/developing/spring-boot.md", "addPoint"));
 
         for (Usage usage : List.of(Usage.BRANCH, Usage.INITIATOR)) {
             Shop shop = freshShop(usage.adoption, setup);

@@ -40,6 +40,35 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag(FullTierPart.PAGES)
 class ActionsPageIT {
 
+    private static final String BEANS = """
+            import io.assent.participant.action.*;
+            import org.springframework.web.client.*;
+
+            %s
+
+            @Service
+            class Orders {
+                @Autowired JdbcClient jdbc;
+                @Autowired Actions actions;
+                @Autowired Payment payment;
+                %s
+            }
+
+            @RestController
+            class Routes {
+                @Autowired JdbcClient jdbc;
+                @Autowired Orders orders;
+
+                @PostMapping("/orders/{id}")
+                String place(@PathVariable String id, @RequestBody Payment.Charge charge) {
+                    return orders.place(id, charge);
+                }
+
+                @GetMapping("/orders")
+                List<String> list() { return jdbc.sql("SELECT id FROM orders").query(String.class).list(); }
+            }
+            """;
+
     @TempDir
     static Path directory;
 
@@ -60,7 +89,7 @@ class ActionsPageIT {
         servers = new ServerGroup(directory);
         coordinator = servers.startCoordinator(TestJars.coordinator().program());
         transactions = coordinator.url() + "/v1/transactions";
-        program = PageExample.compile("actions.md", TestJars.bank(), "", directory);
+        program = PageExample.compileExample("actions.md", BEANS, TestJars.bank(), "", directory);
         servers.awaitReady();
         shop = startShop(Ports.freeUrl(), program);
         awaitShop();
@@ -120,7 +149,8 @@ class ActionsPageIT {
 
     @Test
     void completesTheActionsThatAReleasedSdkLeftPending(@TempDir Path classes) throws IOException {
-        List<String> released = PageExample.compile("actions.md", new Release("a4a63a82").bank(), "", classes);
+        List<String> released =
+                PageExample.compileExample("actions.md", BEANS, new Release("a4a63a82").bank(), "", classes);
         replaceShop(released, "--assent.actions.paused=true");
         String committed = begin(Protocol.TWO_PHASE);
         commit(committed, order("pending", "Assent-Transaction", committed));

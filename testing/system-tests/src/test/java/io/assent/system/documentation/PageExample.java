@@ -20,6 +20,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.tools.ToolProvider;
+import org.springframework.util.StringUtils;
 
 /** Compiles the example of a page in {@code docs/developing} into an application, and sends requests to it. */
 final class PageExample {
@@ -32,24 +33,76 @@ final class PageExample {
             "jpa|hibernate|spring-data|boot-data|spring-orm|aspect|validat|actuator|health|micrometer-(core|metrics|jakarta)"
                     + "|cache|caffeine|lettuce|netty|reactor|kafka|modulith");
 
+    /** The parts of an application that no page shows: its imports, main class, tables and basic properties. */
+    private static final String APPLICATION = """
+            ```java
+            package example;
+
+            import io.assent.participant.initiator.DistributedTransactional;
+            import java.util.*;
+            import org.springframework.beans.factory.annotation.*;
+            import org.springframework.boot.*;
+            import org.springframework.boot.autoconfigure.*;
+            import org.springframework.context.annotation.*;
+            import org.springframework.jdbc.core.simple.*;
+            import org.springframework.stereotype.*;
+            import org.springframework.transaction.annotation.*;
+            import org.springframework.web.bind.annotation.*;
+            %s
+
+            @SpringBootApplication
+            public class Shop {
+                public static void main(String[] arguments) { SpringApplication.run(Shop.class, arguments); }
+            }
+
+            %s
+            ```
+
+            ```sql
+            CREATE TABLE IF NOT EXISTS orders (id VARCHAR(64) PRIMARY KEY);
+            CREATE TABLE IF NOT EXISTS invoice (id VARCHAR(64) PRIMARY KEY);
+            CREATE TABLE IF NOT EXISTS price (item VARCHAR(64) PRIMARY KEY, cents BIGINT CHECK (cents >= 0));
+            ```
+
+            ```properties
+            server.address=127.0.0.1
+            assent.participant.id=shop
+            spring.sql.init.mode=always
+            %s
+            ```
+            """;
+
     private PageExample() {}
 
     /**
      * Returns the program that runs the example, whose main class is {@code example.Shop}.
      *
+     * @param beans imports, a blank line, and classes with one {@code %s} for each Java block of the example
      * @param sample the application whose libraries the example uses
      * @param libraries a regular expression for the optional libraries that the page lists, or an empty string
      */
-    static List<String> compile(String page, ExtractedJar sample, String libraries, Path directory) throws IOException {
+    static List<String> compileExample(String page, String beans, ExtractedJar sample, String libraries, Path directory)
+            throws IOException {
         String example = EXAMPLE.matcher(Files.readString(Repository.path("docs/developing", page)))
                 .results()
                 .findFirst()
                 .orElseThrow()
                 .group(1);
-        return compile(page, example, sample, libraries, directory);
+        List<String> methods = blocks(example, "java");
+        assertThat(StringUtils.countOccurrencesOf(beans, "%s")).isEqualTo(methods.size());
+        String[] parts = beans.formatted(methods.toArray()).split("\n\n", 2);
+        String text = APPLICATION.formatted(parts[0], parts[1], String.join("", blocks(example, "properties")));
+        return compile(page, text, sample, libraries, directory);
     }
 
-    /** Compiles the code blocks of {@code text} instead of those in the page's example. */
+    private static List<String> blocks(String markdown, String language) {
+        return CodeBlocks.in(markdown).stream()
+                .filter(block -> block.language().equals(language))
+                .map(CodeBlocks.Block::code)
+                .toList();
+    }
+
+    /** Compiles the code blocks of {@code text} as they are. */
     static List<String> compile(String page, String text, ExtractedJar sample, String libraries, Path directory)
             throws IOException {
         Path classes = Files.createDirectory(directory.resolve(page + ".classes"));

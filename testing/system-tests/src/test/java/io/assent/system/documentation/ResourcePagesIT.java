@@ -32,6 +32,130 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag(FullTierPart.PAGES)
 class ResourcePagesIT {
 
+    private static final String FILES = """
+            import io.assent.participant.file.*;
+            import java.io.InputStream;
+            import org.springframework.core.io.*;
+
+            @Service
+            class Invoices {
+                @Autowired JdbcClient jdbc;
+                @Autowired TransactionalFiles files;
+                %s
+            }
+
+            @RestController
+            class Routes {
+                @Autowired Invoices invoices;
+                @Autowired TransactionalFiles files;
+
+                @PostMapping("/invoices/{id}")
+                void store(@PathVariable String id, InputStream pdf) { invoices.store(id, pdf); }
+
+                @GetMapping("/invoices/{id}")
+                Resource read(@PathVariable String id) { return new FileSystemResource(files.resolve(id + ".pdf")); }
+            }
+            """;
+
+    private static final String CACHES = """
+            import org.springframework.cache.annotation.*;
+
+            @Service
+            class Prices {
+                @Autowired JdbcClient jdbc;
+                %s
+            }
+
+            @Service
+            class PriceList {
+                @Autowired Prices prices;
+                %s
+            }
+
+            @RestController
+            @EnableCaching
+            class Routes {
+                @Autowired Prices prices;
+                @Autowired PriceList list;
+
+                @PostMapping("/prices")
+                void change(@RequestBody Map<String, Long> centsByItem) { list.changeAll(centsByItem); }
+
+                @GetMapping("/prices/{item}")
+                long find(@PathVariable String item) { return prices.find(item); }
+            }
+            """;
+
+    private static final String MESSAGES = """
+            import example.Orders.OrderPlaced;
+            import org.springframework.context.ApplicationEventPublisher;
+            import org.springframework.kafka.core.*;
+            import org.springframework.modulith.events.*;
+            import org.springframework.scheduling.annotation.*;
+
+            @Service
+            class Orders {
+                @Autowired JdbcClient jdbc;
+                @Autowired ApplicationEventPublisher events;
+                %s
+            }
+
+            @Component
+            class OrderMessages {
+                @Autowired KafkaTemplate<String, String> kafka;
+                @Autowired FailedEventPublications failed;
+                %s
+            }
+
+            @RestController
+            @EnableScheduling
+            class Routes {
+                @Autowired Orders orders;
+
+                @PostMapping("/orders/{id}")
+                void place(@PathVariable String id) { orders.place(id); }
+            }
+            """;
+
+    private static final String DATABASES = """
+            import com.zaxxer.hikari.HikariDataSource;
+            import javax.sql.DataSource;
+            import org.springframework.boot.context.properties.ConfigurationProperties;
+            import org.springframework.jdbc.support.JdbcTransactionManager;
+
+            @Configuration
+            class StockDatabase {
+                %s
+            }
+
+            @Service
+            class Seats {
+                private final JdbcClient stockJdbc;
+
+                Seats(@Qualifier("stockDataSource") DataSource dataSource) {
+                    stockJdbc = JdbcClient.create(dataSource);
+                    stockJdbc.sql("CREATE TABLE reserved (seat VARCHAR(8) PRIMARY KEY)").update();
+                }
+
+                %s
+            }
+
+            @Service
+            class Orders {
+                @Autowired JdbcClient jdbc;
+                @Autowired Seats seats;
+                %s
+            }
+
+            @RestController
+            class Routes {
+                @Autowired Orders orders;
+
+                @PostMapping("/orders/{id}")
+                void place(@PathVariable String id, @RequestParam String seat) { orders.place(id, seat); }
+            }
+            """;
+
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     static Path directory;
 
@@ -52,14 +176,15 @@ class ResourcePagesIT {
         servers.awaitReady();
     }
 
-    private void start(String page, String libraries, String... arguments) throws IOException {
+    private void start(String page, String beans, String libraries, String... arguments) throws IOException {
         List<String> all = new ArrayList<>(List.of(arguments));
         all.add("--assent.coordinators=" + coordinator.url());
         all.add("--spring.datasource.url=" + database(page));
         shop = servers.start(
                 page,
                 Ports.freeUrl(),
-                Timeouts.withLongServiceTimeouts(PageExample.compile(page + ".md", sample, libraries, directory)),
+                Timeouts.withLongServiceTimeouts(
+                        PageExample.compileExample(page + ".md", beans, sample, libraries, directory)),
                 all);
         shop.awaitReady(Timeouts.CONDITION, () -> PlainHttp.status(shop.url() + "/") == 404);
     }
@@ -79,7 +204,7 @@ class ResourcePagesIT {
     @Test
     void anInvoiceFileIsWrittenOnlyIfTheTransactionCommits() throws IOException {
         Path root = directory.resolve("invoices");
-        start("files", "", "--assent.files.root=" + root);
+        start("files", FILES, "", "--assent.files.root=" + root);
 
         assertThat(post("/invoices/1", "original")).isEqualTo(200);
         assertThat(post("/invoices/1", "duplicate")).isEqualTo(500);
@@ -95,6 +220,7 @@ class ResourcePagesIT {
             redis.start();
             start(
                     "caches",
+                    CACHES,
                     "cache|spring-data|boot-data|lettuce|netty|reactor",
                     "--spring.data.redis.port=" + redis.port());
 
@@ -113,7 +239,7 @@ class ResourcePagesIT {
     @Test
     void aKafkaMessageIsSentOnlyIfTheTransactionCommits() throws IOException {
         try (KafkaBroker kafka = new KafkaBroker()) {
-            start("messages", "kafka|modulith", kafka.argument());
+            start("messages", MESSAGES, "kafka|modulith", kafka.argument());
 
             assertThat(post("/orders/" + "x".repeat(65), "")).isEqualTo(500);
             assertThat(post("/orders/1", "")).isEqualTo(200);
@@ -131,6 +257,7 @@ class ResourcePagesIT {
     void anOrderChangesBothDatabasesOrNeither() throws IOException {
         start(
                 "databases",
+                DATABASES,
                 "",
                 "--stock.datasource.jdbc-url=" + database("stock"),
                 "--assent.security.require-signature=true");
