@@ -1,6 +1,6 @@
 package io.assent.participant;
 
-import io.assent.participant.internal.context.AsyncMethod;
+import io.assent.participant.internal.context.WriteWatch;
 import io.assent.protocol.AbortReason;
 import io.assent.protocol.Member;
 import io.assent.protocol.Protocol;
@@ -72,7 +72,7 @@ public final class TransactionContext {
         TransactionContext before = CURRENT.get();
         CURRENT.remove();
         Scope notCarried = CarriedTransaction.bind(null);
-        Runnable resumeWarnings = AsyncMethod.bind(null);
+        Runnable resumeWarnings = WriteWatch.bindAsyncMethod(null);
         return () -> {
             resumeWarnings.run();
             notCarried.close();

@@ -5,8 +5,8 @@ import io.assent.participant.CoordinatorClient;
 import io.assent.participant.Deadline;
 import io.assent.participant.LocalBranches;
 import io.assent.participant.TransactionContext;
-import io.assent.participant.internal.context.IndependentWork;
 import io.assent.participant.internal.context.ThreadTransaction;
+import io.assent.participant.internal.context.WriteWatch;
 import io.assent.protocol.AbortReason;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.BeginRequest;
@@ -47,7 +47,7 @@ final class CoordinatedRunner implements TransactionRunner {
         TransactionContext existing = TransactionContext.current();
         if (existing == null) {
             if (settings.propagation() != Propagation.REQUIRES_NEW) {
-                IndependentWork.report("begins its own transaction");
+                WriteWatch.report("begins its own transaction");
             }
             TransactionContext.Scope admitted = local.admitInitiator(settings.timeout());
             try (admitted) {

@@ -1,8 +1,8 @@
 package io.assent.participant.internal.propagation;
 
 import io.assent.participant.TransactionContext;
-import io.assent.participant.internal.context.IndependentWork;
 import io.assent.participant.internal.context.WarnOnce;
+import io.assent.participant.internal.context.WriteWatch;
 import io.assent.participant.internal.http.CallablePropagation;
 import io.assent.participant.internal.http.Routes;
 import io.assent.participant.internal.saga.SagaCall;
@@ -48,7 +48,7 @@ public final class BoundaryFilter extends OncePerRequestFilter {
     }
 
     private TransactionContext.Scope observe(HttpServletRequest request) {
-        Supplier<Runnable> observe = () -> IndependentWork.observe(work -> warn(request, work));
+        Supplier<Runnable> observe = () -> WriteWatch.begin(work -> warn(request, work))::close;
         WebAsyncUtils.getAsyncManager(request)
                 .registerCallableInterceptor(BoundaryFilter.class, new CallablePropagation(observe));
         return observe.get()::run;

@@ -2,8 +2,7 @@ package io.assent.participant.internal.propagation;
 
 import io.assent.participant.ContextState;
 import io.assent.participant.TransactionContext;
-import io.assent.participant.internal.context.AsyncMethod;
-import io.assent.participant.internal.context.IndependentWork;
+import io.assent.participant.internal.context.WriteWatch;
 import io.assent.participant.internal.http.SafeMethods;
 import io.assent.participant.internal.saga.SagaCall;
 import io.assent.participant.internal.saga.SagaHeaderOwnership;
@@ -61,12 +60,12 @@ public final class Propagator {
 
     /** Warns if a call to a host that takes part lacks the transaction or saga of the code further up. */
     private void warnIfIndependent(Caller caller, String method, URI uri) {
-        String asyncMethod = AsyncMethod.current();
+        String asyncMethod = WriteWatch.asyncMethod();
         if (caller.transaction() == null && asyncMethod != null) {
             warnings.report(OutsideCallWarnings.Source.ofAsyncMethod(asyncMethod), uri);
         }
         if (!caller.hasContext() && !SafeMethods.contains(method)) {
-            IndependentWork.report("calls another service");
+            WriteWatch.report("calls another service");
         }
     }
 

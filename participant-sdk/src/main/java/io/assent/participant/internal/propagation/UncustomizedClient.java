@@ -1,6 +1,6 @@
 package io.assent.participant.internal.propagation;
 
-import io.assent.participant.internal.context.AsyncMethod;
+import io.assent.participant.internal.context.WriteWatch;
 import io.assent.participant.internal.propagation.OutsideCallWarnings.Source;
 import java.net.URI;
 import java.util.function.Supplier;
@@ -23,7 +23,7 @@ record UncustomizedClient(Supplier<Propagator> propagator, Source source, boolea
     }
 
     void onCall(boolean hasContext, URI uri) {
-        if ((hasContext || AsyncMethod.current() != null)
+        if ((hasContext || WriteWatch.asyncMethod() != null)
                 && (loadBalanced || propagator.get().takesPart(uri))) {
             propagator.get().warnings().report(source, uri);
         }

@@ -3,7 +3,7 @@ package io.assent.participant.internal.saga;
 import io.assent.participant.CoordinatorUnavailableException;
 import io.assent.participant.Deadline;
 import io.assent.participant.internal.concurrent.Interrupts;
-import io.assent.participant.internal.context.IndependentWork;
+import io.assent.participant.internal.context.WriteWatch;
 import io.assent.participant.internal.http.coordinator.TextRequests;
 import io.assent.participant.internal.saga.LraRequests.CloseResult;
 import io.assent.participant.saga.SagaBinding;
@@ -87,7 +87,7 @@ public final class LraClient implements Sagas, SagaLifecycle {
             SagaTask.requireNotAbandoned(parent);
         }
         if (parent == null && !SagaBinding.isSuspended()) {
-            IndependentWork.report("starts its own saga");
+            WriteWatch.report("starts its own saga");
         }
         SagaContext saga = requests.start(name, key, timeout, parent);
         observer.entered(saga);

@@ -5,8 +5,8 @@ import io.assent.participant.ContextState;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.advice.AnnotationPointcuts;
 import io.assent.participant.internal.advice.SpringTransactions;
-import io.assent.participant.internal.context.AsyncMethod;
 import io.assent.participant.internal.context.LateCommitWarning;
+import io.assent.participant.internal.context.WriteWatch;
 import io.assent.participant.saga.SagaContext;
 import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Method;
@@ -41,7 +41,7 @@ import org.springframework.util.ClassUtils;
 public final class ResilientMethods implements SmartInstantiationAwareBeanPostProcessor {
 
     private static final String CALL = FutureCall.class.getName();
-    private static final String ASYNC_METHOD = AsyncMethod.class.getName();
+    private static final String ASYNC_METHOD = WriteWatch.class.getName();
     private static final String RESILIENCE4J = "io.github.resilience4j.";
 
     /** The call whose advice this thread runs. */
@@ -155,7 +155,7 @@ public final class ResilientMethods implements SmartInstantiationAwareBeanPostPr
     private static @Nullable Object begin(MethodInvocation invocation) throws Throwable {
         boolean inTransaction = TransactionContext.current() != null
                 || CarriedTransaction.current() != null
-                || AsyncMethod.current() != null;
+                || WriteWatch.asyncMethod() != null;
         if (SagaContext.current() == null && !inTransaction) {
             return invocation.proceed();
         }
@@ -197,7 +197,7 @@ public final class ResilientMethods implements SmartInstantiationAwareBeanPostPr
     private static @Nullable Object attempt(MethodInvocation invocation) throws Throwable {
         SagaContext.Scope inMethod = advise(null);
         TransactionContext.Scope named =
-                AsyncMethod.bind((String) ((ProxyMethodInvocation) invocation).getUserAttribute(ASYNC_METHOD))::run;
+                WriteWatch.bindAsyncMethod((String) ((ProxyMethodInvocation) invocation).getUserAttribute(ASYNC_METHOD))::run;
         try (inMethod;
                 named) {
             return ((ProxyMethodInvocation) invocation).getUserAttribute(CALL) instanceof FutureCall call

@@ -1,7 +1,6 @@
 package io.assent.participant.internal.xa.spring;
 
 import io.assent.participant.internal.advice.ThrowingCall;
-import io.assent.participant.internal.context.AsyncMethod;
 import io.assent.participant.internal.context.WarnOnce;
 import io.assent.participant.internal.context.WriteWatch;
 import org.jspecify.annotations.Nullable;
@@ -23,7 +22,7 @@ final class IndependentWriteWarning {
     /** Runs the method's whole Spring transaction, because a persistence context writes at the commit. */
     @Nullable
     Object watch(ThrowingCall transaction) throws Throwable {
-        try (WriteWatch writes = WriteWatch.begin(() -> {})) {
+        try (WriteWatch writes = WriteWatch.begin(work -> {})) {
             Object result = transaction.run();
             if (writes.hasWrittenOnlyIndependently()) {
                 warn.about(
@@ -40,7 +39,7 @@ final class IndependentWriteWarning {
 
     /** Reports a local call from an {@code @Async} method whose caller has a transaction and receives a future. */
     void warnIfAsync() {
-        String caller = AsyncMethod.current();
+        String caller = WriteWatch.asyncMethod();
         if (caller != null) {
             warn.about(
                     "async",
