@@ -5,10 +5,8 @@ import io.assent.participant.initiator.DistributedTransactions;
 import io.assent.participant.internal.advice.AnnotationPointcuts;
 import io.assent.participant.internal.advice.SpringTransactions;
 import io.assent.participant.internal.advice.TransactionalPositionAdvisor;
-import io.assent.participant.internal.jdbc.OrmSupport;
 import io.assent.participant.internal.transaction.DisabledFilter;
 import io.assent.participant.internal.xa.spring.BranchInterceptor;
-import io.assent.participant.internal.xa.spring.LocalCallObserver;
 import java.time.Duration;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -61,10 +59,7 @@ public final class DisabledAutoConfiguration {
     @InfrastructureBean
     static Advisor assentBranchAdvisor(ConfigurableBeanFactory beans, ApplicationContext context) {
         return new TransactionalPositionAdvisor(
-                AnnotationPointcuts.BRANCH,
-                new BranchInterceptor(
-                        null, new SpringTransactions(context), () -> OrmSupport.NONE, () -> LocalCallObserver.NONE),
-                beans);
+                AnnotationPointcuts.BRANCH, BranchInterceptor.local(new SpringTransactions(context)), beans);
     }
 
     @Configuration(proxyBeanMethods = false)

@@ -12,10 +12,14 @@ import io.assent.participant.internal.context.OptionalWork;
 import io.assent.participant.internal.context.ThreadTransaction;
 import io.assent.participant.internal.jdbc.OrmSupport;
 import io.assent.participant.internal.xa.branch.Rejections;
-import io.assent.participant.internal.xa.spring.ThreadScope.EntryPoint;
+import io.assent.participant.internal.xa.spring.Destination.Fact;
+import io.assent.participant.internal.xa.spring.Destination.Hook;
+import io.assent.participant.internal.xa.spring.PendingRetries.FailedAttempt;
 import io.assent.protocol.api.Headers;
 import io.assent.protocol.api.ProblemType;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
@@ -25,7 +29,6 @@ import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.annotation.Isolation;
 import org.springframework.transaction.interceptor.TransactionAspectSupport;
 import org.springframework.transaction.support.DefaultTransactionStatus;
-import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.web.context.request.RequestContextHolder;
 import org.springframework.web.context.request.ServletRequestAttributes;
 
@@ -35,17 +38,13 @@ import org.springframework.web.context.request.ServletRequestAttributes;
  */
 public final class BranchInterceptor implements MethodInterceptor {
 
-    private final @Nullable UnitOfWorkTracker units;
+    private final UnitOfWorkTracker units;
     private final MethodCache<BranchMethod> methods;
     private final Supplier<LocalCallObserver> localCalls;
 
-    /**
-     * Creates the advice.
-     *
-     * @param units the units of work, or null if the SDK is disabled and every method is a local transaction
-     */
+    /** Creates the advice. */
     public BranchInterceptor(
-            @Nullable UnitOfWorkTracker units,
+            UnitOfWorkTracker units,
             SpringTransactions spring,
             Supplier<OrmSupport> orm,
             Supplier<LocalCallObserver> localCalls) {
@@ -54,47 +53,50 @@ public final class BranchInterceptor implements MethodInterceptor {
         this.methods = new MethodCache<>(invocation -> BranchMethod.of(invocation, spring, orm));
     }
 
+    /** Returns the advice of a disabled SDK, which runs every method in a local transaction. */
+    public static MethodInterceptor local(SpringTransactions spring) {
+        MethodCache<BranchMethod> methods =
+                new MethodCache<>(call -> BranchMethod.of(call, spring, () -> OrmSupport.NONE));
+        return invocation -> methods.get(invocation).invokeLocally(invocation);
+    }
+
     @Override
     public @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
         BranchMethod method = methods.get(invocation);
-        if (units == null) {
-            return method.invokeLocally(invocation);
-        }
-        TransactionContext context = TransactionContext.current();
-        if (context == null) {
-            requireLocal(method);
-            if (!method.readOnly()) {
-                method.independentWrites().warnIfAsync();
+        if (TransactionContext.current() != null) {
+            if (method.annotation().outside() == BranchOutside.LOCAL) {
+                localCalls.get().onCall(method.name(), /* local= */ false);
             }
-            localCalls.get().onCall(method.name(), /* local= */ true);
-            try {
-                return method.invokeLocally(invocation);
-            } catch (Throwable failure) {
-                MistakenDisconnects.record(failure);
-                throw failure;
-            }
+            units.endCompletedUnit();
         }
-        if (method.annotation().outside() == BranchOutside.LOCAL) {
-            localCalls.get().onCall(method.name(), /* local= */ false);
-        }
-        XaParticipant participant = units.participants()
-                .of(method.manager())
-                .orElseThrow(() -> new WorkOutsideBranchException(
+        Predicate<Fact> facts = new ThreadFacts(units, method.manager(), method.definition())
+                .or(fact -> fact == Fact.MAY_RUN_LOCALLY && mayRunLocally(method));
+        Destination destination = Destination.of(Hook.BRANCH, units.position(), method.definition(), facts);
+        return switch (destination) {
+            case LOCAL -> invokeLocally(invocation, method);
+            case JOIN_UNIT -> method.invokeJoining(invocation);
+            case BEGIN_UNIT -> invokeInNewUnit(invocation, method);
+            case REJECT_NO_DISTRIBUTED_TRANSACTION ->
+                throw new BranchRefusedException(
+                        ProblemType.TRANSACTION_REQUIRED,
+                        null,
+                        method.name() + " requires a distributed transaction, but " + explainMissingTransaction());
+            case REJECT_NO_PARTICIPANT ->
+                throw new WorkOutsideBranchException(
                         method.name() + " is annotated with @Branch, but this service has no participant ID. Set"
-                                + " assent.participant.id."));
-        units.endCompletedUnit();
-        if (units.activeUnitOf(participant).isPresent()) {
-            return method.invokeJoining(invocation);
-        }
-        checkCallSite(units, context, method, participant);
-
-        UnitResources resources = participant.newResources(method.manager());
-        resources.borrow();
-        try {
-            return invokeInUnit(units, invocation, method, context, participant, resources);
-        } finally {
-            resources.restore();
-        }
+                                + " assent.participant.id.");
+            case REJECT_OTHER_THREAD ->
+                throw new WorkOutsideBranchException(method.name()
+                        + " was called on another thread. The transaction is propagated to other threads, but its"
+                        + " branch is not. Call the method on the thread that handles the request, and in a coroutine"
+                        + " before it first suspends or changes its dispatcher.");
+            case REJECT_INSIDE_LOCAL_TRANSACTION ->
+                throw ErrorMessages.illegalState(method.name()
+                        + " is annotated with @Branch and was called inside a local transaction, whose changes"
+                        + " would commit outside the branch. Add @Branch to the outermost @Transactional method."
+                        + ThreadTransaction.RULE_HINT);
+            default -> throw new IllegalStateException("A @Branch method cannot have the destination " + destination);
+        };
     }
 
     /**
@@ -117,75 +119,64 @@ public final class BranchInterceptor implements MethodInterceptor {
         }
     }
 
-    private static void requireLocal(BranchMethod method) {
-        ServletRequestAttributes request =
-                RequestContextHolder.getRequestAttributes() instanceof ServletRequestAttributes current
-                        ? current
-                        : null;
-        boolean marked = request != null && request.getRequest().getHeader(Headers.UNPROPAGATED) != null;
-        if (method.annotation().outside() == BranchOutside.LOCAL && (method.readOnly() || !marked)) {
-            return;
-        }
-        String cause;
-        if (marked) {
-            cause =
-                    "its caller has not sent its own. If the caller sets assent.propagation.hosts, list this host there, or its"
-                            + " service name behind a load balancer. Also keep the SDK's interceptor in a RestTemplate, and make"
-                            + " the call before the transaction ends. For independent work, use outside = LOCAL"
-                            + " and make the call within TransactionContext.suspend().";
-        } else if (request != null && request.getRequest().getHeader(Headers.TRANSACTION) == null) {
-            cause =
-                    "the request has no Assent-Transaction header. If the caller is in a @DistributedTransactional method, then its"
-                            + " HTTP client does not come from Spring Boot's builder, it calls from another thread (@Async or an executor"
-                            + " without context propagation), that method was called from its own class, or a gateway removes the"
-                            + " header. To serve callers without a transaction, use outside = LOCAL.";
-        } else {
-            cause =
-                    "this thread has none. Call it on the thread of the request or the @DistributedTransactional method,"
-                            + " not in an executor or on a coroutine dispatcher.";
-        }
-        throw new BranchRefusedException(
-                ProblemType.TRANSACTION_REQUIRED,
-                null,
-                method.name() + " requires a distributed transaction, but " + cause);
+    private static boolean mayRunLocally(BranchMethod method) {
+        return method.annotation().outside() == BranchOutside.LOCAL
+                && (method.readOnly() || !isInRequestWhere(Headers.UNPROPAGATED, /* present= */ true));
     }
 
-    private static void checkCallSite(
-            UnitOfWorkTracker units, TransactionContext context, BranchMethod method, XaParticipant participant) {
-        if (units.entryInto(context) == EntryPoint.NONE) {
-            throw new WorkOutsideBranchException(method.name()
-                    + " was called on another thread. The transaction is propagated to other threads, but its"
-                    + " branch is not. Call the method on the thread that handles the request, and in a coroutine"
-                    + " before it first suspends or changes its dispatcher.");
+    /** Returns whether this thread serves a request in which the header is present, or absent. */
+    private static boolean isInRequestWhere(String header, boolean present) {
+        return RequestContextHolder.getRequestAttributes() instanceof ServletRequestAttributes current
+                && (current.getRequest().getHeader(header) != null) == present;
+    }
+
+    private static String explainMissingTransaction() {
+        if (isInRequestWhere(Headers.UNPROPAGATED, /* present= */ true)) {
+            return "its caller has not sent its own. If the caller sets assent.propagation.hosts, list this host there, or its"
+                    + " service name behind a load balancer. Also keep the SDK's interceptor in a RestTemplate, and make"
+                    + " the call before the transaction ends. For independent work, use outside = LOCAL"
+                    + " and make the call within TransactionContext.suspend().";
         }
-        boolean inOtherBranch = units.position() == WorkPosition.IN_UNIT
-                && units.unitOf(participant).isEmpty();
-        if (!inOtherBranch
-                && (units.current().isPresent() || TransactionSynchronizationManager.isActualTransactionActive())) {
-            throw ErrorMessages.illegalState(method.name()
-                    + " is annotated with @Branch and was called inside a local transaction, whose changes"
-                    + " would commit outside the branch. Add @Branch to the outermost @Transactional method."
-                    + ThreadTransaction.RULE_HINT);
+        if (isInRequestWhere(Headers.TRANSACTION, /* present= */ false)) {
+            return "the request has no Assent-Transaction header. If the caller is in a @DistributedTransactional method, then its"
+                    + " HTTP client does not come from Spring Boot's builder, it calls from another thread (@Async or an executor"
+                    + " without context propagation), that method was called from its own class, or a gateway removes the"
+                    + " header. To serve callers without a transaction, use outside = LOCAL.";
+        }
+        return "this thread has none. Call it on the thread of the request or the @DistributedTransactional method,"
+                + " not in an executor or on a coroutine dispatcher.";
+    }
+
+    private @Nullable Object invokeLocally(MethodInvocation invocation, BranchMethod method) throws Throwable {
+        if (!method.readOnly()) {
+            method.independentWrites().warnIfAsync();
+        }
+        localCalls.get().onCall(method.name(), /* local= */ true);
+        try {
+            return method.invokeLocally(invocation);
+        } catch (Throwable failure) {
+            MistakenDisconnects.record(failure);
+            throw failure;
         }
     }
 
-    private static @Nullable Object invokeInUnit(
-            UnitOfWorkTracker units,
-            MethodInvocation invocation,
-            BranchMethod method,
-            TransactionContext context,
-            XaParticipant participant,
-            UnitResources resources)
+    private @Nullable Object invokeInNewUnit(MethodInvocation invocation, BranchMethod method) throws Throwable {
+        XaParticipant participant = units.participants().of(method.manager()).orElseThrow();
+        TransactionContext.Scope lent =
+                participant.requestResources(method.manager()).lend();
+        try (lent) {
+            return invokeInUnit(invocation, method, participant);
+        }
+    }
+
+    private @Nullable Object invokeInUnit(MethodInvocation invocation, BranchMethod method, XaParticipant participant)
             throws Throwable {
+        TransactionContext context = Objects.requireNonNull(TransactionContext.current());
         // In an initiator, a failed method marks the whole transaction rollback-only, as it does in Spring.
         boolean retried = method.retried() && !context.isInitiated();
         Optional<FailedAttempt> previous = participant.retries().takeRetriedBy(context, invocation);
-        UnitOfWork unit = units.begin(
-                participant,
-                context,
-                resources,
-                method.readOnly(),
-                method.callerLock().isolation(method.isolation()));
+        Isolation isolation = method.callerLock().isolation(method.isolation());
+        UnitOfWork unit = units.begin(participant, context, method.manager(), method.readOnly(), isolation);
         unit.markAdvised();
         if (method.readOnly()) {
             unit.access().declareReadOnly();
@@ -210,14 +201,14 @@ public final class BranchInterceptor implements MethodInterceptor {
         } catch (Throwable failure) {
             unit.failed(failure);
             if (retried && unit.undoForRetry()) {
-                participant.retries().add(participant.memberIn(context), FailedAttempt.of(invocation, failure));
+                participant.retries().add(participant.memberIn(context), invocation, failure);
             } else if (unit.isLocallyCommitted() && !method.commitsByDefault(failure)) {
                 ContextState.of(context).incoming().optionalWork().ifPresent(OptionalWork::keep);
             }
             throw failure;
         } finally {
             try {
-                resources.releaseConnection();
+                unit.resources().releaseConnection();
             } finally {
                 alive = units.end(unit);
             }

@@ -1,50 +1,51 @@
 package io.assent.participant.internal.xa.spring;
 
 import io.assent.participant.TransactionContext;
+import io.assent.participant.TransactionContext.Scope;
 import io.assent.participant.WorkOutsideBranchException;
 import io.assent.participant.internal.advice.SpringTransactions;
 import io.assent.participant.internal.context.ThreadTransaction;
 import io.assent.participant.internal.jdbc.EnclosingMethod;
-import io.assent.participant.internal.jdbc.EnclosingTransaction;
 import io.assent.participant.internal.xa.inspection.KnownCaller;
+import io.assent.participant.internal.xa.spring.Destination.Hook;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.ConfigurableTransactionManager;
 import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
 import org.springframework.transaction.TransactionStatus;
+import org.springframework.transaction.annotation.Isolation;
+import org.springframework.transaction.support.AbstractPlatformTransactionManager;
 import org.springframework.transaction.support.AbstractTransactionStatus;
+import org.springframework.transaction.support.DefaultTransactionDefinition;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Listens to the Spring transactions of one transaction manager and ties them to the branch. {@link UnitStarter} decides
- * which of them become units of work, and this class follows each unit to its end.
+ * Listens to the Spring transactions of one transaction manager. It executes their {@link Destination}, and follows each
+ * unit of work to its end. A unit's after-commit callbacks are deferred until the outcome is known.
  *
- * <p>Inside an initiating method, each transaction becomes a unit of work in the service's branch. A unit's
- * after-commit callbacks are deferred until the outcome is known. Any other transaction inside a distributed transaction
- * commits regardless of the outcome, and so may only read unless the application has declared it independent.
- *
- * <p>Spring does not give listeners a transaction's definition, with its propagation and isolation level. The subclass
- * {@link ProgrammaticTransactions} obtains that by intercepting the manager, and overrides {@link #beforeBegin}. The
- * version here is the fallback for a manager that cannot be intercepted, because it is final or a proxy.
+ * <p>Spring does not give listeners a transaction's propagation and isolation level. The subclass {@link
+ * ProgrammaticTransactions} obtains them by intercepting the manager, and overrides {@link #beforeBegin}. The version
+ * here is the fallback for a manager that cannot be intercepted, because it is final or a proxy.
  */
 public class BranchListener implements TransactionExecutionListener {
 
-    private final String name;
-    private final PlatformTransactionManager manager;
+    final String name;
+    final PlatformTransactionManager manager;
     final UnitOfWorkTracker units;
-    final UnitStarter starter;
 
-    /** The initiating methods with {@code @Transactional}, by qualified name. */
-    private final Map<String, EnclosingMethod> transactionalInitiators = new ConcurrentHashMap<>();
+    /** Overloaded methods share a qualified name, and only some of them may have {@code @Transactional}. */
+    private record Initiator(String name, boolean transactional) {}
 
-    /** Kept apart, because overloaded methods share a name. */
-    private final Map<String, EnclosingMethod> otherInitiators = new ConcurrentHashMap<>();
-
+    private final Map<Initiator, EnclosingMethod> initiators = new ConcurrentHashMap<>();
     private final AtomicBoolean listenersChecked = new AtomicBoolean();
 
     /**
@@ -56,27 +57,92 @@ public class BranchListener implements TransactionExecutionListener {
         this.name = name;
         this.manager = manager;
         this.units = units;
-        this.starter = new UnitStarter(name, manager, units);
     }
 
     @Override
     public void beforeBegin(TransactionExecution transaction) {
-        if (starter.announce(transaction) == UnitStarter.Announcement.SETTLED) {
-            return;
+        if (units.position() != WorkPosition.NO_TRANSACTION && !transaction.isNested()) {
+            DefaultTransactionDefinition visible = new DefaultTransactionDefinition();
+            visible.setName(transaction.getTransactionName());
+            visible.setReadOnly(transaction.isReadOnly());
+            execute(decide(Hook.LISTENER, visible), transaction, visible);
         }
-        if (units.current().isPresent() && !transaction.isReadOnly()) {
-            throw new WorkOutsideBranchException("The transaction manager \"" + name
-                    + "\" is final or a proxy, so the SDK cannot determine whether its transaction is meant to join the"
-                    + " enclosing branch of another database. Annotate the method with @Branch(\"" + name + "\").");
+    }
+
+    /** Returns the destination of a new transaction, after ending any unit that only awaits the release of its connection. */
+    final Destination decide(Hook hook, TransactionDefinition definition) {
+        if (units.position() != WorkPosition.INDEPENDENT) {
+            units.endCompletedUnit();
         }
-        starter.beginUnitIfInBranch(transaction);
+        return Destination.of(hook, units.position(), definition, new ThreadFacts(units, manager, definition));
+    }
+
+    /**
+     * Executes the destination of a new transaction.
+     *
+     * @param transaction null if this listener has not seen it begin, and so could not follow a unit to its end
+     */
+    final void execute(
+            Destination destination, @Nullable TransactionExecution transaction, TransactionDefinition definition) {
+        switch (destination) {
+            case JOIN_UNIT -> startUnit(transaction, () -> units.current().orElseThrow());
+            case BEGIN_UNIT -> startUnit(transaction, () -> beginUnit(definition));
+            case READ_FROM_POOL -> participant().rejectIfHeldElsewhere(context());
+            case REJECT_FOREIGN_MANAGER ->
+                throw new WorkOutsideBranchException("A transaction of \"" + name
+                        + "\" inside a branch would commit independently, because the branch uses another transaction"
+                        + " manager. Declare its database in assent.participant.databases, or call it from a method with"
+                        + " @Transactional(propagation = NOT_SUPPORTED).");
+            case REJECT_UNKNOWN_PROPAGATION ->
+                throw new WorkOutsideBranchException("The transaction manager \"" + name
+                        + "\" is final or a proxy, so the SDK cannot determine whether its transaction is meant to join the"
+                        + " enclosing branch of another database. Annotate the method with @Branch(\"" + name + "\").");
+            case REJECT_UNOBSERVABLE_WRITES -> throw UnjoinedTransaction.unobservable(name);
+            default -> {} // The thread's position already leads the work to its destination.
+        }
+    }
+
+    private void startUnit(@Nullable TransactionExecution transaction, Supplier<UnitOfWork> unit) {
+        if (manager instanceof AbstractPlatformTransactionManager settings
+                && settings.getTransactionSynchronization()
+                        == AbstractPlatformTransactionManager.SYNCHRONIZATION_NEVER) {
+            throw new IllegalStateException("The transaction manager \"" + name
+                    + "\" has transaction synchronization disabled. Enable it, because branches require it.");
+        }
+        if (transaction != null) {
+            unit.get().startAs(transaction, name);
+        }
+    }
+
+    private UnitOfWork beginUnit(TransactionDefinition definition) {
+        Isolation isolation = SpringTransactions.isolationOf(definition);
+        // A unit inside another does not inherit the level that the enclosing method requested for its own database.
+        if (isolation == Isolation.DEFAULT && units.current().isEmpty()) {
+            isolation = units.scope().orElseThrow().requestedIsolation();
+        }
+        // An initiating method may only call other services, and then needs no branch.
+        boolean lazy = context().isInitiated()
+                && participant().workIn(context()).isEmpty()
+                && isolation == Isolation.DEFAULT
+                && SpringTransactions.isOfInitiatingMethod(definition.getName());
+        return lazy
+                ? units.beginLazily(participant(), context(), manager)
+                : units.begin(participant(), context(), manager, definition.isReadOnly(), isolation);
+    }
+
+    private XaParticipant participant() {
+        return units.participants().of(manager).orElseThrow();
+    }
+
+    private static TransactionContext context() {
+        return Objects.requireNonNull(TransactionContext.current());
     }
 
     @Override
     public void afterBegin(TransactionExecution transaction, @Nullable Throwable failure) {
         if (failure == null && !transaction.isNested() && transaction instanceof TransactionStatus status) {
             ThreadTransaction.afterBegin(transaction);
-            units.scope().ifPresent(scope -> scope.transactions().add(manager, status));
+            units.scope().ifPresent(scope -> scope.addTransaction(manager, status));
             if (!transaction.isReadOnly()
                     && units.position().isOutsideUnits()
                     && !KnownCaller.BEAN_CREATION.isOnStack()) {
@@ -90,8 +156,8 @@ public class BranchListener implements TransactionExecutionListener {
         }
         if (failure == null) {
             unit.recordBoundResource();
-            TransactionSynchronizationManager.registerSynchronization(
-                    new UnitSynchronization(unit, encloseIfInitiating(unit, transaction)));
+            Scope enclosing = unit.isAdvised() ? () -> {} : enclose(unit, transaction);
+            TransactionSynchronizationManager.registerSynchronization(new UnitSynchronization(unit, enclosing));
             if (!unit.isAdvised()) {
                 fetchConnection(unit);
             }
@@ -100,34 +166,29 @@ public class BranchListener implements TransactionExecutionListener {
         }
     }
 
-    /**
-     * Lets the transactions that join an initiating method keep their isolation level and timeout, and reports those that
-     * an initiating method without {@code @Transactional} widens.
-     */
-    private @Nullable EnclosingTransaction encloseIfInitiating(UnitOfWork unit, TransactionExecution transaction) {
-        String initiator =
-                unit.isAdvised() ? null : SpringTransactions.initiatingMethod().orElse(null);
-        if (initiator == null) {
-            return null;
+    /** Lets the transactions that join an initiating method's own keep their isolation level and timeout. */
+    private Scope enclose(UnitOfWork unit, TransactionExecution transaction) {
+        Optional<String> initiator = SpringTransactions.initiatingMethod();
+        if (initiator.filter(transaction.getTransactionName()::equals).isPresent()) {
+            return describe(initiator.get(), true).enter(manager, unit.resources()::connection)::close;
         }
-        String inner = transaction.getTransactionName();
-        if (initiator.equals(inner)) {
-            return describe(initiator, true).enter(manager, unit.owner().requestResources(manager)::connection);
+        initiator.ifPresent(method -> warnIfWidened(method, unit, transaction));
+        return () -> {};
+    }
+
+    /** An additional database can only be used through an inner transaction, and the SDK's own units have no name. */
+    private void warnIfWidened(String initiator, UnitOfWork unit, TransactionExecution inner) {
+        if (!inner.getTransactionName().isEmpty()
+                && !inner.isReadOnly()
+                && units.participants().isMain(unit.owner())) {
+            describe(initiator, false).reportDeferred(inner.getTransactionName());
         }
-        // An additional database can only be used in this way, and the SDK's own units have no name.
-        if (!inner.isEmpty()
-                && !transaction.isReadOnly()
-                && unit.owner() == units.participants().main().orElse(null)) {
-            describe(initiator, false).reportDeferred(inner);
-        }
-        return null;
     }
 
     private EnclosingMethod describe(String initiator, boolean transactional) {
-        return (transactional ? transactionalInitiators : otherInitiators)
-                .computeIfAbsent(
-                        initiator,
-                        method -> new EnclosingMethod(method, transactional, /* declaresIsolation= */ false));
+        return initiators.computeIfAbsent(
+                new Initiator(initiator, transactional),
+                key -> new EnclosingMethod(initiator, transactional, /* declaresIsolation= */ false));
     }
 
     /**
@@ -218,16 +279,16 @@ public class BranchListener implements TransactionExecutionListener {
     private final class UnitSynchronization implements TransactionSynchronization {
 
         private final UnitOfWork unit;
-        private final @Nullable EnclosingTransaction enclosing;
+        private final Scope enclosing;
 
-        UnitSynchronization(UnitOfWork unit, @Nullable EnclosingTransaction enclosing) {
+        UnitSynchronization(UnitOfWork unit, Scope enclosing) {
             this.unit = unit;
             this.enclosing = enclosing;
         }
 
         @Override
         public void suspend() {
-            unit.suspend();
+            unit.setSuspended(true);
         }
 
         @Override
@@ -236,12 +297,12 @@ public class BranchListener implements TransactionExecutionListener {
                     .filter(inner -> inner != unit && inner.isCompleted())
                     .ifPresent(inner -> inner.resources().releaseConnection());
             units.endCompletedUnit();
-            unit.resume();
+            unit.setSuspended(false);
         }
 
         @Override
         public void beforeCommit(boolean readOnly) {
-            unit.resources().rejectForeign();
+            unit.rejectForeignResources();
             if (!unit.isAdvised()) {
                 unit.requireBranchConnection();
             }
@@ -254,9 +315,7 @@ public class BranchListener implements TransactionExecutionListener {
 
         @Override
         public void afterCompletion(int status) {
-            if (enclosing != null) {
-                enclosing.close();
-            }
+            enclosing.close();
             unit.complete(status == STATUS_COMMITTED);
             if (!unit.isAdvised()) {
                 // Wrappers may still run statements while the connection is closed.

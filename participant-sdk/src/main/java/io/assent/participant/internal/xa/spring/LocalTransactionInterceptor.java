@@ -1,12 +1,16 @@
 package io.assent.participant.internal.xa.spring;
 
 import io.assent.participant.TransactionContext;
+import io.assent.participant.TransactionContext.Scope;
 import io.assent.participant.internal.advice.AnnotationPointcuts;
 import io.assent.participant.internal.advice.SpringTransactions;
 import io.assent.participant.internal.jdbc.EnclosingTransaction;
 import io.assent.participant.internal.jdbc.OrmSupport;
+import io.assent.participant.internal.xa.spring.Destination.Fact;
+import io.assent.participant.internal.xa.spring.Destination.Hook;
 import java.lang.reflect.Method;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
@@ -27,9 +31,7 @@ import org.springframework.util.function.SingletonSupplier;
  * Runs before {@code @Transactional} and reports the attributes that Spring's transaction listeners do not see.
  *
  * <ul>
- *   <li>{@code NOT_SUPPORTED} marks work as independent of the distributed transaction.
- *   <li>{@code REQUIRES_NEW} does the same outside a unit of work, where Spring finds no transaction to suspend. A
- *       read-only method keeps the persistence context of a received request, so that a view can load lazily.
+ *   <li>{@code NOT_SUPPORTED} and {@code REQUIRES_NEW} can make the method's {@link Destination} independent work.
  *   <li>An isolation level must be known before the branch is opened.
  *   <li>An {@link EnclosingTransaction} applies the level and the timeout of a method that joins it. The manager's
  *       subclass reports such a method too, but not if it is {@code NESTED}, and not every manager has a subclass.
@@ -76,26 +78,25 @@ public final class LocalTransactionInterceptor extends StaticMethodMatcherPointc
 
     @Override
     public @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
+        if (TransactionContext.current() == null && !EnclosingTransaction.exists()) {
+            return invocation.proceed();
+        }
         Class<?> type = SpringTransactions.targetClass(invocation);
         TransactionAttribute attribute = attributes.getTransactionAttribute(invocation.getMethod(), type);
         if (attribute == null) {
             return invocation.proceed();
         }
-        TransactionContext.Scope joined = EnclosingTransaction.exists() ? join(attribute, invocation, type) : () -> {};
+        Scope joined = EnclosingTransaction.exists() ? join(attribute, invocation, type) : () -> {};
         try (joined) {
-            if (TransactionContext.current() == null) {
-                return invocation.proceed();
-            }
-            TransactionContext.Scope scope = isIndependent(attribute, invocation.getMethod(), type)
-                    ? enterIndependentScope()
-                    : units.requestIsolation(SpringTransactions.isolationOf(attribute));
+            Scope scope =
+                    TransactionContext.current() == null ? () -> {} : enter(attribute, invocation.getMethod(), type);
             try (scope) {
                 return invocation.proceed();
             }
         }
     }
 
-    private TransactionContext.Scope join(TransactionAttribute attribute, MethodInvocation invocation, Class<?> type) {
+    private Scope join(TransactionAttribute attribute, MethodInvocation invocation, Class<?> type) {
         if (!EnclosingTransaction.joins(attribute)) {
             return () -> {};
         }
@@ -112,22 +113,14 @@ public final class LocalTransactionInterceptor extends StaticMethodMatcherPointc
         return () -> ended.set(true);
     }
 
-    private boolean isIndependent(TransactionAttribute attribute, Method method, Class<?> type) {
-        return switch (attribute.getPropagationBehavior()) {
-            case TransactionDefinition.PROPAGATION_NOT_SUPPORTED -> true;
-            // On the initiating method itself, it describes the transaction that does the method's work.
-            case TransactionDefinition.PROPAGATION_REQUIRES_NEW ->
-                (attribute.isReadOnly()
-                                ? units.position() == WorkPosition.BETWEEN_UNITS
-                                : units.position().isOutsideUnits())
-                        && !AnnotationPointcuts.isDistributed(method, type);
-            default -> false;
-        };
-    }
-
-    private TransactionContext.Scope enterIndependentScope() {
-        TransactionContext.Scope suspended = new RequestResources(manager.get(), orm.get()).suspend();
-        TransactionContext.Scope independent = units.enterIndependentScope();
+    private Scope enter(TransactionAttribute attribute, Method method, Class<?> type) {
+        Predicate<Fact> facts =
+                fact -> fact == Fact.OF_INITIATING_METHOD && AnnotationPointcuts.isDistributed(method, type);
+        if (Destination.of(Hook.ANNOTATION, units.position(), attribute, facts) == Destination.ASK_MANAGER) {
+            return units.requestIsolation(SpringTransactions.isolationOf(attribute));
+        }
+        Scope suspended = new RequestResources(manager.get(), orm.get()).suspend();
+        Scope independent = units.enterIndependentScope();
         return () -> {
             independent.close();
             suspended.close();

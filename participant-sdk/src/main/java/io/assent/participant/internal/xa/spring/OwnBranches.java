@@ -40,7 +40,7 @@ public record OwnBranches(
         boolean holdsBranch =
                 all.stream().anyMatch(participant -> participant.workIn(context).isPresent());
         if (!holdsBranch) {
-            all.forEach(participant -> participant.rejectIfHeldElsewhere(participant.memberIn(context), context.id()));
+            all.forEach(participant -> participant.rejectIfHeldElsewhere(context));
         }
         boolean serving = true;
         for (XaParticipant participant : all) {
@@ -69,27 +69,35 @@ public record OwnBranches(
         return units.entryInto(context) != EntryPoint.NONE ? enter(context) : () -> {};
     }
 
+    /**
+     * Enters the method's scope, watches its entities, and sets the request's persistence context aside. The result checks
+     * the entities, leaves the scope, and only then restores that context, because the scope rolls back any transaction
+     * that was left open in its place.
+     */
     @Override
     public Scope enter(TransactionContext context) {
         boolean outermost =
                 units.entryInto(context) != EntryPoint.METHOD && units.current().isEmpty();
-        RequestResources resources = new RequestResources(manager.get(), orm);
-        TransactionContext.Scope entered = units.enterMethod(context);
+        RequestResources request = new RequestResources(manager.get(), orm);
+        Scope entered = units.enterMethod(context)::close;
         try {
             if (outermost) {
-                // Callbacks enter again after the method, which has dealt with the request's entities.
-                Object request = ContextState.of(context).synchronizations().isEmpty() ? resources.find() : null;
-                entered = closingBoth(orm.watchEntities(context, request), entered);
+                entered = closingInOrder(watchEntities(context, request), entered);
             }
-            // The request's resource returns last, when a transaction that was left open has released its place.
-            return closingBoth(entered, resources.suspend());
+            return closingInOrder(entered, request.suspend());
         } catch (RuntimeException | Error failure) {
             entered.close();
             throw failure;
         }
     }
 
-    private static Scope closingBoth(TransactionContext.Scope first, TransactionContext.Scope second) {
+    /** The before-commit callbacks enter again after the method, which has then already checked the request's entities. */
+    private TransactionContext.Scope watchEntities(TransactionContext context, RequestResources request) {
+        boolean forCallbacks = !ContextState.of(context).synchronizations().isEmpty();
+        return orm.watchEntities(context, forCallbacks ? null : request.find());
+    }
+
+    private static Scope closingInOrder(TransactionContext.Scope first, TransactionContext.Scope second) {
         return () -> {
             try (second) {
                 first.close();

@@ -18,6 +18,10 @@ public record OwnParticipants(List<XaParticipant> all) {
         return all.isEmpty() ? Optional.empty() : Optional.of(all.getFirst());
     }
 
+    boolean isMain(XaParticipant participant) {
+        return all.indexOf(participant) == 0;
+    }
+
     /** Returns the participant for which the manager is configured, or else the main one. */
     Optional<XaParticipant> of(PlatformTransactionManager manager) {
         for (int i = 1; i < all.size(); i++) {
@@ -38,10 +42,11 @@ public record OwnParticipants(List<XaParticipant> all) {
         return Optional.empty();
     }
 
-    /** Returns the request's resources of each participant whose transaction manager is known. */
-    List<RequestResources> requestResources() {
+    /** Returns the participants' resources that are in a local transaction on this thread. */
+    List<Object> resourcesInTransactions() {
         return all.stream()
-                .flatMap(own -> own.manager().map(own::requestResources).stream())
+                .flatMap(own -> own.manager().map(own::requestResources).map(RequestResources::bound).stream())
+                .filter(RequestResources::isInTransaction)
                 .toList();
     }
 }

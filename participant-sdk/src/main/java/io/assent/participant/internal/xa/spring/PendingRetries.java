@@ -2,10 +2,17 @@ package io.assent.participant.internal.xa.spring;
 
 import io.assent.participant.ContextState;
 import io.assent.participant.TransactionContext;
+import java.lang.reflect.Method;
+import java.sql.SQLException;
+import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import org.aopalliance.intercept.MethodInvocation;
+import org.jspecify.annotations.Nullable;
+import org.springframework.core.NestedExceptionUtils;
+import org.springframework.dao.OptimisticLockingFailureException;
 
 /**
  * Holds the failed attempt of each request that may still retry it. The attempt's work has been undone, so the branch
@@ -14,17 +21,43 @@ import org.aopalliance.intercept.MethodInvocation;
  */
 final class PendingRetries {
 
+    /** MySQL's driver reports this error as a serialization failure, although a retry can succeed. */
+    private static final int MYSQL_LOCK_WAIT_TIMEOUT = 1205;
+
+    /**
+     * A failed call of a retryable {@code @Branch} method.
+     *
+     * @param arguments its arguments, which retry libraries pass unchanged to the next attempt
+     * @param failure the exception, for messages
+     * @param needsNewSnapshot whether the attempt failed because another transaction has changed what it read
+     */
+    record FailedAttempt(Method method, List<@Nullable Object> arguments, String failure, boolean needsNewSnapshot) {}
+
     private final Map<TransactionContext, FailedAttempt> attempts = new ConcurrentHashMap<>();
 
-    void add(OwnMember member, FailedAttempt attempt) {
-        attempts.put(member.context(), attempt);
+    void add(OwnMember member, MethodInvocation call, Throwable failure) {
+        List<@Nullable Object> arguments = Arrays.asList(call.getArguments());
+        attempts.put(
+                member.context(),
+                new FailedAttempt(call.getMethod(), arguments, failure.toString(), isStaleRead(failure)));
         ContextState.of(member.context()).beforeAnswer(() -> abortIfPending(member));
+    }
+
+    /** JPA's exception is matched by name, because JPA is optional. SQL state 40001 is a serialization failure. */
+    private static boolean isStaleRead(Throwable failure) {
+        return failure instanceof OptimisticLockingFailureException
+                || failure.getClass().getName().equals("jakarta.persistence.OptimisticLockException")
+                || (NestedExceptionUtils.getMostSpecificCause(failure) instanceof SQLException cause
+                        && "40001".equals(cause.getSQLState())
+                        && cause.getErrorCode() != MYSQL_LOCK_WAIT_TIMEOUT);
     }
 
     /** Removes and returns the failed attempt that this invocation retries, if there is one. */
     Optional<FailedAttempt> takeRetriedBy(TransactionContext context, MethodInvocation invocation) {
         return Optional.ofNullable(attempts.get(context))
-                .filter(failed -> failed.isRetriedBy(invocation) && attempts.remove(context, failed));
+                .filter(failed -> failed.method().equals(invocation.getMethod())
+                        && failed.arguments().equals(Arrays.asList(invocation.getArguments()))
+                        && attempts.remove(context, failed));
     }
 
     /** Fails the branch if the request continues without having retried its failed attempt. */

@@ -1,14 +1,18 @@
 package io.assent.participant.internal.xa.spring;
 
-import io.assent.participant.TransactionContext;
 import io.assent.participant.TransactionContext.Scope;
+import io.assent.participant.WorkOutsideBranchException;
 import io.assent.participant.internal.advice.SpringTransactions;
 import io.assent.participant.internal.advice.ThrowingCall;
 import io.assent.participant.internal.advice.TransactionalInvoker;
 import io.assent.participant.internal.jdbc.EnclosingTransaction;
+import io.assent.participant.internal.xa.spring.Destination.Fact;
+import io.assent.participant.internal.xa.spring.Destination.Hook;
 import java.lang.reflect.Method;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,12 +27,9 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Applies the propagation and isolation level of a local transaction that begins inside a distributed transaction but
- * outside a unit of work, however it was declared. Spring finds no transaction to suspend there, so {@code REQUIRES_NEW}
- * and {@code NOT_SUPPORTED} would otherwise have no effect. {@link LocalTransactionInterceptor} covers annotated methods
- * even if their manager cannot be intercepted.
- *
- * <p>It also reports the transactions that join an {@link EnclosingTransaction}, which Spring's listeners do not see.
+ * Intercepts a transaction manager, in order to see the definition of each transaction however it was declared, and
+ * executes its {@link Destination}. It also reports the transactions that join an {@link EnclosingTransaction}, which
+ * Spring's listeners do not see.
  */
 public final class ProgrammaticTransactions extends BranchListener implements MethodInterceptor {
 
@@ -62,26 +63,33 @@ public final class ProgrammaticTransactions extends BranchListener implements Me
         return copy;
     }
 
+    /** Spring passes the transaction to this method, and then only its definition to {@code doBegin}. */
     @Override
     public void beforeBegin(TransactionExecution transaction) {
-        if (starter.announce(transaction) == UnitStarter.Announcement.NEEDS_DEFINITION) {
-            units.scope().ifPresent(scope -> scope.setBeginning(transaction));
-        }
+        units.scope().ifPresent(scope -> scope.setBeginning(transaction));
     }
 
     @Override
-    public @Nullable Object intercept(Object manager, Method method, Object[] arguments, MethodProxy original)
+    public @Nullable Object intercept(Object target, Method method, Object[] arguments, MethodProxy original)
             throws Throwable {
-        ThrowingCall call = () -> original.invokeSuper(manager, arguments);
+        if (units.position() == WorkPosition.NO_TRANSACTION
+                && independent.isEmpty()
+                && !EnclosingTransaction.exists()) {
+            return original.invokeSuper(target, arguments);
+        }
+        ThrowingCall call = () -> original.invokeSuper(target, arguments);
         switch (method.getName()) {
             case ManagerSubclass.BEGIN -> begin(arguments[0], (TransactionDefinition) arguments[1], call);
             case ManagerSubclass.SYNCHRONIZE -> {
                 DefaultTransactionStatus status = (DefaultTransactionStatus) arguments[0];
                 TransactionDefinition definition = (TransactionDefinition) arguments[1];
                 if (EnclosingTransaction.exists() && isJoinByApplication(status, definition)) {
-                    EnclosingTransaction.join((PlatformTransactionManager) manager, definition, status::isCompleted);
+                    EnclosingTransaction.join(manager, definition, status::isCompleted);
                 }
-                synchronize(status, definition, call);
+                call.run();
+                if (definition.getPropagationBehavior() == TransactionDefinition.PROPAGATION_NOT_SUPPORTED) {
+                    beginWithoutTransaction(status, definition);
+                }
             }
             default -> cleanUp(arguments[0], call);
         }
@@ -97,17 +105,16 @@ public final class ProgrammaticTransactions extends BranchListener implements Me
     }
 
     private void begin(Object transaction, TransactionDefinition definition, ThrowingCall doBegin) throws Throwable {
-        if (starter.needsDefinition()) {
-            boolean nested = units.current().isPresent();
-            if (isIndependent(definition, nested)) {
-                independent.put(transaction, starter.beginIndependentWork());
-            } else {
-                beginUnitWith(definition, nested);
-            }
+        TransactionExecution announced =
+                units.scope().flatMap(ThreadScope::beginning).orElse(null);
+        Destination destination = decide(Hook.MANAGER, definition);
+        if (destination == Destination.BEGIN_INDEPENDENT) {
+            independent.put(transaction, beginIndependentWork());
         }
+        execute(destination, announced, definition);
         try {
             if (!definition.isReadOnly()) {
-                starter.rejectSharedChanges();
+                rejectSharedChanges();
             }
             doBegin.run();
         } catch (Throwable failure) {
@@ -116,60 +123,53 @@ public final class ProgrammaticTransactions extends BranchListener implements Me
         }
     }
 
-    /** On the initiating method itself, {@code REQUIRES_NEW} describes the transaction that does the method's work. */
-    private static boolean isIndependent(TransactionDefinition definition, boolean nested) {
-        if (definition.getPropagationBehavior() != TransactionDefinition.PROPAGATION_REQUIRES_NEW) {
-            return false;
-        }
-        return nested || !SpringTransactions.isOfInitiatingMethod(definition.getName());
-    }
-
-    /** A nested unit does not inherit the isolation level that the enclosing method requested for its own database. */
-    private void beginUnitWith(TransactionDefinition definition, boolean nested) {
-        Scope isolation = !nested && definition.getIsolationLevel() == TransactionDefinition.ISOLATION_DEFAULT
-                ? () -> {}
-                : units.requestIsolation(SpringTransactions.isolationOf(definition));
-        try (isolation) {
-            units.scope()
-                    .flatMap(ThreadScope::beginning)
-                    .ifPresentOrElse(
-                            starter::beginUnitIfInBranch, () -> starter.rejectIfUnobservable(definition.isReadOnly()));
-        }
-    }
-
-    private void synchronize(DefaultTransactionStatus status, TransactionDefinition definition, ThrowingCall prepare)
-            throws Throwable {
-        prepare.run();
-        boolean notSupported = definition.getPropagationBehavior() == TransactionDefinition.PROPAGATION_NOT_SUPPORTED
-                && TransactionContext.current() != null
-                && !SpringTransactions.isOfInitiatingMethod(definition.getName());
-        if (!notSupported || !(units.position().isOutsideUnits() || hasNoUnitToSuspend())) {
-            return;
-        }
-        if (!status.isNewSynchronization()) {
-            if (definition.isReadOnly() || !hasNoUnitToSuspend()) {
-                return; // Its queries see the branch, and the connection rejects its writes.
-            }
+    private void beginWithoutTransaction(DefaultTransactionStatus status, TransactionDefinition definition) {
+        Predicate<Fact> facts = new ThreadFacts(units, manager, definition)
+                .or(fact -> fact == Fact.END_IS_OBSERVABLE && status.isNewSynchronization());
+        Destination destination = Destination.of(Hook.MANAGER, units.position(), definition, facts);
+        if (destination == Destination.REJECT_UNOBSERVABLE_END) {
             throw ErrorMessages.illegalState("A template or rule with NOT_SUPPORTED cannot suspend the"
                     + " distributed transaction here, because Spring would not report when it ends. Move the work to a"
                     + " method with @Transactional(propagation = NOT_SUPPORTED).");
         }
-        Scope scope = starter.beginIndependentWork();
-        TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
-            @Override
-            public void afterCompletion(int outcome) {
-                scope.close();
-            }
-        });
+        if (destination == Destination.BEGIN_INDEPENDENT) {
+            Scope scope = beginIndependentWork();
+            TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+                @Override
+                public void afterCompletion(int outcome) {
+                    scope.close();
+                }
+            });
+        }
     }
 
-    /** Returns whether work belongs to the distributed transaction although this manager has no unit running. */
-    private boolean hasNoUnitToSuspend() {
-        return switch (units.position()) {
-            case BETWEEN_UNITS -> true;
-            case IN_UNIT -> starter.isDirectlyInsideOtherParticipant();
-            case NO_TRANSACTION, SUSPENDED_UNIT, INDEPENDENT, IN_REQUEST, OTHER_THREAD -> false;
+    /**
+     * Marks the thread's work as independent until the scope is closed. The request's persistence context gives its
+     * connection back at both ends, because it must change between the branch's connection and the pool's.
+     */
+    private Scope beginIndependentWork() {
+        requestResources().ifPresent(RequestResources::releaseConnection);
+        Scope marked = units.enterIndependentScope();
+        return () -> {
+            marked.close();
+            requestResources().ifPresent(RequestResources::releaseConnection);
         };
+    }
+
+    /** Rejects an independent transaction that would also commit the entities of Open Session in View. */
+    private void rejectSharedChanges() {
+        if (units.position() == WorkPosition.INDEPENDENT
+                && units.current().isEmpty()
+                && requestResources()
+                        .filter(RequestResources::hasUnflushedEntities)
+                        .isPresent()) {
+            throw new WorkOutsideBranchException("An independent transaction of \"" + name + "\" would also commit the"
+                    + " entities that this request has modified. Modify them in a @Branch method.");
+        }
+    }
+
+    private Optional<RequestResources> requestResources() {
+        return units.participants().of(manager).map(participant -> participant.requestResources(manager));
     }
 
     private void cleanUp(Object transaction, ThrowingCall doCleanUp) throws Throwable {

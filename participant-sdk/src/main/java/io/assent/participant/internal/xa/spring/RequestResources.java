@@ -1,9 +1,14 @@
 package io.assent.participant.internal.xa.spring;
 
 import io.assent.participant.TransactionContext;
+import io.assent.participant.WorkOutsideBranchException;
 import io.assent.participant.internal.jdbc.OrmSupport;
 import java.sql.Connection;
+import java.util.Collection;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.transaction.PlatformTransactionManager;
@@ -28,6 +33,9 @@ record RequestResources(@Nullable PlatformTransactionManager manager, OrmSupport
 
     private static final List<String> DATA_ACCESS_PACKAGES =
             List.of("org.springframework.jdbc.", "org.springframework.orm.", "org.mybatis.");
+
+    /** Resource holders that only delegate to the branch's connection. */
+    private static final Set<String> ALLOWED_HOLDERS = Set.of("org.mybatis.spring.SqlSessionHolder");
 
     /** Returns the resource that the manager would find, or null if there is none or a transaction is using it. */
     @Nullable
@@ -59,6 +67,15 @@ record RequestResources(@Nullable PlatformTransactionManager manager, OrmSupport
             return holder.getConnection();
         }
         return resource == null ? null : orm.connectionOf(resource);
+    }
+
+    /**
+     * Lets a unit use the request's persistence context, as a local transaction would. A resource that cannot change its
+     * connection is set aside instead, until the scope is closed.
+     */
+    TransactionContext.Scope lend() {
+        Object resource = find();
+        return resource == null || orm.releaseConnection(resource) ? NO_OP : suspend();
     }
 
     /** Unbinds the resource, and those of an enclosing method without a transaction, until the scope is closed. */
@@ -117,5 +134,30 @@ record RequestResources(@Nullable PlatformTransactionManager manager, OrmSupport
     boolean hasUnflushedEntities() {
         Object resource = find();
         return resource != null && orm.isDirty(resource);
+    }
+
+    /**
+     * Rejects any other resource that would commit with the manager's transaction, before the outcome is known.
+     *
+     * @throws WorkOutsideBranchException for the first one found
+     */
+    static void rejectForeign(PlatformTransactionManager manager, Collection<Object> enclosingResources) {
+        Object own = manager instanceof ResourceTransactionManager resources ? resources.getResourceFactory() : null;
+        for (Map.Entry<Object, Object> bound :
+                TransactionSynchronizationManager.getResourceMap().entrySet()) {
+            boolean synchronizedWithTransaction =
+                    bound.getValue() instanceof ResourceHolderSupport holder && holder.isSynchronizedWithTransaction();
+            boolean belongsToBranch = bound.getKey() == own
+                    || bound.getKey() instanceof DataSource
+                    || enclosingResources.contains(bound.getValue());
+            if (synchronizedWithTransaction
+                    && !belongsToBranch
+                    && !ALLOWED_HOLDERS.contains(bound.getValue().getClass().getName())) {
+                throw new WorkOutsideBranchException("Work with " + bound.getKey()
+                        + " would commit before the outcome of the distributed transaction is"
+                        + " known. Move it to a method with @Transactional(propagation = NOT_SUPPORTED), or"
+                        + " run it after the commit.");
+            }
+        }
     }
 }

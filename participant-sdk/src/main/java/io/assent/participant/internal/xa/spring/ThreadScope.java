@@ -5,7 +5,6 @@ import io.assent.participant.TransactionContext;
 import io.assent.participant.TransactionContext.Scope;
 import io.assent.participant.internal.xa.branch.BranchRead;
 import java.util.ArrayDeque;
-import java.util.Collection;
 import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -13,7 +12,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionExecution;
+import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.annotation.Isolation;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
@@ -33,12 +36,19 @@ final class ThreadScope {
         NONE
     }
 
+    private record LocalTransaction(PlatformTransactionManager manager, TransactionStatus status) {}
+
+    private static final Logger LOG = LoggerFactory.getLogger(ThreadScope.class);
+
     private final TransactionContext context;
     private final EntryPoint entry;
     private final BooleanSupplier responseCommitted;
     private final Map<BranchRead, XaParticipant> reads = new LinkedHashMap<>();
-    private final OpenTransactions transactions = new OpenTransactions();
     private final Deque<UnitOfWork> units = new ArrayDeque<>(2);
+
+    /** Those that may still be open, innermost first. Their number is limited by the depth of nesting. */
+    private final Deque<LocalTransaction> transactions = new ArrayDeque<>(2);
+
     private Isolation isolation = Isolation.DEFAULT;
     private @Nullable TransactionExecution beginning;
     private @Nullable Map<Object, Object> resourcesAtEntry;
@@ -75,8 +85,35 @@ final class ThreadScope {
         return entry;
     }
 
-    OpenTransactions transactions() {
-        return transactions;
+    void addTransaction(PlatformTransactionManager manager, TransactionStatus status) {
+        transactions.removeIf(earlier -> earlier.status().isCompleted());
+        transactions.push(new LocalTransaction(manager, status));
+    }
+
+    /**
+     * Rolls back the transactions that are still open. If one may have written, the distributed transaction aborts.
+     *
+     * <p>Code that calls {@code getTransaction} and misses the commit is harmless inside {@code @Transactional}, where it
+     * only joins. In an initiating method it begins a transaction, which would stay bound to the thread. Later requests
+     * would join that one and never commit.
+     */
+    void rollBackOpenTransactions() {
+        while (!transactions.isEmpty()) {
+            LocalTransaction open = transactions.pop();
+            if (open.status().isCompleted()) {
+                continue;
+            }
+            if (!open.status().isReadOnly()) {
+                ContextState.of(context)
+                        .abort("a local transaction was begun with getTransaction() and never completed. Commit it or"
+                                + " roll it back on every path, or use a TransactionTemplate");
+            }
+            try {
+                open.manager().rollback(open.status());
+            } catch (RuntimeException e) {
+                LOG.warn("Failed to roll back a local transaction that was left open", e);
+            }
+        }
     }
 
     /** Returns whether the response to the thread's request is already being sent. */
@@ -110,13 +147,8 @@ final class ThreadScope {
     }
 
     /** Returns the units that have begun, innermost first. Each belongs to a different participant. */
-    Collection<UnitOfWork> units() {
+    Deque<UnitOfWork> units() {
         return units;
-    }
-
-    @Nullable
-    UnitOfWork innermostUnit() {
-        return units.peek();
     }
 
     void begun(UnitOfWork unit) {

@@ -65,7 +65,12 @@ final class UnitOfWork implements LiveBranch.Unit {
     /** Reports whether the response is already being sent, and so can no longer name a branch. */
     private final BooleanSupplier responseCommitted;
 
-    private final UnitResources resources;
+    private final PlatformTransactionManager manager;
+    private final RequestResources resources;
+
+    /** The resources of other participants whose transactions were already open when the unit began. */
+    private final List<Object> enclosingResources;
+
     private final BranchAccess access;
     private final Attempt attempt;
     private final CacheChanges cacheChanges = new CacheChanges();
@@ -76,6 +81,9 @@ final class UnitOfWork implements LiveBranch.Unit {
     private @Nullable TransactionExecution execution;
 
     private String managerName = "";
+
+    /** The connection or persistence context that the manager has bound for the unit, if it reveals one. */
+    private @Nullable Object ownResource;
 
     /** Null until the branch has admitted the unit. */
     private @Nullable Entered entered;
@@ -89,13 +97,16 @@ final class UnitOfWork implements LiveBranch.Unit {
     UnitOfWork(
             XaParticipant owner,
             TransactionContext context,
-            UnitResources resources,
+            PlatformTransactionManager manager,
+            List<Object> enclosingResources,
             BooleanSupplier responseCommitted) {
         this.owner = owner;
         this.context = context;
         this.member = owner.memberIn(context);
         this.responseCommitted = responseCommitted;
-        this.resources = resources;
+        this.manager = manager;
+        this.resources = owner.requestResources(manager);
+        this.enclosingResources = enclosingResources;
         this.callbacks = new UnitCallbacks(context);
         this.access = owner.binding().access().apply(() -> enterIfNeeded().resource());
         this.attempt = new Attempt(context, access);
@@ -155,10 +166,10 @@ final class UnitOfWork implements LiveBranch.Unit {
 
     /** Returns the transaction manager that runs the unit's Spring transaction. */
     PlatformTransactionManager manager() {
-        return resources.manager();
+        return manager;
     }
 
-    UnitResources resources() {
+    RequestResources resources() {
         return resources;
     }
 
@@ -179,24 +190,18 @@ final class UnitOfWork implements LiveBranch.Unit {
         return state == State.SUSPENDED;
     }
 
-    void suspend() {
-        transition(State.ACTIVE, State.SUSPENDED);
-    }
-
-    void resume() {
-        transition(State.SUSPENDED, State.ACTIVE);
-    }
-
-    private void transition(State from, State to) {
-        if (state != from) {
-            throw new IllegalStateException("A unit of work cannot change from " + state + " to " + to);
+    /** Records that Spring has suspended or resumed the unit's transaction. */
+    void setSuspended(boolean suspended) {
+        State next = suspended ? State.SUSPENDED : State.ACTIVE;
+        if (state != (suspended ? State.ACTIVE : State.SUSPENDED)) {
+            throw new IllegalStateException("A unit of work cannot change from " + state + " to " + next);
         }
-        state = to;
+        state = next;
     }
 
     /** Records the manager's resource, once Spring has begun the transaction. */
     void recordBoundResource() {
-        resources.transactionBegan();
+        ownResource = resources.bound();
         callbacks.transactionBegan();
     }
 
@@ -205,7 +210,13 @@ final class UnitOfWork implements LiveBranch.Unit {
      * resource suspends it too, but leaves its resource bound.
      */
     boolean isSuspendedByPropagation() {
-        return isSuspended() && !resources.isBound(access::isUsedByCurrentTransaction);
+        return isSuspended()
+                && (ownResource == null ? !access.isUsedByCurrentTransaction() : ownResource != resources.bound());
+    }
+
+    /** Rejects a resource that would commit with the unit's Spring transaction, but outside the branch. */
+    void rejectForeignResources() {
+        RequestResources.rejectForeign(manager, enclosingResources);
     }
 
     /**
@@ -246,16 +257,12 @@ final class UnitOfWork implements LiveBranch.Unit {
         return state != State.NEW;
     }
 
-    /**
-     * Marks the unit as owned by a {@code @Branch} method, whose advice ends it.
-     */
+    /** Marks the unit as owned by a {@code @Branch} method, whose advice ends it. */
     void markAdvised() {
         advised = true;
     }
 
-    /**
-     * Returns whether a {@code @Branch} method ends the unit. Otherwise it ends with its Spring transaction.
-     */
+    /** Returns whether a {@code @Branch} method ends the unit. Otherwise it ends with its Spring transaction. */
     boolean isAdvised() {
         return advised;
     }
@@ -290,7 +297,7 @@ final class UnitOfWork implements LiveBranch.Unit {
      *
      * @throws IllegalTransactionStateException if the retry would fail for the same reason as the attempt
      */
-    void prepareRetry(FailedAttempt failed) {
+    void prepareRetry(PendingRetries.FailedAttempt failed) {
         if (!access.readsFromSnapshot()) {
             return;
         }

@@ -15,6 +15,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.IllegalTransactionStateException;
+import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.annotation.Isolation;
 import org.springframework.transaction.support.TransactionSynchronization;
 
@@ -58,6 +59,9 @@ public final class UnitOfWorkTracker {
     /** Returns the position of this thread, which determines where its work goes now. */
     public WorkPosition position() {
         TransactionContext context = TransactionContext.current();
+        if (context == null && THREAD_SCOPE.get() == null) {
+            return WorkPosition.NO_TRANSACTION;
+        }
         UnitOfWork unit = current().orElse(null);
         IndependentScope independent = INDEPENDENT_SCOPE.get();
         if (independent != null && independent.context == context && independent.unit == unit) {
@@ -163,7 +167,7 @@ public final class UnitOfWorkTracker {
         THREAD_SCOPE.set(scope);
         return () -> {
             try {
-                scope.transactions().rollBackAll(scope.context());
+                scope.rollBackOpenTransactions();
                 endCompletedUnit();
                 scope.closeReads();
             } finally {
@@ -188,10 +192,10 @@ public final class UnitOfWorkTracker {
     UnitOfWork begin(
             XaParticipant participant,
             TransactionContext context,
-            UnitResources resources,
+            PlatformTransactionManager manager,
             boolean readOnly,
             Isolation isolation) {
-        UnitOfWork unit = newUnit(participant, context, resources);
+        UnitOfWork unit = newUnit(participant, context, manager);
         unit.enter(readOnly, isolation);
         if (ContextState.of(context).incoming().optionalWork().isPresent()) {
             unit.attempt().begin();
@@ -201,28 +205,33 @@ public final class UnitOfWorkTracker {
     }
 
     /** Begins a writing unit with the default isolation level, which enters the branch on first use. */
-    UnitOfWork beginLazily(XaParticipant participant, TransactionContext context, UnitResources resources) {
-        UnitOfWork unit = newUnit(participant, context, resources);
+    UnitOfWork beginLazily(XaParticipant participant, TransactionContext context, PlatformTransactionManager manager) {
+        UnitOfWork unit = newUnit(participant, context, manager);
         // Begins the transaction now. At the first statement, a data access library would wrap a failure to do so.
         TransactionId unused = context.id();
         requireScope(context).begun(unit);
         return unit;
     }
 
-    private UnitOfWork newUnit(XaParticipant participant, TransactionContext context, UnitResources resources) {
+    private UnitOfWork newUnit(
+            XaParticipant participant, TransactionContext context, PlatformTransactionManager manager) {
         if (entryInto(context) == EntryPoint.NONE || unitOf(participant).isPresent()) {
             throw new IllegalStateException("Cannot begin a unit of work on this thread");
         }
         participant.requireEndpoint();
         if (current().isPresent()) {
-            resources.releaseConnection(); // The request's persistence context must change to the branch's connection.
+            // The request's persistence context must change to the branch's connection.
+            participant.requestResources(manager).releaseConnection();
         }
         participant.retries().abortIfPending(participant.memberIn(context));
-        if (participants().all().size() > 1) {
-            resources.recordEnclosing(participants().requestResources());
-        }
+        List<Object> enclosing =
+                participants().all().size() > 1 ? participants().resourcesInTransactions() : List.of();
         return new UnitOfWork(
-                participant, context, resources, () -> requireScope(context).isResponseCommitted());
+                participant,
+                context,
+                manager,
+                enclosing,
+                () -> requireScope(context).isResponseCommitted());
     }
 
     /**
@@ -276,7 +285,7 @@ public final class UnitOfWorkTracker {
 
     /** Returns the innermost unit that has begun on this thread, even if it is suspended. */
     Optional<UnitOfWork> current() {
-        return scope().map(ThreadScope::innermostUnit);
+        return scope().map(scope -> scope.units().peek());
     }
 
     /** Returns this thread's unit, unless it is suspended. */
@@ -286,7 +295,7 @@ public final class UnitOfWorkTracker {
 
     /** Returns all units that have begun on this thread, innermost first. */
     Collection<UnitOfWork> all() {
-        return scope().map(ThreadScope::units).orElse(List.of());
+        return scope().<Collection<UnitOfWork>>map(ThreadScope::units).orElse(List.of());
     }
 
     /** Returns the participant's unit on this thread, even if it is suspended. */

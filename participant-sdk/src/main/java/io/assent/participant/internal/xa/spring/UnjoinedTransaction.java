@@ -48,7 +48,7 @@ final class UnjoinedTransaction implements TransactionSynchronization {
 
     @Override
     public void beforeCommit(boolean readOnly) {
-        ForeignResources.rejectIfPresent(manager, enclosingResources);
+        RequestResources.rejectForeign(manager, enclosingResources);
         try {
             if (!(HAS_JDBC
                     && transaction instanceof DefaultTransactionStatus status

@@ -87,11 +87,6 @@ public final class XaParticipant {
         return new RequestResources(manager, binding.orm().get());
     }
 
-    /** Creates the resources of a unit whose Spring transaction the manager will run. */
-    UnitResources newResources(PlatformTransactionManager manager) {
-        return new UnitResources(manager, binding.orm().get());
-    }
-
     /** Returns the work of the transaction's branch, if this instance holds one. */
     Optional<Work> workIn(TransactionContext context) {
         return context.idIfBegun().flatMap(branches::find).flatMap(LiveBranch::work);
@@ -119,7 +114,7 @@ public final class XaParticipant {
         }
         LiveBranch branch = branches.find(transaction).orElse(null);
         if (branch == null) {
-            rejectIfHeldElsewhere(member, transaction);
+            rejectIfHeldElsewhere(context);
             return Optional.empty();
         }
         Optional<BranchRead> read =
@@ -148,7 +143,7 @@ public final class XaParticipant {
         BranchMember earlier = member.recorded().orElse(null);
         checkCanWork(member, earlier, transaction);
         if (branches.find(transaction).isEmpty()) {
-            checkCanOpenBranch(member, transaction);
+            checkCanOpenBranch(context);
         }
         boolean firstUnit = earlier == null;
         String token = earlier != null
@@ -197,24 +192,24 @@ public final class XaParticipant {
         }
     }
 
-    private void checkCanOpenBranch(OwnMember member, TransactionId transaction) {
-        rejectIfHeldElsewhere(member, transaction);
-        if (!drain.admits(member.context())) {
+    private void checkCanOpenBranch(TransactionContext context) {
+        rejectIfHeldElsewhere(context);
+        if (!drain.admits(context)) {
             throw new BranchRefusedException(
                     ProblemType.NOT_READY,
-                    transaction,
+                    context.id(),
                     "This instance is shutting down and accepts no new branches. Retry the call on another instance.");
         }
     }
 
     /** Rejects the call if the caller knows that another instance holds the participant's branch. */
-    void rejectIfHeldElsewhere(OwnMember member, TransactionId transaction) {
-        LiveMember live = member.knownToCaller().orElse(null);
+    void rejectIfHeldElsewhere(TransactionContext context) {
+        LiveMember live = memberIn(context).knownToCaller().orElse(null);
         String holder = live == null ? null : live.endpoint();
         if (live != null && holder != null && !holder.equals(identity.endpoint().get())) {
             throw branches.isOfOtherDatabase(live.token())
-                    ? Rejections.duplicateId(transaction, id(), holder)
-                    : Rejections.heldAt(transaction, holder);
+                    ? Rejections.duplicateId(context.id(), id(), holder)
+                    : Rejections.heldAt(context.id(), holder);
         }
     }
 }

@@ -13,7 +13,7 @@
  * <p>Each class depends only on those below it:
  *
  * <ol>
- *   <li>The interceptors and listeners translate Spring's calls.
+ *   <li>The interceptors and listeners translate Spring's calls, and execute the {@code Destination} of each transaction.
  *   <li>{@link UnitOfWorkTracker} knows each thread's units, and begins and ends them.
  *   <li>{@code UnitOfWork} is one unit, and its {@code Attempt} can undo it.
  *   <li>{@link XaParticipant}, of which each database has one, admits units to its branches.
@@ -24,8 +24,9 @@
  *
  * <p>A received request or a {@code @DistributedTransactional} method enters through {@link OwnBranches}, which gives
  * its thread a {@code ThreadScope}. Only that thread may use the branch. The tracker computes the thread's {@link
- * WorkPosition} from the scope, and data sources, listeners and actions decide by that value. Start reading there.
- * Outside a unit, {@link BranchVisibility} lets queries see the branch.
+ * WorkPosition} from the scope, and data sources, listeners and actions decide by that value. {@code
+ * Destination} decides what becomes of each Spring transaction. Start reading at these two. Outside a unit,
+ * {@link BranchVisibility} lets queries see the branch.
  *
  * <h2>The life of a unit</h2>
  *
@@ -33,7 +34,7 @@
  *   <li>{@link BranchInterceptor} asks the tracker for a unit for an outermost {@code @Branch} method. In an initiator,
  *       {@link BranchListener} does so for each outermost local transaction.
  *   <li>The participant admits the unit to the branch, which the first unit opens.
- *   <li>Spring begins its transaction, and the data source returns the branch's connection. {@code UnitResources} lets
+ *   <li>Spring begins its transaction, and the data source returns the branch's connection. {@code RequestResources} lets
  *       the request's persistence context change to that connection and back.
  *   <li>Before Spring commits, the listener moves the application's synchronizations to {@code UnitCallbacks}.
  *   <li>The unit ends when its method returns or its connection is released, and the branch takes over the callbacks.
@@ -45,14 +46,6 @@
  *
  * <p>The methods that a unit's method calls keep their isolation level and timeout, although they only join its Spring
  * transaction. {@code EnclosingTransaction} describes how.
- *
- * <h2>Independent work</h2>
- *
- * <p>Inside a unit, Spring itself suspends the transaction for {@code REQUIRES_NEW} and {@code NOT_SUPPORTED}. Outside
- * of one it has nothing to suspend, and it does not tell its listeners the propagation. {@link
- * ProgrammaticTransactions} therefore reads the definition in a generated subclass of the manager, and {@link
- * LocalTransactionInterceptor} reads it from annotations. Any other local transaction outside a unit is an {@code
- * UnjoinedTransaction}, which may only read.
  */
 @NullMarked
 package io.assent.participant.internal.xa.spring;

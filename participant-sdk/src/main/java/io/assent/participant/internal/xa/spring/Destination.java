@@ -1,0 +1,206 @@
+package io.assent.participant.internal.xa.spring;
+
+import static org.springframework.transaction.TransactionDefinition.PROPAGATION_NOT_SUPPORTED;
+import static org.springframework.transaction.TransactionDefinition.PROPAGATION_REQUIRES_NEW;
+
+import java.util.function.Predicate;
+import org.springframework.transaction.TransactionDefinition;
+
+/**
+ * Where the work of a Spring transaction goes. The pure function {@link #of} decides that for each {@link Hook}, which
+ * only gathers the facts and executes the result. The tests' table {@code destinations.txt} lists the answers.
+ *
+ * <p>Spring applies the propagation first. Inside a unit of the same manager, {@code REQUIRED}, {@code SUPPORTS},
+ * {@code MANDATORY} and {@code NESTED} therefore join that unit without any decision, even if they are read-only. So do
+ * transactions of an enclosing unit's manager. {@code REQUIRES_NEW} and {@code NOT_SUPPORTED} suspend the unit, and
+ * their work is independent. For another database, see {@link #ofSecondParticipant} and {@link #insideUnit}.
+ */
+enum Destination {
+
+    /** The thread has no distributed transaction, so the work behaves as it does without the SDK. */
+    LOCAL,
+    /** The work belongs to a unit that has already begun. */
+    JOIN_UNIT,
+    /** The transaction becomes a new unit in the branch of its manager's database. */
+    BEGIN_UNIT,
+    /** The work uses the pool and commits regardless of the outcome. The hook must mark the thread accordingly. */
+    BEGIN_INDEPENDENT,
+    /** The work is already known to be independent, because the thread is marked or Spring has suspended the unit. */
+    INDEPENDENT,
+    /** The work is in no unit, so its connection rejects writes. Its {@link WorkPosition} says what its queries see. */
+    READ_OUTSIDE_UNITS,
+    /** The work reads committed data from another participant's pool, unless another instance holds that branch. */
+    READ_FROM_POOL,
+    /** The annotation decides nothing. Its manager's hook decides if Spring begins a transaction. */
+    ASK_MANAGER,
+    REJECT_NO_DISTRIBUTED_TRANSACTION,
+    REJECT_NO_PARTICIPANT,
+    REJECT_OTHER_THREAD,
+    REJECT_INSIDE_LOCAL_TRANSACTION,
+    REJECT_FOREIGN_MANAGER,
+    REJECT_UNKNOWN_PROPAGATION,
+    REJECT_UNOBSERVABLE_WRITES,
+    REJECT_UNOBSERVABLE_END;
+
+    /** The point at which the SDK learns of a transaction. */
+    enum Hook {
+        /** A {@code @Branch} method is called. */
+        BRANCH,
+        /** A {@code @Transactional} method is called in a distributed transaction. Its manager's hook follows. */
+        ANNOTATION,
+        /** A manager begins a new transaction, or work with {@code NOT_SUPPORTED}. */
+        MANAGER,
+        /** A manager that is final or a proxy begins a new transaction. Any propagation appears as {@code REQUIRED}. */
+        LISTENER
+    }
+
+    /**
+     * The remaining inputs. A manager's participant is the one that names it in its configuration, or else the main one.
+     * Some facts fetch a connection or walk the stack, so each is tested only where it matters.
+     */
+    enum Fact {
+        /** The thread has a transaction's context, which {@code TransactionContext.suspend()} removes even in a unit. */
+        HAS_CONTEXT,
+        /** The service has a participant ID. */
+        HAS_PARTICIPANT,
+        /** The request or the initiating method runs on this thread, which may therefore use the branch. */
+        THREAD_HAS_ENTERED,
+        /** The {@code @Branch} method may serve its caller without a distributed transaction. */
+        MAY_RUN_LOCALLY,
+        /** The transaction is declared on the {@code @DistributedTransactional} method itself. */
+        OF_INITIATING_METHOD,
+        /** The thread has a unit, or any other Spring transaction. */
+        IN_LOCAL_TRANSACTION,
+        /** The participant's branch has work in this instance. */
+        BRANCH_HAS_WORK,
+        /** A unit on this thread holds the connection of the participant's branch. */
+        BRANCH_IS_TAKEN,
+        /** That unit is the running one, or encloses the running one and still has its connection bound. */
+        BRANCH_IS_JOINABLE,
+        /** The innermost unit is another participant's, and its connection is still bound to the thread. */
+        UNIT_IS_OF_OTHER_PARTICIPANT,
+        /** The innermost unit has the same manager as the transaction. */
+        UNIT_HAS_SAME_MANAGER,
+        /** The innermost unit is the participant's, and {@code REQUIRES_NEW} or {@code NOT_SUPPORTED} has suspended it. */
+        UNIT_IS_SUSPENDED_BY_PROPAGATION,
+        /** A {@code @Branch} method has begun the innermost unit, whose Spring transaction has yet to begin. */
+        UNIT_AWAITS_TRANSACTION,
+        /** The manager runs synchronizations, through which the SDK can check a commit. */
+        COMMIT_IS_OBSERVABLE,
+        /** The work has its own synchronizations, through which Spring reports its end. */
+        END_IS_OBSERVABLE,
+        /** The thread is creating a singleton, whose work belongs to the application's startup. */
+        IN_BEAN_CREATION
+    }
+
+    static Destination of(Hook hook, WorkPosition position, TransactionDefinition definition, Predicate<Fact> facts) {
+        boolean readOnly = definition.isReadOnly();
+        boolean requiresNew = definition.getPropagationBehavior() == PROPAGATION_REQUIRES_NEW;
+        if (hook == Hook.BRANCH) {
+            return ofBranchMethod(position, facts);
+        }
+        if (definition.getPropagationBehavior() == PROPAGATION_NOT_SUPPORTED) {
+            return hook == Hook.ANNOTATION ? BEGIN_INDEPENDENT : ofNotSupported(position, readOnly, facts);
+        }
+        if (hook == Hook.ANNOTATION) {
+            // This hook sets the request's persistence context aside. A request's query needs it for lazy loading.
+            boolean decides = readOnly ? position == WorkPosition.BETWEEN_UNITS : position.isOutsideUnits();
+            return requiresNew && decides && !facts.test(Fact.OF_INITIATING_METHOD) ? BEGIN_INDEPENDENT : ASK_MANAGER;
+        }
+        return switch (position) {
+            case NO_TRANSACTION -> LOCAL;
+            case INDEPENDENT -> INDEPENDENT;
+            case BETWEEN_UNITS, IN_REQUEST, OTHER_THREAD -> outsideUnits(position, requiresNew, readOnly, facts);
+            case IN_UNIT, SUSPENDED_UNIT ->
+                facts.test(Fact.UNIT_IS_OF_OTHER_PARTICIPANT)
+                        ? ofSecondParticipant(hook, requiresNew, readOnly, facts)
+                        : insideUnit(readOnly, facts);
+        };
+    }
+
+    private static Destination ofBranchMethod(WorkPosition position, Predicate<Fact> facts) {
+        if (!facts.test(Fact.HAS_CONTEXT)) {
+            return facts.test(Fact.MAY_RUN_LOCALLY) ? LOCAL : REJECT_NO_DISTRIBUTED_TRANSACTION;
+        }
+        if (!facts.test(Fact.HAS_PARTICIPANT)) {
+            return REJECT_NO_PARTICIPANT;
+        }
+        if (facts.test(Fact.BRANCH_IS_JOINABLE)) {
+            return JOIN_UNIT;
+        }
+        if (!facts.test(Fact.THREAD_HAS_ENTERED)) {
+            return REJECT_OTHER_THREAD;
+        }
+        boolean inOtherBranch = position == WorkPosition.IN_UNIT && !facts.test(Fact.BRANCH_IS_TAKEN);
+        return inOtherBranch || !facts.test(Fact.IN_LOCAL_TRANSACTION) ? BEGIN_UNIT : REJECT_INSIDE_LOCAL_TRANSACTION;
+    }
+
+    /** A new transaction inside a unit, on the same database, on one that is no participant, or in independent work. */
+    private static Destination insideUnit(boolean readOnly, Predicate<Fact> facts) {
+        // The unit's own manager begins a second transaction only for REQUIRES_NEW, or within NOT_SUPPORTED.
+        boolean mayWrite = facts.test(Fact.UNIT_HAS_SAME_MANAGER) || facts.test(Fact.UNIT_IS_SUSPENDED_BY_PROPAGATION);
+        if (!mayWrite && !readOnly) {
+            return REJECT_FOREIGN_MANAGER; // Even with REQUIRES_NEW, which suspends only its own manager's transaction.
+        }
+        if (facts.test(Fact.UNIT_AWAITS_TRANSACTION)) {
+            return JOIN_UNIT;
+        }
+        return mayWrite ? INDEPENDENT : READ_OUTSIDE_UNITS;
+    }
+
+    /** A new transaction directly inside a unit, on the database of another participant. */
+    private static Destination ofSecondParticipant(
+            Hook hook, boolean requiresNew, boolean readOnly, Predicate<Fact> facts) {
+        if (!facts.test(Fact.HAS_CONTEXT)) {
+            return LOCAL;
+        }
+        if (hook == Hook.LISTENER && !readOnly) {
+            return REJECT_UNKNOWN_PROPAGATION;
+        }
+        if (requiresNew) {
+            return BEGIN_INDEPENDENT;
+        }
+        if (facts.test(Fact.BRANCH_IS_TAKEN)) {
+            // The unit that holds the connection cannot continue until this transaction has ended.
+            return readOnly ? READ_FROM_POOL : REJECT_FOREIGN_MANAGER;
+        }
+        return readOnly && !facts.test(Fact.BRANCH_HAS_WORK) ? READ_FROM_POOL : BEGIN_UNIT;
+    }
+
+    /** A new transaction in a distributed one, but outside its units. Spring finds nothing to suspend here. */
+    private static Destination outsideUnits(
+            WorkPosition position, boolean requiresNew, boolean readOnly, Predicate<Fact> facts) {
+        // On the initiating method itself, a propagation describes the transaction that does the method's work.
+        if (requiresNew && !facts.test(Fact.OF_INITIATING_METHOD)) {
+            return BEGIN_INDEPENDENT;
+        }
+        // In a received request, only a @Branch method begins the outermost unit.
+        if (position == WorkPosition.BETWEEN_UNITS && facts.test(Fact.HAS_PARTICIPANT)) {
+            return readOnly && !facts.test(Fact.BRANCH_HAS_WORK) ? READ_OUTSIDE_UNITS : BEGIN_UNIT;
+        }
+        return readOnly || facts.test(Fact.COMMIT_IS_OBSERVABLE) || facts.test(Fact.IN_BEAN_CREATION)
+                ? READ_OUTSIDE_UNITS
+                : REJECT_UNOBSERVABLE_WRITES;
+    }
+
+    /** {@code NOT_SUPPORTED}, after Spring has suspended any transaction of the same manager. */
+    private static Destination ofNotSupported(WorkPosition position, boolean readOnly, Predicate<Fact> facts) {
+        if (!facts.test(Fact.HAS_CONTEXT)) {
+            return LOCAL;
+        }
+        if (position.isSeparate()) {
+            return INDEPENDENT;
+        }
+        // If a unit is still running, the manager is not its own. Only that of another participant may suspend it.
+        boolean inUnit = position == WorkPosition.IN_UNIT;
+        boolean suspends =
+                !facts.test(Fact.OF_INITIATING_METHOD) && (!inUnit || facts.test(Fact.UNIT_IS_OF_OTHER_PARTICIPANT));
+        if (suspends && facts.test(Fact.END_IS_OBSERVABLE)) {
+            return BEGIN_INDEPENDENT;
+        }
+        if (suspends && !readOnly && (inUnit || position == WorkPosition.BETWEEN_UNITS)) {
+            return REJECT_UNOBSERVABLE_END; // The transactions inside it would otherwise become units.
+        }
+        return inUnit ? JOIN_UNIT : READ_OUTSIDE_UNITS;
+    }
+}
