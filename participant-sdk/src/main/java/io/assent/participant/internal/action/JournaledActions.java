@@ -97,7 +97,7 @@ public final class JournaledActions implements ActionRunner {
     }
 
     private @Nullable Object reserveOutside(WritingUnit unit, NamedHandler handler, String argument) {
-        return attempt(unit, handler, argument, null, id -> unit.callOutside(() -> handler.reserve(id, argument)));
+        return attempt(unit, handler, argument, null, id -> units.callOutside(() -> handler.reserve(id, argument)));
     }
 
     private @Nullable Object attempt(

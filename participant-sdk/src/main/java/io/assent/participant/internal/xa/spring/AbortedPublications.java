@@ -56,7 +56,7 @@ public final class AbortedPublications extends StaticMethodMatcherPointcut imple
         }
         Object stored = invocation.proceed();
         if (context != null && stored instanceof Collection<?> publications) {
-            TransactionSynchronization release = new Release(publications);
+            TransactionSynchronization release = releaseAfterRollback(publications);
             if (TransactionSynchronizationManager.isActualTransactionActive()) {
                 TransactionSynchronizationManager.registerSynchronization(release);
             } else if (context.isInitiated()
@@ -78,33 +78,28 @@ public final class AbortedPublications extends StaticMethodMatcherPointcut imple
         }
     }
 
-    private final class Release implements TransactionSynchronization {
-
-        private final Collection<?> publications;
-
-        Release(Collection<?> publications) {
-            this.publications = publications;
-        }
-
-        /** Uses another thread, because an enclosing unit of this one may still lock the publication's row. */
-        @Override
-        public void afterCompletion(int status) {
-            if (status == STATUS_ROLLED_BACK) {
-                threads.execute(this::release);
-            }
-        }
-
-        /** The row never commits, so marking the publication as failed affects only the registry's memory. */
-        private void release() {
-            try {
-                for (Object stored : publications) {
-                    if (stored instanceof TargetEventPublication publication) {
-                        registry.get().markFailed(publication.getEvent(), publication.getTargetIdentifier());
-                    }
+    /** Uses another thread, because an enclosing unit of this one may still lock the publication's row. */
+    private TransactionSynchronization releaseAfterRollback(Collection<?> publications) {
+        return new TransactionSynchronization() {
+            @Override
+            public void afterCompletion(int status) {
+                if (status == STATUS_ROLLED_BACK) {
+                    threads.execute(() -> release(publications));
                 }
-            } catch (RuntimeException e) {
-                LOG.warn("Failed to release the event of an aborted transaction from memory", e);
             }
+        };
+    }
+
+    /** The row never commits, so marking the publication as failed affects only the registry's memory. */
+    private void release(Collection<?> publications) {
+        try {
+            for (Object stored : publications) {
+                if (stored instanceof TargetEventPublication publication) {
+                    registry.get().markFailed(publication.getEvent(), publication.getTargetIdentifier());
+                }
+            }
+        } catch (RuntimeException e) {
+            LOG.warn("Failed to release the event of an aborted transaction from memory", e);
         }
     }
 }

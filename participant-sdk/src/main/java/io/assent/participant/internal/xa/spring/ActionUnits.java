@@ -22,48 +22,28 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 /** Provides the unit of work in which an action runs, and rejects callers whose work is not part of a branch. */
 public record ActionUnits(UnitOfWorkTracker units, OrmSupport orm) {
 
-    /** A running unit of work whose branch holds the key of its row (F2). */
-    public final class WritingUnit {
+    /**
+     * A running unit of work whose branch holds the key of its row (F2).
+     *
+     * @param participant the ID of the participant in whose branch the unit works
+     * @param isInMainDatabase whether that is the service's main participant
+     */
+    public record WritingUnit(
+            TransactionId transaction, String participant, boolean isInMainDatabase, BranchAccess access) {}
 
-        private final UnitOfWork unit;
-
-        private WritingUnit(UnitOfWork unit) {
-            this.unit = unit;
-        }
-
-        /** Returns the ID of the unit's transaction. */
-        public TransactionId transaction() {
-            return unit.branch().transaction();
-        }
-
-        /** Returns the ID of the participant in whose branch the unit works. */
-        public String participant() {
-            return unit.owner().id();
-        }
-
-        /** Returns whether the unit works in the database of the service's main participant. */
-        public boolean isInMainDatabase() {
-            return units.participants().main().orElse(null) == unit.owner();
-        }
-
-        /** Returns the unit's access to its branch. */
-        public BranchAccess access() {
-            return unit.access();
-        }
-
-        /** Makes a call on this thread, outside all local transactions and the distributed transaction. */
-        public @Nullable Object callOutside(Supplier<@Nullable Object> call) {
-            return suspending(units.all().iterator(), call);
-        }
+    /** Makes a call on this thread, outside all local transactions and the distributed transaction. */
+    public @Nullable Object callOutside(Supplier<@Nullable Object> call) {
+        return callSuspending(units.all().iterator(), call);
     }
 
-    private @Nullable Object suspending(Iterator<UnitOfWork> open, Supplier<@Nullable Object> call) {
-        if (open.hasNext()) {
-            PlatformTransactionManager manager = open.next().manager();
+    /** Suspends the Spring transaction of each remaining unit, innermost first, and then the distributed one. */
+    private @Nullable Object callSuspending(Iterator<UnitOfWork> remaining, Supplier<@Nullable Object> call) {
+        if (remaining.hasNext()) {
+            PlatformTransactionManager manager = remaining.next().manager();
             TransactionStatus suspension = manager.getTransaction(
                     new DefaultTransactionDefinition(TransactionDefinition.PROPAGATION_NOT_SUPPORTED));
             try {
-                return suspending(open, call);
+                return callSuspending(remaining, call);
             } finally {
                 manager.commit(suspension);
             }
@@ -87,10 +67,11 @@ public record ActionUnits(UnitOfWorkTracker units, OrmSupport orm) {
         if (units.position() == WorkPosition.BETWEEN_UNITS) {
             return inNewUnit(action, units.participants().main().orElseThrow(), work);
         }
-        WritingUnit writing = writingUnit(action, units.active());
+        WritingUnit writing = requireWriting(action, units.active());
         Object result = work.apply(writing);
+        // The action is recorded in one branch, so the savepoints of the enclosing units no longer cover all work.
         for (UnitOfWork other : units.all()) {
-            if (other != writing.unit) {
+            if (other.access() != writing.access()) {
                 other.access()
                         .sealSavepoints("a rollback to a savepoint cannot undo the action \"" + action
                                 + "\", which was recorded in the database of \"" + writing.participant()
@@ -106,8 +87,8 @@ public record ActionUnits(UnitOfWorkTracker units, OrmSupport orm) {
      */
     public void inEachChangedBranch(String action, Function<WritingUnit, @Nullable Object> work) {
         if (units.position().isSeparate()) {
-            for (WritingUnit unit : reachableUnits()) {
-                Object unused = work.apply(unit);
+            for (UnitOfWork unit : unitsReachableFromSeparateWork()) {
+                Object unused = work.apply(describe(unit));
             }
             return;
         }
@@ -116,12 +97,13 @@ public record ActionUnits(UnitOfWorkTracker units, OrmSupport orm) {
         List<XaParticipant> changed = all.stream()
                 .filter(participant -> units.hasChanges(participant, context))
                 .toList();
-        Scope entered = units.enterMethod(context);
+        Scope entered = units.enterMethod(context); // Lets a plain Spring transaction become a unit, even in a request.
         try (entered) {
             for (XaParticipant participant : changed.isEmpty() ? all.subList(0, 1) : changed) {
                 Optional<UnitOfWork> open = units.activeUnitOf(participant);
-                Object unused =
-                        open.isPresent() ? work.apply(writingUnit(action, open)) : inNewUnit(action, participant, work);
+                Object unused = open.isPresent()
+                        ? work.apply(requireWriting(action, open))
+                        : inNewUnit(action, participant, work);
             }
         }
     }
@@ -129,15 +111,15 @@ public record ActionUnits(UnitOfWorkTracker units, OrmSupport orm) {
     /** Returns whether this thread's changes may belong to a distributed transaction. */
     public boolean isInDistributedTransaction() {
         return TransactionContext.current() != null
-                && (!units.position().isSeparate() || !reachableUnits().isEmpty());
+                && (!units.position().isSeparate()
+                        || !unitsReachableFromSeparateWork().isEmpty());
     }
 
     /** Spring suspends only the manager that independent work names, so that work can still change other branches. */
-    private List<WritingUnit> reachableUnits() {
+    private List<UnitOfWork> unitsReachableFromSeparateWork() {
         return units.all().stream()
                 .filter(unit ->
                         unit.access().isUsedByCurrentTransaction() && units.hasChanges(unit.owner(), unit.context()))
-                .map(WritingUnit::new)
                 .toList();
     }
 
@@ -168,13 +150,20 @@ public record ActionUnits(UnitOfWorkTracker units, OrmSupport orm) {
         return context;
     }
 
-    private WritingUnit writingUnit(String action, Optional<UnitOfWork> candidate) {
+    private WritingUnit requireWriting(String action, Optional<UnitOfWork> candidate) {
         return candidate
                 .filter(unit -> unit.hasStarted() && !unit.isCompleted())
                 .filter(unit -> unit.branch().work().filter(Work::writing).isPresent())
-                .map(WritingUnit::new)
+                .map(this::describe)
                 .orElseThrow(
                         () -> rejection(action, "outside the branch", "Annotate the calling method with @Branch."));
+    }
+
+    /** Makes the unit enter its branch, if it has not yet done so. */
+    private WritingUnit describe(UnitOfWork unit) {
+        XaParticipant owner = unit.owner();
+        return new WritingUnit(
+                unit.branch().transaction(), owner.id(), units.participants().isMain(owner), unit.access());
     }
 
     /** The unit commits even if the work throws, so that the caller decides whether that aborts the transaction. */
@@ -190,7 +179,7 @@ public record ActionUnits(UnitOfWorkTracker units, OrmSupport orm) {
         try (suspended) {
             TransactionStatus status = manager.getTransaction(TransactionDefinition.withDefaults());
             try {
-                return work.apply(writingUnit(action, units.active()));
+                return work.apply(requireWriting(action, units.active()));
             } finally {
                 manager.commit(status);
             }

@@ -20,45 +20,31 @@ import java.util.Optional;
  * its vote for the call's response or the commit request (rule L8). The state is in the context, so an instance need not
  * be kept.
  */
-final class OwnMember {
+record OwnMember(
+        TransactionContext context,
+        ParticipantIdentity identity,
+        BranchRegistry branches,
+        IncarnationTracker incarnations) {
 
-    private final TransactionContext context;
-    private final ContextState state;
-    private final ParticipantIdentity identity;
-    private final BranchRegistry branches;
-    private final IncarnationTracker incarnations;
-
-    OwnMember(
-            TransactionContext context,
-            ParticipantIdentity identity,
-            BranchRegistry branches,
-            IncarnationTracker incarnations) {
-        this.context = context;
-        this.state = ContextState.of(context);
-        this.identity = identity;
-        this.branches = branches;
-        this.incarnations = incarnations;
-    }
-
-    TransactionContext context() {
-        return context;
+    private ContextState state() {
+        return ContextState.of(context);
     }
 
     /** Returns the member that an earlier unit of this context has recorded. */
     Optional<BranchMember> recorded() {
-        return state.ownMembers().stream()
+        return state().ownMembers().stream()
                 .filter(member -> member.participant().equals(identity.participant()))
                 .findFirst();
     }
 
     /** Returns the branch as the caller has named it in its request. */
     Optional<LiveMember> knownToCaller() {
-        return state.receivedCall().flatMap(call -> call.live(identity.participant()));
+        return state().receivedCall().flatMap(call -> call.live(identity.participant()));
     }
 
     /** Returns whether a caller further up waits for this call inside the branch, and so holds its connection. */
     boolean isCallerWaitingInBranch() {
-        return state.receivedCall()
+        return state().receivedCall()
                 .filter(call -> call.waiting().contains(identity.participant()))
                 .isPresent();
     }
@@ -66,22 +52,22 @@ final class OwnMember {
     /** Returns whether this is the transaction's last call, whose response is to carry the branch's vote. */
     boolean isAskedForEarlyVote() {
         return context.protocol().allowsShortcuts()
-                && state.receivedCall().filter(ReceivedCall::prepareNow).isPresent();
+                && state().receivedCall().filter(ReceivedCall::prepareNow).isPresent();
     }
 
     /** Records a unit that has begun. A request counts as one call, and so does each unit of an initiator. */
     void recordUnit(LiveBranch branch) {
-        state.workBegan(identity.participant());
+        state().workBegan(identity.participant());
         Work work = branch.work()
                 .orElseThrow(() -> new IllegalStateException("A branch with a running unit of work must be open"));
         int calls = context.isInitiated() ? recorded().map(BranchMember::seen).orElse(0) + 1 : 1;
-        state.reportOwn(identity.member(work, calls, null));
+        state().reportOwn(identity.member(work, calls, null));
         recordUse(branch, work);
     }
 
     /** Records that a response may depend on the branch's changes, so that the branch must enlist (rule L9). */
     void recordUse(LiveBranch branch, Work work) {
-        state.incoming().used(identity.member(work, 1, null).member(), branch.mayHaveChanges());
+        state().incoming().used(identity.member(work, 1, null).member(), branch.mayHaveChanges());
     }
 
     /**
@@ -89,7 +75,7 @@ final class OwnMember {
      * does not reveal every write, so the request must also be declared as a query.
      */
     void recordOnlyRead(LiveBranch branch) {
-        if (state.incoming().isQuery()) {
+        if (state().incoming().isQuery()) {
             branch.unitHasOnlyRead();
             branch.work().ifPresent(work -> recordUse(branch, work));
         }
@@ -97,24 +83,24 @@ final class OwnMember {
 
     /** Records a NO vote for work that could not begin, even if there is no branch. */
     void recordRejection() {
-        state.reportOwn(recorded().map(member -> member.withVote(Vote.NO)).orElseGet(identity::memberVotingNo));
+        state().reportOwn(recorded().map(member -> member.withVote(Vote.NO)).orElseGet(identity::memberVotingNo));
         setRollbackOnly("the participant could not accept the work");
     }
 
     /** Records a NO vote, and marks the transaction rollback-only. */
     void voteNo(String message) {
-        recorded().ifPresent(member -> state.reportOwn(member.withVote(Vote.NO)));
+        recorded().ifPresent(member -> state().reportOwn(member.withVote(Vote.NO)));
         setRollbackOnly(message);
     }
 
     /** Marks the transaction rollback-only, in this participant's name. */
     void setRollbackOnly(String message) {
-        state.setRollbackOnly(reason(message));
+        state().setRollbackOnly(reason(message));
     }
 
     /** Returns whether the request is optional, and has postponed this failure until its response. */
     boolean deferAbort(String message) {
-        return state.incoming().deferAbort(reason(message));
+        return state().incoming().deferAbort(reason(message));
     }
 
     private AbortReason reason(String message) {
@@ -133,7 +119,7 @@ final class OwnMember {
             context.idIfBegun()
                     .filter(incarnations::isKnown)
                     .flatMap(transaction -> prepare(transaction, member))
-                    .ifPresent(vote -> state.reportOwn(member.withVote(vote)));
+                    .ifPresent(vote -> state().reportOwn(member.withVote(vote)));
         }
     }
 

@@ -75,26 +75,19 @@ public final class TransactionalEvents extends RestrictedTransactionalEventListe
         /** Returns what Spring would register for the event in a local transaction. */
         private List<TransactionSynchronization> synchronizationsFor(ApplicationEvent event) {
             boolean active = TransactionSynchronizationManager.isSynchronizationActive();
-            List<TransactionSynchronization> before =
-                    active ? TransactionSynchronizationManager.getSynchronizations() : List.of();
-            reset(true, List.of());
+            if (!active) {
+                TransactionSynchronizationManager.initSynchronization();
+            }
+            List<TransactionSynchronization> before = TransactionSynchronizationManager.getSynchronizations();
             TransactionSynchronizationManager.setActualTransactionActive(true);
             try {
                 super.onApplicationEvent(event);
-                return TransactionSynchronizationManager.getSynchronizations();
+                return Synchronizations.remove(each -> !before.contains(each));
             } finally {
                 TransactionSynchronizationManager.setActualTransactionActive(false);
-                reset(active, before);
-            }
-        }
-
-        private static void reset(boolean active, List<TransactionSynchronization> synchronizations) {
-            if (TransactionSynchronizationManager.isSynchronizationActive()) {
-                TransactionSynchronizationManager.clearSynchronization();
-            }
-            if (active) {
-                TransactionSynchronizationManager.initSynchronization();
-                synchronizations.forEach(TransactionSynchronizationManager::registerSynchronization);
+                if (!active) {
+                    TransactionSynchronizationManager.clearSynchronization();
+                }
             }
         }
     }

@@ -38,8 +38,6 @@ final class UnitCallbacks implements TransactionSynchronization {
     /** Runs a callback with the values of the unit's thread. */
     private Executor withThreadValues = Runnable::run;
 
-    private Executor withSpringValues = Runnable::run;
-
     /** Whether the unit seems to have a tenant that nothing carries to another thread. */
     private boolean mayLoseTenant;
 
@@ -65,11 +63,10 @@ final class UnitCallbacks implements TransactionSynchronization {
     /** Captures Spring's own values of this thread, and those that the application has declared. */
     void carryThreadValues(Optional<Supplier<Executor>> carrier, boolean selectedData) {
         mayLoseTenant = selectedData && carrier.isEmpty();
-        if (!callbacks.isEmpty() && carrier.isPresent()) {
-            withThreadValues = carrier.get().get();
-        }
         if (!callbacks.isEmpty()) {
-            withSpringValues = SpringThreadValues.carry();
+            Executor declared = carrier.isPresent() ? carrier.get().get() : Runnable::run;
+            Executor ofSpring = SpringThreadValues.carry();
+            withThreadValues = task -> ofSpring.execute(() -> declared.execute(task));
         }
     }
 
@@ -120,7 +117,7 @@ final class UnitCallbacks implements TransactionSynchronization {
                 action.run();
             } else {
                 warnIfTenantIsLost();
-                withSpringValues.execute(() -> withThreadValues.execute(action));
+                withThreadValues.execute(action);
             }
         } finally {
             swap(keys);
