@@ -196,8 +196,8 @@ public final class ResilientMethods implements SmartInstantiationAwareBeanPostPr
 
     private static @Nullable Object attempt(MethodInvocation invocation) throws Throwable {
         SagaContext.Scope inMethod = advise(null);
-        TransactionContext.Scope named =
-                WriteWatch.bindAsyncMethod((String) ((ProxyMethodInvocation) invocation).getUserAttribute(ASYNC_METHOD))::run;
+        TransactionContext.Scope named = WriteWatch.bindAsyncMethod(
+                (String) ((ProxyMethodInvocation) invocation).getUserAttribute(ASYNC_METHOD))::run;
         try (inMethod;
                 named) {
             return ((ProxyMethodInvocation) invocation).getUserAttribute(CALL) instanceof FutureCall call
