@@ -269,6 +269,7 @@ class ArchitectureTest {
             STATE,
             PAUSE,
             LEADER,
+            NODE,
             "io.assent.protocol.coordinator");
 
     @ArchTest

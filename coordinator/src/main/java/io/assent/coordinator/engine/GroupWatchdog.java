@@ -2,16 +2,15 @@ package io.assent.coordinator.engine;
 
 import io.assent.coordinator.leader.GroupRuntime;
 import io.assent.coordinator.leader.Worker;
+import io.assent.coordinator.node.PeriodicCheck;
 import io.assent.coordinator.routing.HostedGroups;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,8 +39,7 @@ final class GroupWatchdog {
 
     private final HostedGroups groups;
     private final ApplicationEventPublisher events;
-    private final ScheduledExecutorService scheduler = Executors.newSingleThreadScheduledExecutor(
-            Thread.ofPlatform().name("assent-watchdog").daemon().factory());
+    private final PeriodicCheck periodic = new PeriodicCheck("assent-watchdog");
 
     /** The busy workers of the latest check, each with the number of earlier checks that found it unchanged. */
     private Map<Sample, Integer> unchanged = Map.of();
@@ -60,20 +58,12 @@ final class GroupWatchdog {
 
     @EventListener(ApplicationStartedEvent.class)
     void start() {
-        var unused = scheduler.scheduleWithFixedDelay(this::checkSafely, 1, 1, TimeUnit.SECONDS);
+        periodic.start(Duration.ofSeconds(1), this::check);
     }
 
     @EventListener(ContextClosedEvent.class)
     void stop() {
-        scheduler.shutdown();
-    }
-
-    private void checkSafely() {
-        try {
-            check();
-        } catch (RuntimeException e) {
-            LOG.warn("Failed to check the progress of the groups", e);
-        }
+        periodic.stop();
     }
 
     void check() {

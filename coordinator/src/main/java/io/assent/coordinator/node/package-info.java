@@ -1,4 +1,4 @@
-/** Process-level support for a node: startup failures, termination, directory locks and durable file writes. */
+/** Process-level support: startup failures, termination, periodic checks, directory locks and durable file writes. */
 @NullMarked
 package io.assent.coordinator.node;
 

@@ -2,15 +2,13 @@ package io.assent.coordinator.operations;
 
 import io.assent.coordinator.leader.Log;
 import io.assent.coordinator.leader.Logs;
+import io.assent.coordinator.node.PeriodicCheck;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,10 +33,9 @@ final class StatusLogger {
     static final int PATIENCE = 20;
 
     private final Logs logs;
-    private final ScheduledExecutorService scheduler = Executors.newSingleThreadScheduledExecutor(
-            Thread.ofPlatform().name("assent-status").daemon().factory());
+    private final PeriodicCheck periodic = new PeriodicCheck("assent-status");
 
-    // Confined to the scheduler's thread.
+    // Confined to the thread of the checks.
     private final Set<String> unreachable = new TreeSet<>();
     private boolean ready;
     private int checksStarting;
@@ -50,21 +47,13 @@ final class StatusLogger {
 
     @EventListener(ApplicationStartedEvent.class)
     void start() {
-        var unused = scheduler.scheduleWithFixedDelay(this::checkSafely, 0, INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+        periodic.start(INTERVAL, this::check);
     }
 
     @EventListener(ContextClosedEvent.class)
     @Order(Ordered.HIGHEST_PRECEDENCE)
     void stop() {
-        scheduler.shutdown();
-    }
-
-    private void checkSafely() {
-        try {
-            check();
-        } catch (RuntimeException e) {
-            LOG.warn("Failed to read the status of the groups", e);
-        }
+        periodic.stop();
     }
 
     void check() {
