@@ -93,6 +93,7 @@
                             <classifier>plain-transfers</classifier>
                             <includes>
                                 <include>io/assent/bank/**</include>
+                                <include>io/assent/shop/**</include>
                             </includes>
                         </configuration>
                     </execution>

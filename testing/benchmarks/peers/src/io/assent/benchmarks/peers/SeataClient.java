@@ -23,8 +23,8 @@ import org.springframework.web.servlet.config.annotation.WebMvcConfigurer;
 
 /**
  * Adds Seata to a bank, in the mode that {@code seata.mode} names. Seata's starter predates Spring Boot 4, so this
- * class installs the same parts through Seata's API: the data source proxy, a global transaction around the transfer,
- * and the header that carries its ID.
+ * class installs the same parts through Seata's API: the data source proxy, a global transaction around a transfer or
+ * an order, and the header that carries its ID.
  */
 @AutoConfiguration
 public class SeataClient implements WebMvcConfigurer {
@@ -66,7 +66,9 @@ public class SeataClient implements WebMvcConfigurer {
             return result;
         };
         NameMatchMethodPointcutAdvisor advisor = new NameMatchMethodPointcutAdvisor(interceptor);
-        advisor.setMappedName("transferJointly");
+        advisor.setMappedNames("transferJointly", "orderJointly");
+        // The global transaction must enclose a local one of the same method.
+        advisor.setOrder(0);
         return advisor;
     }
 

@@ -1,5 +1,6 @@
 package io.assent.benchmarks;
 
+import io.assent.benchmarks.stage.Operation;
 import io.assent.benchmarks.stage.Settings;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -50,6 +51,7 @@ record CommandLine(SequencedMap<Stage, Settings> stages, List<String> options) {
                     "-Xms256m,-Xmx512m,-XX:+AlwaysPreTouch,-XX:TieredStopAtLevel=1,-XX:ReservedCodeCacheSize=240m,"
                             + "-XX:-UseCodeCacheFlushing,-XX:CompileThresholdScaling=0.25,"
                             + "-XX:+UnlockDiagnosticVMOptions,-XX:-BytecodeVerificationRemote",
+            "operations", "transfers",
             "callers", "16",
             "warm-up", "12s",
             "window", "12s",
@@ -81,6 +83,9 @@ record CommandLine(SequencedMap<Stage, Settings> stages, List<String> options) {
 
     private static Settings settings(Stage stage, ApplicationArguments line) {
         Map<String, String> options = new TreeMap<>(stage.defaults());
+        if (stage.takesOrders()) {
+            options.put("operations", "transfers,orders");
+        }
         if (stage.makesTransfers() && (line.containsOption("baseline") || line.containsOption("planted-cost"))) {
             options.putAll(BUILD_COMPARISON);
         }
@@ -103,6 +108,9 @@ record CommandLine(SequencedMap<Stage, Settings> stages, List<String> options) {
                             PREFIX, Bindable.of(Settings.class), new NoUnboundElementsBindHandler(BindHandler.DEFAULT));
             if (stage == Stage.FAILOVER && settings.nodes() < 3) {
                 throw new IllegalArgumentException("The failover stage needs --nodes=3 or more.");
+            }
+            if (!stage.takesOrders() && settings.operations().contains(Operation.ORDERS)) {
+                throw new IllegalArgumentException("Only the stages transfers and production measure orders.");
             }
             if (!stage.makesTransfers() && settings.baseline().size() > 1) {
                 throw new IllegalArgumentException("The stage " + stage.word() + " takes only one --baseline.");

@@ -73,6 +73,10 @@ enum Stage {
         return this == TRANSFERS || this == PRODUCTION || this == ALTERNATIVES;
     }
 
+    boolean takesOrders() {
+        return this == TRANSFERS || this == PRODUCTION;
+    }
+
     /** Returns the options whose defaults differ from those of the other stages. */
     Map<String, String> defaults() {
         return switch (this) {

@@ -3,6 +3,7 @@ package io.assent.benchmarks;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.assent.benchmarks.stage.Operation;
 import io.assent.benchmarks.stage.Settings;
 import io.assent.launcher.Engine;
 import io.assent.protocol.FullTierPart;
@@ -71,6 +72,20 @@ class CommandLineTest {
         assertThat(line.common().write()).isEqualTo(Path.of("page.md"));
         assertThat(line.command(Stage.RESHARDING)).isEqualTo("testing/benchmarks/run resharding --quick --window=7s");
         assertThat(CommandLine.parse("resharding").common().keys()).isEqualTo(42_000_000);
+    }
+
+    @Test
+    void measuresOrdersBesideSeataXaByDefaultAndBetweenBuildsOnRequest() {
+        assertThat(CommandLine.parse("production").common().operations())
+                .containsExactly(Operation.TRANSFERS, Operation.ORDERS);
+        assertThat(CommandLine.parse("transfers", "--baseline=.").common().operations())
+                .containsExactly(Operation.TRANSFERS);
+        assertThat(CommandLine.parse("transfers", "--baseline=.", "--operations=orders")
+                        .common()
+                        .operations())
+                .containsExactly(Operation.ORDERS);
+        assertThatThrownBy(() -> CommandLine.parse("alternatives", "--operations=orders"))
+                .hasMessage("Only the stages transfers and production measure orders.");
     }
 
     @Test

@@ -57,6 +57,15 @@ public record BankProgram(List<Path> classPath, String mainClass, List<String> j
                 pinning);
     }
 
+    /** Returns this program with the routes and tables of orders. It needs the library, and a new database. */
+    public BankProgram withShop() {
+        return with(
+                List.of(),
+                List.of(
+                        "-Dspring.main.sources=io.assent.shop.Shop",
+                        "-Dspring.sql.init.data-locations=classpath:io/assent/shop/tables.sql"));
+    }
+
     List<String> command(List<String> arguments) {
         List<String> options =
                 Stream.concat(Stream.of("-Xms512m", "-Xmx1g"), jvm.stream()).toList();

@@ -4,10 +4,12 @@ import io.assent.benchmarks.bank.BankProgram;
 import io.assent.benchmarks.bank.Banks;
 import io.assent.benchmarks.bank.Databases;
 import io.assent.benchmarks.bank.FailedTransfers;
+import io.assent.benchmarks.bank.Orders;
 import io.assent.benchmarks.bank.Transfers;
 import io.assent.benchmarks.load.ClosedLoop;
 import io.assent.benchmarks.load.HttpCalls;
 import io.assent.benchmarks.load.Tally;
+import io.assent.benchmarks.load.Workload;
 import io.assent.benchmarks.process.Control;
 import io.assent.benchmarks.process.DelayedNetwork;
 import io.assent.launcher.BankDatabase;
@@ -25,6 +27,9 @@ import org.jspecify.annotations.Nullable;
 /** Two banks that run the same program, each with a database of its own. */
 final class BankPair implements AutoCloseable {
 
+    /** Describes the pairs that fail {@link #passesAudit}. */
+    static final String FAILED_AUDITS = "pairs of services with a changed total or a partial order";
+
     private static final Duration COMPLETION_TIMEOUT = Duration.ofSeconds(10);
 
     private final HttpCalls http = new HttpCalls(Settings.MAX_CALLERS);
@@ -32,6 +37,7 @@ final class BankPair implements AutoCloseable {
     private final LongAdder committed = new LongAdder();
     private final List<BankDatabase> databases;
     private final Banks banks;
+    private final Orders orders;
     private final Path directory;
 
     /** Starts the databases and the banks, with their data and logs in a new directory. No database is delayed. */
@@ -52,25 +58,29 @@ final class BankPair implements AutoCloseable {
                     .forEach(server -> network.exempt(server.url().getPort()));
         }
         banks = Banks.start(program, databases, coordinators, new Control(), directory);
+        orders = new Orders(http, banks.urls(), failures);
     }
 
-    /** Starts callers that send transfers to the route. */
+    /** Starts callers that send their requests to the route. */
     ClosedLoop start(String route, TransferLoad load) {
-        Transfers transfers = new Transfers(http, banks.urls(), route, load.contended(), failures);
-        return new ClosedLoop(transfers, load.callers(), (attempt, ended) -> {
+        return new ClosedLoop(workload(route, load), load.callers(), (attempt, ended) -> {
             if (attempt.isCommitted()) {
                 committed.increment();
             }
         });
     }
 
-    /** Begins ordinary distributed transfers for some time, and returns when all have ended. */
+    /** Begins ordinary distributed transactions for some time, and returns when all have ended. */
     void burst(TransferLoad load, Duration time, Tally tally) {
-        ClosedLoop.burst(
-                new Transfers(http, banks.urls(), Transfers.JOINT, load.contended(), failures),
-                load.callers(),
-                time,
-                tally);
+        String route = TransferFixture.Approach.ASSENT.route(load.operation());
+        ClosedLoop.burst(workload(route, load), load.callers(), time, tally);
+    }
+
+    private Workload workload(String route, TransferLoad load) {
+        return switch (load.operation()) {
+            case TRANSFERS -> new Transfers(http, banks.urls(), route, load.contended(), failures);
+            case ORDERS -> orders.to(route);
+        };
     }
 
     void logStatements() throws IOException {
@@ -83,7 +93,7 @@ final class BankPair implements AutoCloseable {
         return banks.urls();
     }
 
-    /** Returns the number of transfers that have committed since the start. */
+    /** Returns the number of transactions that have committed since the start. */
     long committed() {
         return committed.sum();
     }
@@ -100,9 +110,9 @@ final class BankPair implements AutoCloseable {
         return databases.stream().map(Databases::cpu).reduce(Duration.ZERO, Duration::plus);
     }
 
-    /** Returns whether the total balance is unchanged, once all transfers have completed. */
-    boolean isTotalUnchanged() {
-        return Polling.within(COMPLETION_TIMEOUT, banks::isTotalUnchanged);
+    /** Returns whether the total balance is unchanged and every order is complete, once all transactions have ended. */
+    boolean passesAudit() {
+        return Polling.within(COMPLETION_TIMEOUT, () -> banks.isTotalUnchanged() && orders.areComplete());
     }
 
     List<String> describeFailures() {

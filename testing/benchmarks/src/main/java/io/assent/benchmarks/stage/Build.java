@@ -16,17 +16,19 @@ record Build(String name, ClusterSettings coordinators, BankProgram bank) {
 
     static final String CURRENT = "This build";
 
-    /** The name of the baseline to which the target for CPU time refers. */
-    static final String REFERENCE = "Release 0.0.7";
+    /** The releases to which the targets for the CPU time of a transfer refer. */
+    static final List<Reference> REFERENCES =
+            List.of(new Reference("Release 0.0.7", "cb47c16f", 0.8), new Reference("Release 0.0.8", "64c0d7bd", 0.95));
 
-    private static final String REFERENCE_COMMIT = "cb47c16f";
+    /** A release, and the share of its CPU time that this build may use. */
+    record Reference(String name, String commit, double maxCost) {}
 
     /** Returns this build and then its baselines, whose banks it extracts into the directory. */
     static List<Build> all(Settings settings, Pinning pinning, Path directory) {
         ClusterSettings coordinators = settings.cluster(pinning);
         List<Build> builds = new ArrayList<>();
-        Function<Path, BankProgram> extract = jar -> BankProgram.sample(
-                        require(jar), settings.bankLibrary(), directory.resolve("bank-" + builds.size()), pinning)
+        Function<Path, BankProgram> extract = jar -> settings.equip(BankProgram.sample(
+                        require(jar), settings.bankLibrary(), directory.resolve("bank-" + builds.size()), pinning))
                 .with(List.of(), settings.jvm());
         BankProgram bank = extract.apply(settings.bankJar());
         builds.add(new Build(CURRENT, coordinators, bank));
@@ -53,12 +55,15 @@ record Build(String name, ClusterSettings coordinators, BankProgram bank) {
 
     private static String nameOf(Path baseline, List<Build> earlier) {
         String path = baseline.toString().isEmpty() ? "." : baseline.toString();
-        boolean reference = earlier.stream().noneMatch(build -> build.name.equals(REFERENCE))
-                && Command.of("git", "-C", path, "rev-parse", "HEAD")
-                        .outputIfSuccessful()
-                        .orElse("")
-                        .startsWith(REFERENCE_COMMIT);
-        return reference ? REFERENCE : "`" + path + "`";
+        String commit = Command.of("git", "-C", path, "rev-parse", "HEAD")
+                .outputIfSuccessful()
+                .orElse("");
+        return REFERENCES.stream()
+                .filter(reference -> commit.startsWith(reference.commit))
+                .map(Reference::name)
+                .filter(name -> earlier.stream().noneMatch(build -> build.name.equals(name)))
+                .findFirst()
+                .orElse("`" + path + "`");
     }
 
     private static Path require(Path jar) {

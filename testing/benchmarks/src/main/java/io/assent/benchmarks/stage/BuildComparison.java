@@ -14,11 +14,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares the transfers of this build with those of its baselines.
+ * Compares the transfers or orders of this build with those of its baselines.
  *
  * <p>Two kinds of noise exceed the differences of interest. A machine's speed drifts within seconds, so all builds run at
  * once and take short turns in a random order. Two processes of the same program differ for as long as they run, so each
@@ -45,7 +44,7 @@ record BuildComparison(
         List<Build> builds = new ArrayList<>(Build.all(settings, pinning, directory));
         BuildFigures figures = new BuildFigures();
         NetworkAudit audit = new NetworkAudit();
-        long wrongTotals = 0;
+        long failedAudits = 0;
         for (int round = 1; round <= settings.rounds(); round++) {
             report.progress("round " + round + ": starting " + builds.size() + " builds on " + engine.title());
             List<RunningBuild> running = new ArrayList<>();
@@ -58,8 +57,8 @@ record BuildComparison(
                 if (network != null) {
                     audit.add(network.delayedSockets());
                 }
-                wrongTotals += running.stream()
-                        .filter(build -> !build.banks().isTotalUnchanged())
+                failedAudits += running.stream()
+                        .filter(build -> !build.banks().passesAudit())
                         .count();
             } finally {
                 for (RunningBuild build : running) {
@@ -75,16 +74,11 @@ record BuildComparison(
         if (network != null) {
             audit.report(stage, network.sampledRoundTrips(), report);
         }
-        report.requireZero(stage, engine.title() + ": pairs of banks whose total changed", wrongTotals);
+        report.requireZero(stage, engine.title() + ": " + BankPair.FAILED_AUDITS, failedAudits);
     }
 
     private List<TransferLoad> loads() {
-        return Stream.concat(
-                        settings.callers().stream().distinct().map(callers -> new TransferLoad(callers, false)),
-                        settings.contended()
-                                ? Stream.of(new TransferLoad(TransferLoad.USUAL.callers(), true))
-                                : Stream.empty())
-                .toList();
+        return TransferLoad.all(settings.operations(), settings.callers(), settings.contended());
     }
 
     private void measureRound(int round, List<RunningBuild> builds, BuildFigures figures) throws IOException {
@@ -94,8 +88,8 @@ record BuildComparison(
         }
         for (TransferLoad load : loads()) {
             takeTurns(builds, load, settings.window(), order).forEach((name, slice) -> {
-                report.progress(name + ", " + load.title() + ": " + Table.number(slice.rate()) + " transfers/s, "
-                        + Table.number(slice.cost()) + " core-us");
+                report.progress(name + ", " + load.title() + ": " + Table.number(slice.rate()) + " "
+                        + load.operation().plural() + "/s, " + Table.number(slice.cost()) + " core-us");
                 figures.add(load, name, slice);
             });
         }

@@ -31,10 +31,18 @@ final class BuildFigures {
     }
 
     void report(String stage, String engine, Report report) {
+        report.section("Builds on " + engine);
+        rows.keySet().stream()
+                .map(row -> row.load.operation())
+                .distinct()
+                .forEach(operation -> report(stage, operation, report));
+    }
+
+    private void report(String stage, Operation operation, Report report) {
         Table ratios = new Table(
                 "Load", "Baseline", "CPU time", "Coordinators", "Services", "Databases", "Rate", "Median latency");
         rows.forEach((row, baseline) -> {
-            if (!row.build.equals(Build.CURRENT)) {
+            if (row.load.operation() == operation && !row.build.equals(Build.CURRENT)) {
                 Rounds<TransferSlice> current = Objects.requireNonNull(rows.get(new Row(row.load, Build.CURRENT)));
                 Ratio cost = current.relativeTo(baseline, TransferSlice::cost);
                 Ratio rate = current.relativeTo(baseline, TransferSlice::rate);
@@ -49,27 +57,28 @@ final class BuildFigures {
                         current.relativeTo(baseline, TransferSlice::median));
                 report.target(
                         stage,
-                        "Transfers per second relative to " + row.build + ", " + row.load.title(),
+                        operation.title() + " per second relative to " + row.build + ", " + row.load.title(),
                         Limit.atLeast(0.95, " x"),
                         rate.mean());
-                if (row.build.equals(Build.REFERENCE)) {
-                    report.target(
-                            stage,
-                            "CPU time of a transfer relative to " + row.build + ", " + row.load.title(),
-                            Limit.atMost(0.8, " x"),
-                            cost.mean());
+                for (Build.Reference reference : Build.REFERENCES) {
+                    if (operation == Operation.TRANSFERS && row.build.equals(reference.name())) {
+                        report.target(
+                                stage,
+                                "CPU time of a transfer relative to " + row.build + ", " + row.load.title(),
+                                Limit.atMost(reference.maxCost(), " x"),
+                                cost.mean());
+                    }
                 }
             }
         });
-        report.section(
-                "Builds on " + engine,
-                "A transfer of this build relative to each baseline, with 95% confidence intervals:",
-                ratios,
-                "The work of one transfer:",
-                work());
+        report.paragraph(
+                operation.title() + " of this build relative to each baseline, with 95% confidence intervals:");
+        report.paragraph(ratios.toString());
+        report.paragraph("The work of one " + operation.singular() + ":");
+        report.paragraph(work(operation).toString());
     }
 
-    private Table work() {
+    private Table work(Operation operation) {
         Table table = new Table(
                 "Load",
                 "Build",
@@ -80,6 +89,9 @@ final class BuildFigures {
                 "Context switches",
                 "kB allocated in coordinators / services");
         rows.forEach((row, rounds) -> {
+            if (row.load.operation() != operation) {
+                return;
+            }
             RunningBuild.Counts counted = counts.getOrDefault(row, UNCOUNTED);
             table.row(
                     row.load.title(),

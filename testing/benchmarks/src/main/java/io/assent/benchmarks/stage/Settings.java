@@ -1,5 +1,6 @@
 package io.assent.benchmarks.stage;
 
+import io.assent.benchmarks.bank.BankProgram;
 import io.assent.benchmarks.process.ClusterSettings;
 import io.assent.benchmarks.process.Pinning;
 import io.assent.launcher.Engine;
@@ -21,6 +22,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  *     and the stages "peers" and "failover" take one jar of the coordinator
  * @param plantedCost the CPU time that a further baseline, a copy of this build, wastes in each transfer
  * @param contended whether a comparison of builds also measures 16 callers on one row
+ * @param operations what the stages "transfers" and "production" measure
  * @param bankLibrary the jar that adds the benchmark endpoints to the bank
  * @param engines the database engines to measure
  * @param clients the parts of the stage "overload"
@@ -50,6 +52,7 @@ public record Settings(
         @DefaultValue List<Path> baseline,
         @DefaultValue("0") Duration plantedCost,
         @DefaultValue("false") boolean contended,
+        @DefaultValue("transfers") List<Operation> operations,
 
         @DefaultValue("testing/benchmarks/target/assent-benchmarks-plain-transfers.jar")
         Path bankLibrary,
@@ -80,6 +83,7 @@ public record Settings(
 
     public Settings {
         baseline = List.copyOf(baseline);
+        operations = List.copyOf(operations);
         engines = List.copyOf(engines);
         clients = List.copyOf(clients);
         callers = List.copyOf(callers);
@@ -87,6 +91,9 @@ public record Settings(
         argument = List.copyOf(argument);
         if (IntStream.of(nodes, rounds, keys, maxInFlight).anyMatch(value -> value < 1)) {
             throw new IllegalArgumentException("--nodes, --rounds, --keys and --max-in-flight must be at least 1.");
+        }
+        if (operations.isEmpty()) {
+            throw new IllegalArgumentException("--operations must name transfers, orders or both.");
         }
         if (callers.isEmpty() || Collections.min(callers) < 1 || Collections.max(callers) > MAX_CALLERS) {
             throw new IllegalArgumentException("--callers must be a list of numbers from 1 to " + MAX_CALLERS + ".");
@@ -104,6 +111,11 @@ public record Settings(
     /** Returns the configuration for starting the coordinators. */
     public ClusterSettings cluster(Pinning pinning) {
         return new ClusterSettings(jar, nodes, jvm, argument, pinning);
+    }
+
+    /** Adds to a bank what the selected operations need. */
+    BankProgram equip(BankProgram bank) {
+        return operations.contains(Operation.ORDERS) ? bank.withShop() : bank;
     }
 
     /** Returns whether a stage with transfers compares builds of Assent instead of products. */

@@ -6,6 +6,7 @@ import io.assent.benchmarks.report.Rounds;
 import io.assent.benchmarks.report.Table;
 import io.assent.benchmarks.report.Target;
 import io.assent.benchmarks.stage.TransferFixture.Approach;
+import java.util.ArrayList;
 import java.util.DoubleSummaryStatistics;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
@@ -13,8 +14,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Collectors;
+import java.util.stream.DoubleStream;
+import java.util.stream.Stream;
 
-/** The results of the alternating rounds of transfers on one database engine. */
+/** The results of the alternating rounds of transfers and orders on one database engine. */
 final class TransferFigures {
 
     private static final List<Approach> ASSENT_VARIANTS = List.of(Approach.ASSENT, Approach.LAST_CALL);
@@ -34,42 +37,54 @@ final class TransferFigures {
         return loads.computeIfAbsent(load, none -> new EnumMap<>(Approach.class));
     }
 
-    private double ratio(TransferLoad load, Approach first, Approach second, ToDoubleFunction<TransferSlice> figure) {
-        Rounds<TransferSlice> none = new Rounds<>();
-        return of(load).getOrDefault(first, none).over(of(load).getOrDefault(second, none), figure);
+    private Rounds<TransferSlice> of(TransferLoad load, Approach approach) {
+        return of(load).getOrDefault(approach, new Rounds<>());
     }
 
-    /** Returns the throughput and latency of the coordinated approaches under each load. */
-    Table throughput(Approach reference) {
-        Table table = new Table("Load", "Variant", "Transfers/s", "p50 ms", "Rate relative to " + reference.title());
-        loads.forEach((load, approaches) -> approaches.forEach((approach, rounds) -> {
-            if (approach.isCoordinated()) {
-                table.row(
-                        load.title(),
-                        approach.title(),
-                        rounds.withRange(TransferSlice::rate),
-                        rounds.median(TransferSlice::median),
-                        approach == reference ? "" : ratio(load, approach, reference, TransferSlice::rate));
-            }
-        }));
+    private double ratio(TransferLoad load, Approach first, Approach second, ToDoubleFunction<TransferSlice> figure) {
+        return of(load, first).over(of(load, second), figure);
+    }
+
+    /** Returns the throughput and latency under each load, with a column for each coordinated approach. */
+    Table throughput(List<Approach> approaches, Approach reference) {
+        List<String> header = new ArrayList<>(List.of("Load"));
+        approaches.forEach(approach -> header.add(approach.title() + ", per second"));
+        header.addAll(List.of("Relative to " + reference.title(), "p50 ms"));
+        Table table = new Table(header.toArray(String[]::new));
+        for (TransferLoad load : loads.keySet()) {
+            List<String> row = new ArrayList<>(List.of(load.operation().title() + ", " + load.title()));
+            approaches.forEach(approach -> row.add(of(load, approach).withRange(TransferSlice::rate)));
+            row.add(join(approaches.stream()
+                    .filter(approach -> approach != reference)
+                    .mapToDouble(approach -> ratio(load, approach, reference, TransferSlice::rate))));
+            row.add(join(approaches.stream()
+                    .mapToDouble(approach -> of(load, approach).median(TransferSlice::median))));
+            table.row(row.toArray());
+        }
         return table;
+    }
+
+    private static String join(DoubleStream numbers) {
+        return numbers.mapToObj(Table::number).collect(Collectors.joining(" / "));
     }
 
     /** Returns the CPU time of each kind of process, and the HTTP exchanges, under the usual load. */
     Table costByProcess() {
         Table table = new Table(
-                "Per transfer, " + TransferLoad.USUAL.title(),
+                TransferLoad.USUAL.title(),
                 "Coordinators, core-us",
                 "Services, core-us",
                 "Databases, core-us",
                 "HTTP requests to / from the coordinators");
-        of(TransferLoad.USUAL)
-                .forEach((approach, rounds) -> table.row(
-                        approach.title(),
-                        rounds.median(TransferSlice::coordinators),
-                        rounds.median(TransferSlice::services),
-                        rounds.median(TransferSlice::databases),
-                        approach.usesAssent() ? describeExchanges(rounds) : ""));
+        for (Operation operation : Operation.values()) {
+            loads.getOrDefault(TransferLoad.usual(operation), Map.of())
+                    .forEach((approach, rounds) -> table.row(
+                            approach.title() + ", per " + operation.singular(),
+                            rounds.median(TransferSlice::coordinators),
+                            rounds.median(TransferSlice::services),
+                            rounds.median(TransferSlice::databases),
+                            approach.usesAssent() ? describeExchanges(rounds) : ""));
+        }
         return table;
     }
 
@@ -119,24 +134,36 @@ final class TransferFigures {
     }
 
     void reportTargetsOnOneHost(Report report) {
-        TransferLoad usual = TransferLoad.USUAL;
+        TransferLoad orders = TransferLoad.usual(Operation.ORDERS);
         for (Approach assent : ASSENT_VARIANTS) {
-            report.target(
-                    "transfers",
-                    assent.title() + ": HTTP exchanges with the coordinator per transfer, " + usual.title(),
-                    Limit.atMost(1.8, ""),
-                    of(usual)
-                            .getOrDefault(assent, new Rounds<>())
-                            .median(slice -> slice.exchanges().total()));
-            report.target(
-                    "transfers",
-                    assent.title() + ": CPU time of the databases relative to Seata XA, " + usual.title(),
-                    Limit.atMost(1.2, " x"),
-                    ratio(usual, assent, Approach.SEATA_XA, TransferSlice::databases));
-            loads.keySet()
-                    .forEach(load ->
-                            reportRate(report, "transfers", load, assent, Approach.SEATA_XA, minimumOnOneHost(load)));
+            if (loads.containsKey(TransferLoad.USUAL)) {
+                reportTargetsOfTransfers(report, assent);
+            }
+            if (loads.containsKey(orders)) {
+                reportRate(report, "transfers", orders, assent, Approach.SEATA_XA, 0.9);
+            }
         }
+    }
+
+    private void reportTargetsOfTransfers(Report report, Approach assent) {
+        TransferLoad usual = TransferLoad.USUAL;
+        report.target(
+                "transfers",
+                assent.title() + ": HTTP exchanges with the coordinator per transfer, " + usual.title(),
+                Limit.atMost(1.8, ""),
+                of(usual, assent).median(slice -> slice.exchanges().total()));
+        report.target(
+                "transfers",
+                assent.title() + ": CPU time of the databases relative to Seata XA, " + usual.title(),
+                Limit.atMost(1.2, " x"),
+                ratio(usual, assent, Approach.SEATA_XA, TransferSlice::databases));
+        transferLoads()
+                .forEach(load ->
+                        reportRate(report, "transfers", load, assent, Approach.SEATA_XA, minimumOnOneHost(load)));
+    }
+
+    private Stream<TransferLoad> transferLoads() {
+        return loads.keySet().stream().filter(load -> load.operation() == Operation.TRANSFERS);
     }
 
     private static double minimumOnOneHost(TransferLoad load) {
@@ -148,7 +175,7 @@ final class TransferFigures {
 
     void reportTargetsInProduction(Report report) {
         for (Approach assent : ASSENT_VARIANTS) {
-            loads.keySet().forEach(load -> reportRate(report, "production", load, assent, Approach.SEATA_XA, 1.3));
+            transferLoads().forEach(load -> reportRate(report, "production", load, assent, Approach.SEATA_XA, 1.3));
         }
     }
 
@@ -163,7 +190,8 @@ final class TransferFigures {
             Report report, String stage, TransferLoad load, Approach assent, Approach reference, double minimum) {
         report.target(
                 stage,
-                assent.title() + ": transfers per second relative to " + reference.title() + ", " + load.title(),
+                assent.title() + ": " + load.operation().plural() + " per second relative to " + reference.title()
+                        + ", " + load.title(),
                 Limit.atLeast(minimum, " x"),
                 ratio(load, assent, reference, TransferSlice::rate));
     }

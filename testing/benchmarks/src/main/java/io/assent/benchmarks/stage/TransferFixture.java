@@ -2,6 +2,7 @@ package io.assent.benchmarks.stage;
 
 import io.assent.benchmarks.bank.BankProgram;
 import io.assent.benchmarks.bank.JtaTransfers;
+import io.assent.benchmarks.bank.Orders;
 import io.assent.benchmarks.bank.Seata;
 import io.assent.benchmarks.bank.Transfers;
 import io.assent.benchmarks.load.ClosedLoop;
@@ -76,7 +77,10 @@ final class TransferFixture implements AutoCloseable {
             };
         }
 
-        String route() {
+        String route(Operation operation) {
+            if (operation == Operation.ORDERS) {
+                return this == LAST_CALL ? Orders.LAST_CALL : Orders.JOINT;
+            }
             if (this == LAST_CALL) {
                 return Transfers.LAST_CALL;
             }
@@ -118,7 +122,8 @@ final class TransferFixture implements AutoCloseable {
         programs.keySet().retainAll(approaches);
         for (Map.Entry<Approach, BankProgram> program : programs.entrySet()) {
             Path own = directory.resolve(program.getKey().name());
-            pairs.put(program.getKey(), new BankPair(engine, program.getValue(), cluster.urls(), network, own));
+            BankProgram bank = settings.equip(program.getValue());
+            pairs.put(program.getKey(), new BankPair(engine, bank, cluster.urls(), network, own));
         }
         if (approaches.contains(Approach.JTA)) {
             jta = JtaTransfers.start(
@@ -135,7 +140,7 @@ final class TransferFixture implements AutoCloseable {
     }
 
     private ClosedLoop start(Approach approach, TransferLoad load) {
-        return pair(approach).start(approach.route(), load);
+        return pair(approach).start(approach.route(load.operation()), load);
     }
 
     /** Measures one window after a ramp-up. Narayana JTA always runs the usual load. */
@@ -186,7 +191,7 @@ final class TransferFixture implements AutoCloseable {
      * at the same time, because the speed of a machine varies more between two windows than the SDK costs.
      */
     double overheadOfSdk(Duration ramp, Duration window) {
-        TransferLoad half = new TransferLoad(TransferLoad.USUAL.callers() / 2, false);
+        TransferLoad half = new TransferLoad(Operation.TRANSFERS, TransferLoad.USUAL.callers() / 2, false);
         try (ClosedLoop with = start(Approach.LOCAL_WITH_SDK, half);
                 ClosedLoop without = start(Approach.LOCAL, half)) {
             with.runFor(ramp);
@@ -223,9 +228,8 @@ final class TransferFixture implements AutoCloseable {
         return time.toNanos() / 1e3;
     }
 
-    /** Returns the number of pairs of banks whose total balance has changed. */
-    long countWrongTotals() {
-        return pairs.values().stream().filter(pair -> !pair.isTotalUnchanged()).count();
+    long countFailedAudits() {
+        return pairs.values().stream().filter(pair -> !pair.passesAudit()).count();
     }
 
     /** Returns one sentence for each kind of failed transfer. */

@@ -25,7 +25,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures transfers between two banks on real databases. Each engine gets new processes and the same warm-up, so that
+ * Measures transfers and orders between two services on real databases. Each engine gets new processes and the same warm-up, so that
  * the results of different engines are comparable. Engines that are not installed are skipped.
  */
 public final class TransferStage {
@@ -99,12 +99,10 @@ public final class TransferStage {
     }
 
     private List<TransferLoad> loads() {
-        int usual = TransferLoad.USUAL.callers();
-        Stream<TransferLoad> separate = Stream.concat(settings.callers().stream(), Stream.of(usual))
-                .distinct()
+        List<Integer> callers = Stream.concat(settings.callers().stream(), Stream.of(TransferLoad.USUAL.callers()))
                 .sorted()
-                .map(callers -> new TransferLoad(callers, false));
-        return Stream.concat(separate, Stream.of(new TransferLoad(usual, true))).toList();
+                .toList();
+        return TransferLoad.all(settings.operations(), callers, true);
     }
 
     private @Nullable DelayedNetwork startNetwork(Path folder) throws IOException {
@@ -138,8 +136,7 @@ public final class TransferStage {
                 audit.report(stage, network.sampledRoundTrips(), report);
             }
             fixture.describeFailures().forEach(report::failedRequests);
-            report.requireZero(
-                    stage, engine.title() + ": pairs of banks whose total changed", fixture.countWrongTotals());
+            report.requireZero(stage, engine.title() + ": " + BankPair.FAILED_AUDITS, fixture.countFailedAudits());
         }
     }
 
@@ -152,7 +149,9 @@ public final class TransferStage {
         // Each load comes early, because the JVM discards compiled code when a new path runs.
         List<TransferLoad> turns = new ArrayList<>(loads());
         if (!settings.quick()) {
-            turns.addAll(Collections.nCopies(2 * turns.size(), TransferLoad.USUAL));
+            List<TransferLoad> usual =
+                    settings.operations().stream().map(TransferLoad::usual).toList();
+            Collections.nCopies(2 * turns.size() / usual.size(), usual).forEach(turns::addAll);
         }
         Duration half = settings.warmUp().dividedBy(2L * turns.size());
         for (TransferLoad load : turns) {
@@ -186,14 +185,17 @@ public final class TransferStage {
     }
 
     private static String describe(Approach approach, TransferLoad load, TransferSlice slice) {
-        return approach.title() + ", " + load.title() + ": " + Table.number(slice.rate()) + " transfers/s, "
+        return approach.title() + ", " + load.title() + ": " + Table.number(slice.rate()) + " "
+                + load.operation().plural() + "/s, "
                 + Table.number(slice.cost()) + " core-us, JIT " + Table.number(slice.compilers()) + " cores"
                 + (approach.usesAssent() ? ", " + Table.number(slice.exchanges().total()) + " exchanges" : "");
     }
 
     private void report(Engine engine, TransferFigures figures, Report report) {
         boolean withSeata = approaches(engine).contains(seata());
-        report.section("Transfers on " + engine.title(), figures.throughput(withSeata ? seata() : Approach.ASSENT));
+        List<Approach> coordinated =
+                approaches(engine).stream().filter(Approach::isCoordinated).toList();
+        report.section("On " + engine.title(), figures.throughput(coordinated, withSeata ? seata() : Approach.ASSENT));
         if (comparison == Comparison.ALTERNATIVES) {
             report.paragraph(figures.cost().toString());
             report.paragraph(figures.describeOverheadOfSdk());

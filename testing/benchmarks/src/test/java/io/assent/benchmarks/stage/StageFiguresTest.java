@@ -26,6 +26,8 @@ import org.junit.jupiter.api.Test;
 /** Tests the figures that the benchmark stages compute from their raw measurements. */
 class StageFiguresTest {
 
+    private static final TransferLoad ORDERS = TransferLoad.usual(Operation.ORDERS);
+
     private final ByteArrayOutputStream output = new ByteArrayOutputStream();
     private final Report report = new Report(new PrintStream(output, true, StandardCharsets.UTF_8), System.err);
 
@@ -52,6 +54,23 @@ class StageFiguresTest {
     }
 
     @Test
+    void aRunOfOrdersAloneReportsOnlyTheirTarget() {
+        TransferFigures figures = new TransferFigures();
+        figures.add(ORDERS, Approach.ASSENT, transfers(85, 1_000, HttpExchanges.NONE));
+        figures.add(ORDERS, Approach.LAST_CALL, transfers(95, 1_000, HttpExchanges.NONE));
+        figures.add(ORDERS, Approach.SEATA_XA, transfers(100, 1_000, HttpExchanges.NONE));
+
+        figures.reportTargetsOnOneHost(report);
+        report.printTargets();
+
+        assertThat(output.toString(StandardCharsets.UTF_8))
+                .contains(
+                        "Assent: orders per second relative to Seata XA, 16 callers | At least 0.9 x | 0.85 x | **No**",
+                        "At least 0.9 x | 0.95 x | Yes")
+                .doesNotContain("per transfer", "transfers per second");
+    }
+
+    @Test
     void comparesEachRoundWithTheSameRoundOfTheBaseline() {
         BuildFigures figures = new BuildFigures();
         for (int speed : List.of(1, 3)) {
@@ -67,16 +86,21 @@ class StageFiguresTest {
     }
 
     @Test
-    void onlyTheReferenceReleaseHasATargetForCpuTime() {
+    void onlyTransfersRelativeToAReferenceReleaseHaveATargetForCpuTime() {
         BuildFigures figures = new BuildFigures();
         figures.add(TransferLoad.USUAL, Build.CURRENT, transfers(100, 900, HttpExchanges.NONE));
-        figures.add(TransferLoad.USUAL, Build.REFERENCE, transfers(100, 1_000, HttpExchanges.NONE));
+        figures.add(TransferLoad.USUAL, "Release 0.0.7", transfers(100, 1_000, HttpExchanges.NONE));
+        figures.add(TransferLoad.USUAL, "Release 0.0.8", transfers(100, 1_000, HttpExchanges.NONE));
+        figures.add(ORDERS, Build.CURRENT, transfers(100, 900, HttpExchanges.NONE));
+        figures.add(ORDERS, "Release 0.0.8", transfers(100, 1_000, HttpExchanges.NONE));
         figures.add(TransferLoad.USUAL, "other", transfers(100, 1_000, HttpExchanges.NONE));
 
         figures.report("transfers", "PostgreSQL", report);
         report.printTargets();
 
-        assertThat(output.toString(StandardCharsets.UTF_8)).containsOnlyOnce("At most 0.8 x | 0.90 x | **No**");
+        assertThat(output.toString(StandardCharsets.UTF_8))
+                .containsOnlyOnce("At most 0.8 x | 0.90 x | **No**")
+                .containsOnlyOnce("At most 0.95 x | 0.90 x | Yes");
     }
 
     @Test
