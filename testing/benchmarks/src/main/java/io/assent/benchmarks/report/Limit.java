@@ -21,9 +21,9 @@ public record Limit(double value, boolean most, String unit) {
         return new Limit(value, false, unit);
     }
 
-    /** Returns whether the value is within the bound. NaN never is. */
+    /** Returns whether the value is within the bound. NaN never is, and neither is a ratio to zero. */
     boolean isMetBy(double figure) {
-        return most ? figure <= value : figure >= value;
+        return Double.isFinite(figure) && (most ? figure <= value : figure >= value);
     }
 
     String format(double figure) {
