@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>Half of the sagas wait for a participant that accepts requests and never responds. Each request lasts five minutes,
  * so another saga that had to queue behind them would not finish.
  *
- * <p>The test prints the sizes of the heap and the data directory that {@code docs/internals/performance.md} reports.
+ * <p>The test prints the sizes of the heap and the data directory.
  */
 @FullTierTest
 class MillionSagasIT {

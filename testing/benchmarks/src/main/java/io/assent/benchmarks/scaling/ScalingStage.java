@@ -30,7 +30,12 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Changes a cluster under a steady load, and measures pauses, aborts and lost transactions. */
+/**
+ * Changes a cluster under a steady load, and measures pauses, aborts and lost transactions.
+ *
+ * <p>The load is light, so a time without a commit can exceed the actual pause by the interval between a group's
+ * transactions. A pause that spans two periods counts in both.
+ */
 public final class ScalingStage {
 
     private static final int NODES = 3;

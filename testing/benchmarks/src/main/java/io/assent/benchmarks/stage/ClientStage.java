@@ -16,7 +16,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.ToDoubleFunction;
 
-/** Compares the cost of a transfer through the SDK with its cost through each client library and its resolvers. */
+/**
+ * Compares the cost of a transfer through the SDK with its cost through each client library and its resolvers.
+ *
+ * <p>A transfer calls both banks over HTTP, with one coordinator and PostgreSQL. The banks use JPA, Express with pg, or
+ * FastAPI with asynchronous psycopg. The JIT compilers are still at work after the default warm-up, so the rates serve
+ * only to compare the three languages.
+ */
 public final class ClientStage {
 
     private final Settings settings;

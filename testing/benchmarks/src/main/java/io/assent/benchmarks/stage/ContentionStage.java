@@ -34,7 +34,12 @@ import java.util.concurrent.atomic.LongAccumulator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Measures transfers in both directions between two banks on PostgreSQL, and the same ones inside one database. */
+/**
+ * Measures transfers in both directions between two banks on PostgreSQL, and the same ones inside one database.
+ *
+ * <p>The transfers do not sort their accounts, and the victim of a deadlock is not retried. The single database is
+ * limited by PostgreSQL's {@code deadlock_timeout} of one second, and the two banks mostly by the shared cores.
+ */
 public final class ContentionStage {
 
     private static final String STAGE = "contention";

@@ -29,6 +29,10 @@ import java.util.stream.Stream;
 /**
  * Offers a cluster twice its best rate, and measures goodput, rejections, health probes and leader changes. It then
  * runs {@link ServiceOverload}.
+ *
+ * <p>The coordinators leave one core to the generator. Goodput is the rate of commits during the overload, and latency
+ * counts from the scheduled start of a transaction. Each round measures the best rate again, and uses the median so
+ * far. A node that has just started has a lower goodput than the warm ones that are measured here.
  */
 public final class OverloadStage {
 

@@ -29,7 +29,13 @@ import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** Compares the sagas of Assent with those of Narayana's LRA coordinator, in alternating windows of the same run. */
+/**
+ * Compares the sagas of Assent with those of Narayana's LRA coordinator, in alternating windows of the same run.
+ *
+ * <p>A saga is a start, two joins and a close, which returns after both participants have completed. Narayana runs on
+ * one node with its journal, which is its fastest durable store. Requests to any node are mostly forwarded, as behind a
+ * load balancer. Requests to the leader are not, as with the SDK.
+ */
 public final class SagaStage {
 
     private static final int TARGET_CALLERS = 64;

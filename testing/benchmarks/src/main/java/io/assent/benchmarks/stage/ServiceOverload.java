@@ -38,6 +38,8 @@ import org.apache.hc.core5.http.io.support.ClassicRequestBuilder;
 /**
  * Offers a Spring initiator ten times its best rate, and then the same service with local transactions. It measures
  * the goodput, the slowest unrelated read and the recovery, on platform threads and on virtual threads.
+ *
+ * <p>The pool limits the rate. Where the CPU is the limit instead, the rejections lower the goodput.
  */
 final class ServiceOverload {
 

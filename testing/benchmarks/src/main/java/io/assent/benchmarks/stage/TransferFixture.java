@@ -29,7 +29,12 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** The processes of each way to make a transfer, on one database engine. */
+/**
+ * The processes of each way to make a transfer, on one database engine.
+ *
+ * <p>Seata AT commits each half at once, so readers see changes that may be undone. Two local transactions can leave
+ * the banks inconsistent after a crash. Narayana JTA has Assent's guarantees, but runs without HTTP, Spring or JPA.
+ */
 final class TransferFixture implements AutoCloseable {
 
     private final CoordinatorCluster cluster;
