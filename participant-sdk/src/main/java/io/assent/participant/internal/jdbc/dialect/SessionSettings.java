@@ -12,7 +12,7 @@ public interface SessionSettings {
     /** Called before {@code setSchema} or {@code setCatalog}. */
     void saveSchema() throws SQLException;
 
-    /** Called before each statement. */
+    /** Called before each statement that is not {@linkplain SqlText#ordinary ordinary}. */
     void saveBefore(SqlText sql) throws SQLException;
 
     /** Returns whether a changed setting can affect which rows a statement reads or writes, unlike a timeout. */

@@ -1,6 +1,7 @@
 package io.assent.participant.internal.jdbc.sql;
 
 import java.lang.reflect.Method;
+import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -99,8 +100,16 @@ public final class InterceptedStatement {
             return target.getResultSetConcurrency() == ResultSet.CONCUR_UPDATABLE;
         }
 
-        /** Passes the call on. */
+        /** Passes the call on, for the most frequent methods without reflection. */
         public @Nullable Object proceed() throws Throwable {
+            if (args == null && target instanceof PreparedStatement statement) {
+                if (addsToBatch()) {
+                    statement.addBatch();
+                    return null;
+                } else if (method.getName().equals("executeQuery")) {
+                    return statement.executeQuery();
+                }
+            }
             return JdbcProxies.forward(target, method, args);
         }
     }

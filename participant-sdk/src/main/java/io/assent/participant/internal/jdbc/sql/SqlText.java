@@ -7,10 +7,11 @@ import static io.assent.participant.internal.jdbc.sql.SqlEffect.TOUCHES_NO_ROW;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.springframework.util.ConcurrentLruCache;
 
 /**
  * SQL that has been tokenized once for all checks.
@@ -20,8 +21,11 @@ import org.springframework.util.ConcurrentLruCache;
  * @param statements the first word of each statement in upper case. For {@code SET} and {@code CREATE}, whose options
  *     decide whether they commit, the remaining tokens follow
  * @param callsFunctions whether a query calls a function that might change data
+ * @param ordinary whether the text is one query or change that can affect neither the transaction nor the session, as
+ *     far as it shows. Most statements are, and a branch skips those checks for them
  */
-public record SqlText(String text, SqlEffect effect, List<List<String>> statements, boolean callsFunctions) {
+public record SqlText(
+        String text, SqlEffect effect, List<List<String>> statements, boolean callsFunctions, boolean ordinary) {
 
     private static final Set<String> QUERIES =
             Set.of("SELECT", "WITH", "VALUES", "TABLE", "SHOW", "EXPLAIN", "DESCRIBE", "DESC");
@@ -29,6 +33,8 @@ public record SqlText(String text, SqlEffect effect, List<List<String>> statemen
             Set.of("SET", "RESET", "USE", "COMMIT", "ROLLBACK", "SAVEPOINT", "RELEASE");
     private static final Set<String> CHANGING = Set.of("INSERT", "UPDATE", "DELETE", "MERGE", "REPLACE");
     private static final Set<String> LOCKING = Set.of("UPDATE", "SHARE", "NO", "KEY");
+    private static final Set<String> ORDINARY = Set.of("SELECT", "WITH", "INSERT", "UPDATE", "DELETE");
+    private static final List<String> NOT_ORDINARY = List.of(";", "set_config", "SET_CONFIG", "_lock", "_LOCK");
 
     private static final String OTHER_TOKENS = "|--[^\\n]*+|/\\*(?!M?!).*?\\*/|\"[^\"]*+\"|`[^`]*+`"
             + "|\\$(?<tag>(?:[A-Za-z_]\\w*+)?)\\$.*?\\$\\k<tag>\\$|(?<word>[\\p{L}_][\\p{L}\\p{N}_$]*+)|\\S";
@@ -60,11 +66,10 @@ public record SqlText(String text, SqlEffect effect, List<List<String>> statemen
     /** The length of the longest text that is cached. */
     static final int MAX_CACHED_LENGTH = 4096;
 
-    private static final int CACHE_SIZE = 256;
+    private static final int CACHE_SIZE = 1024;
 
-    /** An application repeats the same few statements in every transaction. */
-    private static final ConcurrentLruCache<String, SqlText> RECENT =
-            new ConcurrentLruCache<>(CACHE_SIZE, SqlText::tokenize);
+    /** Emptied when it is full, because tracking the order of use would cost every statement a write. */
+    private static final Map<String, SqlText> RECENT = new ConcurrentHashMap<>();
 
     public SqlText {
         statements = statements.stream().map(List::copyOf).toList();
@@ -72,7 +77,14 @@ public record SqlText(String text, SqlEffect effect, List<List<String>> statemen
 
     /** Tokenizes the SQL, unless that has been done recently. */
     public static SqlText of(String sql) {
-        return sql.length() > MAX_CACHED_LENGTH ? tokenize(sql) : RECENT.get(sql);
+        if (sql.length() > MAX_CACHED_LENGTH) {
+            return tokenize(sql);
+        }
+        SqlText known = RECENT.get(sql);
+        if (known == null && RECENT.size() >= CACHE_SIZE) {
+            RECENT.clear();
+        }
+        return known != null ? known : RECENT.computeIfAbsent(sql, SqlText::tokenize);
     }
 
     /** Returns whether a statement certainly changes rows, unlike a procedure or a locking query. */
@@ -129,7 +141,12 @@ public record SqlText(String text, SqlEffect effect, List<List<String>> statemen
         if (effect != CHANGES && sql.contains("\\'")) {
             effect = effect.max(new Reader(WITH_ESCAPES, sql).read());
         }
-        return new SqlText(sql, effect, reader.statements, effect != CHANGES && ReadOnlySession.isNeededFor(sql));
+        boolean ordinary = effect != TOUCHES_NO_ROW
+                && reader.statements.size() == 1
+                && ORDINARY.contains(reader.statements.getFirst().getFirst())
+                && NOT_ORDINARY.stream().noneMatch(sql::contains);
+        boolean callsFunctions = effect != CHANGES && ReadOnlySession.isNeededFor(sql);
+        return new SqlText(sql, effect, reader.statements, callsFunctions, ordinary);
     }
 
     /** Scans the text token by token, remembering the last two tokens. */

@@ -168,7 +168,7 @@ public abstract class BranchSession {
 
     /** Checks SQL before it is executed or added to a batch. */
     void check(Call call, SqlText sql) throws SQLException {
-        if (traits.commits(sql)) {
+        if (!sql.ordinary() && traits.commits(sql)) {
             throw new WorkOutsideBranchException("\"" + abbreviate(sql.text()) + "\" would commit the branch before"
                     + " the outcome of the distributed transaction is known. Remove the statement, or run it"
                     + " in a method with @Transactional(propagation = NOT_SUPPORTED).");

@@ -2,7 +2,6 @@ package io.assent.participant.internal.xa.connection;
 
 import io.assent.participant.internal.jdbc.pool.BranchSavepoint;
 import io.assent.participant.internal.jdbc.sql.SqlText;
-import java.lang.reflect.Method;
 import java.util.HashSet;
 import java.util.Locale;
 import java.util.Optional;
@@ -36,16 +35,13 @@ final class SavepointSeal {
         unsealedNames.clear();
     }
 
-    /** Observes a call of the connection, and returns the reason if it has rolled back to a sealed savepoint. */
-    synchronized Optional<String> check(Method method, Object @Nullable [] args, @Nullable Object result) {
-        if (result instanceof BranchSavepoint created) {
-            latest = created.number();
-        }
-        boolean broken = args != null
-                && args[0] instanceof BranchSavepoint target
-                && target.number() <= sealed
-                && method.getName().equals("rollback");
-        return broken ? Optional.ofNullable(reason) : Optional.empty();
+    synchronized void record(BranchSavepoint created) {
+        latest = created.number();
+    }
+
+    /** Returns the reason if the savepoint is sealed. */
+    synchronized Optional<String> checkRollbackTo(BranchSavepoint target) {
+        return target.number() <= sealed ? Optional.ofNullable(reason) : Optional.empty();
     }
 
     /** Observes SQL, and returns the reason if it rolls back to a sealed savepoint. */

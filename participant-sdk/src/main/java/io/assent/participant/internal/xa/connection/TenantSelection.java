@@ -38,7 +38,9 @@ final class TenantSelection {
 
     /** Saves the settings that the statement changes, and rejects it if it relies on an earlier unit's selection. */
     void beforeStatement(SqlText sql, XaSession session) throws SQLException {
-        settings.saveBefore(sql);
+        if (!sql.ordinary()) {
+            settings.saveBefore(sql);
+        }
         if (progress == Progress.ACCESSED_DATA) {
             return;
         }

@@ -6,6 +6,7 @@ import io.assent.participant.internal.advice.ThrowingCall;
 import io.assent.participant.internal.context.WriteWatch;
 import io.assent.participant.internal.jdbc.dialect.DatabaseTraits;
 import io.assent.participant.internal.jdbc.pool.BranchPermit;
+import io.assent.participant.internal.jdbc.pool.BranchSavepoint;
 import io.assent.participant.internal.jdbc.sql.InterceptedStatement.Call;
 import io.assent.participant.internal.jdbc.sql.SqlEffect;
 import io.assent.participant.internal.jdbc.sql.SqlText;
@@ -90,7 +91,13 @@ public final class UnitSession extends BranchSession implements BranchAccess {
         // Statements on the driver's connection are not intercepted.
         mayHaveChanged = mayHaveChanged || method.getName().equals("unwrap");
         Object result = super.onConnection(method, args);
-        seal.check(method, args, result).ifPresent(this::recordViolation);
+        if (result instanceof BranchSavepoint created) {
+            seal.record(created);
+        } else if (args != null
+                && args[0] instanceof BranchSavepoint target
+                && method.getName().equals("rollback")) {
+            seal.checkRollbackTo(target).ifPresent(this::recordViolation);
+        }
         return result;
     }
 
@@ -102,8 +109,10 @@ public final class UnitSession extends BranchSession implements BranchAccess {
         if (readOnly && sql.writesRows()) {
             recordViolation("a method that is declared read-only has changed data. Remove readOnly = true");
         }
-        seal.check(sql).ifPresent(this::recordViolation);
-        hasSessionState = hasSessionState || sql.mayKeepSessionState();
+        if (!sql.ordinary()) {
+            seal.check(sql).ifPresent(this::recordViolation);
+            hasSessionState = hasSessionState || sql.mayKeepSessionState();
+        }
         if (readModifyWrite != null) {
             readModifyWrite.observe(sql);
         }

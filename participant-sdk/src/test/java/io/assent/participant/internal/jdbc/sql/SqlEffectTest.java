@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests how a statement is classified by its text. An ambiguous statement counts as a change. */
@@ -77,6 +78,24 @@ class SqlEffectTest {
             })
     void writingLockingAndAmbiguousStatementsAreClassifiedAsChanges(String sql) {
         assertThat(SqlEffect.of(sql)).isEqualTo(SqlEffect.CHANGES);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
+            select a from t where b = ?              | true
+            /* hint */ UPDATE t SET a = 1            | true
+            WITH r AS (SELECT 1) DELETE FROM t       | true
+            SELECT 1; COMMIT                         | false
+            SELECT set_config('role', 'a', false)    | false
+            SELECT pg_advisory_lock(1)               | false
+            SELECT nextval('s')                      | false
+            SET SCHEMA 'a'                           | false
+            ROLLBACK TO SAVEPOINT a                  | false
+            CREATE TABLE t (a INT)                   | false
+            ""                                       | false
+            """)
+    void onlyASingleQueryOrChangeThatLeavesTheSessionAloneIsOrdinary(String sql, boolean ordinary) {
+        assertThat(SqlText.of(sql).ordinary()).isEqualTo(ordinary);
     }
 
     @Test
