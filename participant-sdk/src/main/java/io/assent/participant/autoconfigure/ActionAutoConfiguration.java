@@ -39,6 +39,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.health.autoconfigure.contributor.ConditionalOnEnabledHealthIndicator;
+import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
@@ -140,10 +141,35 @@ public final class ActionAutoConfiguration {
         @Bean
         @ConditionalOnMissingBean(name = "assentActionsHealthIndicator")
         HealthIndicator assentActionsHealthIndicator(List<ActionWorker> workers) {
-            return new ActionsHealth(() -> workers.stream()
+            return () -> healthOf(workers.stream()
                     .map(ActionWorker::status)
                     .reduce(ActionStatus::plus)
                     .orElseThrow());
+        }
+
+        /**
+         * Reports pending and failed actions, without accessing the database. If actions need an operator, the status is
+         * UNKNOWN rather than DOWN. All instances share the journal, so DOWN would make a load balancer remove all of them.
+         */
+        private static Health healthOf(ActionStatus status) {
+            Health.Builder health = (status.failed() == 0 ? Health.up() : Health.unknown())
+                    .withDetail("pending", status.pending())
+                    .withDetail("failed", status.failed())
+                    .withDetail("oldest", status.oldestAge().toString());
+            if (!status.unknownHandlers().isEmpty()) {
+                health.unknown().withDetail("unknownHandlers", status.unknownHandlers());
+            }
+            if (status.retrying() > 0) {
+                health.unknown().withDetail("retrying", status.retrying());
+            }
+            if (status.paused()) {
+                health.unknown().withDetail("paused", true);
+            }
+            String error = status.error();
+            if (error != null) {
+                health.unknown().withDetail("error", error);
+            }
+            return health.build();
         }
     }
 }

@@ -29,14 +29,7 @@ import org.springframework.web.util.DisconnectedClientHelper;
  * If none of them produces a response, it throws the exception, which the servlet container logs and reports like any
  * other. Exceptions outside transactions and sagas are left to Spring.
  */
-public final class MistakenDisconnectResolver implements HandlerExceptionResolver, Ordered {
-
-    private final ListableBeanFactory beans;
-
-    /** Creates a resolver that delegates to the other resolvers among these beans. */
-    public MistakenDisconnectResolver(ListableBeanFactory beans) {
-        this.beans = beans;
-    }
+public record MistakenDisconnectResolver(ListableBeanFactory beans) implements HandlerExceptionResolver, Ordered {
 
     /** Follows the resolvers that only observe exceptions, such as that of Spring Boot's error page. */
     @Override

@@ -1,6 +1,7 @@
 package io.assent.participant.internal.saga;
 
 import io.assent.participant.TransactionContext;
+import io.assent.participant.internal.jdbc.LocalTransactions;
 import io.assent.participant.internal.jdbc.Schema;
 import io.assent.participant.internal.jdbc.SqlAccess;
 import io.assent.participant.internal.jdbc.dialect.BuiltInDialect;
@@ -25,6 +26,7 @@ import org.springframework.jdbc.support.SQLExceptionSubclassTranslator;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.util.function.ThrowingSupplier;
 
 /**
  * The table {@code assent_saga_step} in one participant's database.
@@ -154,24 +156,18 @@ public final class StepTable {
      * is the empty string, so that records stay valid in a database that is restored under another name.
      */
     String currentSchema() {
-        try {
+        return translating(() -> {
             Connection connection = connection();
             String schema = connection.getSchema();
             String name = Objects.toString(schema == null ? connection.getCatalog() : schema, "");
             String quote = connection.getMetaData().getIdentifierQuoteString().strip();
             return List.of(name + ".", quote + name + quote + ".").contains(database.tablePrefix()) ? "" : name;
-        } catch (SQLException e) {
-            throw translate(e);
-        }
+        });
     }
 
     /** Deletes the row in the thread's transaction, and returns whether it existed. */
     boolean claim(String id) {
-        try {
-            return execute(delete, id) > 0;
-        } catch (SQLException e) {
-            throw translate(e);
-        }
+        return translating(() -> execute(delete, id)) > 0;
     }
 
     /** Returns the committed row. */
@@ -179,12 +175,8 @@ public final class StepTable {
         String query = "SELECT saga_id, step_name, argument_json, result_json FROM " + table + " WHERE step_id = ?";
         Sql.RowReader<StepRecord> reader =
                 row -> StepRecord.read(id, row.getString(1), row.getString(2), row.getString(3), row.getString(4));
-        try {
-            return database.transactions().read(connection -> Sql.rows(connection, 1, reader, query, id)).stream()
-                    .findFirst();
-        } catch (SQLException e) {
-            throw translate(e);
-        }
+        LocalTransactions.Work<List<StepRecord>> read = connection -> Sql.rows(connection, 1, reader, query, id);
+        return translating(() -> database.transactions().read(read)).stream().findFirst();
     }
 
     /**
@@ -231,12 +223,8 @@ public final class StepTable {
 
     /** Deletes the row in a transaction of its own. */
     void delete(String id) {
-        try {
-            if (database.transactions().run(connection -> Sql.execute(connection, delete, id)) == 0) {
-                awaitReplication();
-            }
-        } catch (SQLException e) {
-            throw translate(e);
+        if (translating(() -> database.transactions().run(connection -> Sql.execute(connection, delete, id))) == 0) {
+            awaitReplication();
         }
     }
 
@@ -274,14 +262,10 @@ public final class StepTable {
             return;
         }
         String id = UUID.randomUUID().toString();
-        try {
-            database.transactions().run(connection -> {
-                Sql.execute(connection, insert, values(placeholder(id)));
-                return Sql.execute(connection, delete, id);
-            });
-        } catch (SQLException e) {
-            throw translate(e);
-        }
+        translating(() -> database.transactions().run(connection -> {
+            Sql.execute(connection, insert, values(placeholder(id)));
+            return Sql.execute(connection, delete, id);
+        }));
     }
 
     private int execute(String statement, String... values) throws SQLException {
@@ -304,6 +288,10 @@ public final class StepTable {
     private static String[] values(StepRecord step) {
         String now = Long.toString(Instant.now().toEpochMilli());
         return new String[] {step.id(), step.saga(), step.step(), step.storedArgument(), step.result(), now};
+    }
+
+    private static <T> T translating(ThrowingSupplier<T> work) {
+        return work.get((message, failure) -> translate((SQLException) failure));
     }
 
     static DataAccessException translate(SQLException failure) {
