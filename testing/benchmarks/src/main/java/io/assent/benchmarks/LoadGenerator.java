@@ -9,6 +9,7 @@ import io.assent.benchmarks.stage.ClientStage;
 import io.assent.benchmarks.stage.ContentionStage;
 import io.assent.benchmarks.stage.FailoverStage;
 import io.assent.benchmarks.stage.OverloadStage;
+import io.assent.benchmarks.stage.PauseStage;
 import io.assent.benchmarks.stage.PeerStage;
 import io.assent.benchmarks.stage.SagaStage;
 import io.assent.benchmarks.stage.Settings;
@@ -104,6 +105,7 @@ public final class LoadGenerator {
     private void measure(Stage stage, Settings settings, Path directory, Report report) throws IOException {
         switch (stage) {
             case PEERS -> new PeerStage(settings, pinning, directory).run(report);
+            case PAUSES -> PauseStage.run(settings, pinning, directory, report);
             case SAGAS -> new SagaStage(settings, pinning, directory).run(report);
             case TRANSFERS, PRODUCTION, ALTERNATIVES ->
                 new TransferStage(TransferStage.Comparison.valueOf(stage.name()), settings, pinning, directory)

@@ -15,6 +15,7 @@ enum Stage {
     OVERLOAD,
     FAILOVER,
     STARTUP,
+    PAUSES,
     SAGAS,
     CLIENTS,
     CONTENTION,
@@ -101,6 +102,7 @@ enum Stage {
                         "5");
             case PRODUCTION ->
                 Map.of("callers", "1,16", "warm-up", "350s", "ramp", "2s", "window", "3s", "rounds", "5");
+            case PAUSES -> Map.of("warm-up", "240s", "window", "2s", "rounds", "50");
             case CLIENTS -> Map.of("nodes", "1", "warm-up", "60s", "ramp", "1s", "window", "6s");
             case CONTENTION -> Map.of("nodes", "1", "jvm", "-XX:TieredStopAtLevel=1", "window", "30s");
             case STATEMENTS -> Map.of("nodes", "1", "warm-up", "10s", "window", "5s");

@@ -31,6 +31,10 @@ public final class Banks implements AutoCloseable {
     public static final char NON_ATOMIC = 't';
 
     private static final int BALANCE = 1_000_000;
+
+    /** The sum of the opening balances of both kinds of accounts in both banks. */
+    static final BigDecimal TOTAL = BigDecimal.valueOf(4L * ACCOUNTS * BALANCE);
+
     private static final Duration START = Duration.ofMinutes(4);
 
     private final Control control;

@@ -74,7 +74,7 @@ public final class ClosedLoop implements AutoCloseable {
     }
 
     /** Measures a window that starts now and ends when the given action returns. */
-    Measured measureDuring(Runnable awaitEnd, Probe probe) {
+    public Measured measureDuring(Runnable awaitEnd, Probe probe) {
         Map<String, Double> before = probe.read();
         tally = new Tally();
         long begin = System.nanoTime();

@@ -2,6 +2,7 @@ package io.assent.benchmarks.stage;
 
 import io.assent.benchmarks.bank.BankProgram;
 import io.assent.benchmarks.bank.Banks;
+import io.assent.benchmarks.bank.ConsistentReads;
 import io.assent.benchmarks.bank.Databases;
 import io.assent.benchmarks.bank.FailedTransfers;
 import io.assent.benchmarks.bank.Orders;
@@ -81,6 +82,10 @@ final class BankPair implements AutoCloseable {
             case TRANSFERS -> new Transfers(http, banks.urls(), route, load.contended(), failures);
             case ORDERS -> orders.to(route);
         };
+    }
+
+    Workload consistentReads() {
+        return new ConsistentReads(http, banks.urls(), failures);
     }
 
     void logStatements() throws IOException {
