@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 class ReadmeTest {
 
     @Test
-    void ciRunsTheFirstCommandsAndThoseOfTheClientsReadmes() throws IOException {
+    void ciRunsTheFirstCommandsAndTheClientsChecks() throws IOException {
         assertThat(CodeBlocks.containing("README.md", "./demo")
                         .replaceAll(" *#.*", "")
                         .lines())
@@ -30,9 +30,13 @@ class ReadmeTest {
                 .containsPattern("(?m)^PARTS=.* verify .*demo .*clients ")
                 .contains("demo) ./demo --exit ;;")
                 .containsPattern("verify\\) mvn( -B| -ntp)* verify ;;");
+        assertThat(Repository.path("CONTRIBUTING.md"))
+                .content()
+                .contains("`clients/with-servers clients/python/check`");
         for (String client : List.of("clients/typescript", "clients/python")) {
             assertThat(CodeBlocks.of(client + "/README.md"))
-                    .containsExactly("clients/with-servers " + client + "/check");
+                    .as("Blocks that no test runs")
+                    .isEmpty();
             assertThat(script).containsPattern("clients\\) clients/with-servers .*" + client + "/check");
         }
     }
