@@ -97,6 +97,28 @@ class PauseHooks extends Hooks {
         return holds;
     }
 
+    /** Leaves some transactions for later, as a leader with many of them does, so that a pause can begin first. */
+    @Override
+    boolean claims(OpenTransaction found) {
+        if (scheduler.chance(0.5)) {
+            return true;
+        }
+        scheduler.after(scheduler.between(100, 2_000), "take over late", () -> {
+            for (CoordinatorNode node : world.nodes()) {
+                LeaderProcess leader = node.leader();
+                OpenTransaction open = leader == null ? null : node.state().open(found.id());
+                if (open != null && leader.isAlive() && isAdoptable(leader, open)) {
+                    leader.takeOver(open);
+                }
+            }
+        });
+        return false;
+    }
+
+    static boolean isAdoptable(LeaderProcess leader, OpenTransaction open) {
+        return open.id().birthTerm() < leader.term && !leader.contains(open.id());
+    }
+
     /** Returns a transaction's state as the queue sees it. */
     @Nullable
     CoordinatorRole shownToQueue(CoordinatorRole role) {

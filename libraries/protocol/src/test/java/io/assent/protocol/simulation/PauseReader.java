@@ -65,14 +65,16 @@ final class PauseReader {
             Set<String> names = new TreeSet<>();
             databases.forEach(database -> names.add(scheduler.chance(0.1) ? "misspelled" : database.participant()));
             PauseScope scope = scheduler.chance(0.2) ? PauseScope.ALL : new PauseScope(names);
-            long limit = scheduler.between(100, 1_500);
+            long limit = scheduler.between(100, scheduler.chance(0.5) ? 300 : 1_500);
             LongConsumer response = respond(ticket -> {
                 if (!confirmed) {
                     confirmed = true;
                     read(0, ticket);
                 }
             });
-            world.network().send(place, node.id(), "pause", () -> hooks.begin(node, key, scope, limit, response));
+            for (int copies = scheduler.chance(0.2) ? 2 : 1; copies > 0; copies--) {
+                world.network().send(place, node.id(), "pause", () -> hooks.begin(node, key, scope, limit, response));
+            }
         }
 
         private LongConsumer respond(LongConsumer receiver) {
@@ -84,7 +86,7 @@ final class PauseReader {
                 Database database = databases.get(index);
                 total += database.total();
                 seen.put(database.participant(), transactions(truth -> isVisible(truth, database.participant())));
-                long delay = scheduler.between(0, scheduler.chance(0.8) ? 100 : 1_500);
+                long delay = scheduler.between(0, scheduler.chance(0.6) ? 100 : 700);
                 scheduler.after(delay, "read a total", () -> read(index + 1, ticket));
             } else if (scheduler.chance(0.9)) {
                 LongConsumer response = respond(ended -> {

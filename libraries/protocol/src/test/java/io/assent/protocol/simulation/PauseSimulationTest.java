@@ -42,8 +42,8 @@ class PauseSimulationTest {
             "refused: NO_TURN",
             "refused: UNFINISHED");
 
-    /** A variant without one rule, and the seed at which the search for a violation starts. */
-    record PauseMutant(String drops, long from, LongFunction<PauseHooks> hooks) {
+    /** A variant without one rule, whose hooks are created from a seed. */
+    record PauseMutant(String drops, LongFunction<PauseHooks> hooks) {
 
         @Override
         public String toString() {
@@ -70,7 +70,7 @@ class PauseSimulationTest {
     @ParameterizedTest
     @MethodSource
     void aReadIsInconsistentWithoutOneOfTheRules(PauseMutant mutant) {
-        assertThat(LongStream.range(mutant.from(), mutant.from() + MAX_MUTANT_SEEDS)
+        assertThat(LongStream.rangeClosed(1, MAX_MUTANT_SEEDS)
                         .mapToObj(seed -> Runs.run(seed, mutant.hooks().apply(seed).world))
                         .anyMatch(outcome -> outcome.caughtBy().equals("I41")))
                 .isTrue();
@@ -78,21 +78,19 @@ class PauseSimulationTest {
 
     static Stream<PauseMutant> aReadIsInconsistentWithoutOneOfTheRules() {
         return Stream.of(
-                new PauseMutant("C1: a commit request is not held", 1, HoldsNothing::new),
+                new PauseMutant("C1: a commit request is not held", HoldsNothing::new),
                 new PauseMutant(
-                        "C2: votes are not awaited", 1, seed -> new Ignores(seed, Protocol.TWO_PHASE, Phase.PREPARING)),
+                        "C2: votes are not awaited", seed -> new Ignores(seed, Protocol.TWO_PHASE, Phase.PREPARING)),
                 new PauseMutant(
                         "C2: acknowledgements are not awaited",
-                        1,
                         seed -> new Ignores(seed, Protocol.TWO_PHASE, Phase.COMMITTING)),
                 new PauseMutant(
                         "C2: pre-commits are not awaited",
-                        1,
                         seed -> new Ignores(seed, Protocol.THREE_PHASE, Phase.PRE_COMMITTING)),
-                new PauseMutant("C3: open transactions are not adopted", 1, AdoptsNothing::new),
-                new PauseMutant("C3: the floor is not awaited", 1, IgnoresFloor::new),
-                new PauseMutant("C5: the end needs no log entry", 1, SkipsBarrier::new),
-                new PauseMutant("C5: any ticket is accepted", 1, AcceptsAnyTicket::new));
+                new PauseMutant("C3: open transactions are not adopted", AdoptsNothing::new),
+                new PauseMutant("C3: the floor is not awaited", IgnoresFloor::new),
+                new PauseMutant("C5: the end needs no log entry", SkipsBarrier::new),
+                new PauseMutant("C5: any ticket is accepted", AcceptsAnyTicket::new));
     }
 
     private static final class HoldsNothing extends PauseHooks {
@@ -143,7 +141,7 @@ class PauseSimulationTest {
         @Override
         GroupState stateOf(CoordinatorNode node, LeaderProcess leader) {
             node.state().open().stream()
-                    .filter(open -> open.id().birthTerm() < leader.term && !leader.contains(open.id()))
+                    .filter(open -> isAdoptable(leader, open))
                     .toList()
                     .forEach(leader::takeOver);
             return new GroupState(0);
