@@ -110,6 +110,12 @@ public final class ThreadTransaction {
             return HIGHEST_PRECEDENCE;
         }
 
+        /** Spring keeps callbacks in a set, and an object's first identity hash is slow. */
+        @Override
+        public int hashCode() {
+            return 0;
+        }
+
         @Override
         public void afterCommit() {
             afterCompletion(STATUS_COMMITTED);

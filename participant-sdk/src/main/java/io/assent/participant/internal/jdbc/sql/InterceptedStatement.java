@@ -18,9 +18,9 @@ public final class InterceptedStatement {
 
     /** Handles the calls that execute SQL or add it to a batch. */
     @FunctionalInterface
-    public interface Interceptor {
+    public interface SqlHandler {
         @Nullable
-        Object intercept(Call call) throws Throwable;
+        Object handle(Call call) throws Throwable;
     }
 
     private final Statement target;
@@ -38,7 +38,7 @@ public final class InterceptedStatement {
      * @param connection the proxy that the statement reports as its connection
      */
     public static @Nullable Object wrap(
-            @Nullable Object result, Object connection, Method method, Object @Nullable [] args, Interceptor handler) {
+            @Nullable Object result, Object connection, Method method, Object @Nullable [] args, SqlHandler handler) {
         if (!(result instanceof Statement target)) {
             return result;
         }
@@ -48,7 +48,7 @@ public final class InterceptedStatement {
                 target,
                 (self, called, arguments) -> called.getName().equals("getConnection")
                         ? connection
-                        : handler.intercept(statement.new Call(called, arguments)));
+                        : handler.handle(statement.new Call(called, arguments)));
     }
 
     /** Returns the SQL among the arguments of a connection's method, or an empty text. */

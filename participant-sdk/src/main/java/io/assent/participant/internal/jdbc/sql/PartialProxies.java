@@ -37,7 +37,8 @@ public final class PartialProxies {
 
     /** Creates a proxy with identity-based equality. The handler receives null if a method has no arguments. */
     public <T> T of(Class<T> type, Object target, InvocationHandler handler) {
-        Factory factory = factories.computeIfAbsent(type, this::generate);
+        Factory known = factories.get(type);
+        Factory factory = known != null ? known : factories.computeIfAbsent(type, this::generate);
         return type.cast(factory.newInstance(callbacks(target, handler)));
     }
 

@@ -7,6 +7,7 @@ import io.assent.participant.internal.jdbc.StatementDeadline;
 import io.assent.participant.internal.jdbc.WriteConfinement;
 import io.assent.participant.internal.jdbc.sql.InterceptedStatement;
 import io.assent.participant.internal.jdbc.sql.InterceptedStatement.Call;
+import io.assent.participant.internal.jdbc.sql.InterceptedStatement.SqlHandler;
 import io.assent.participant.internal.jdbc.sql.JdbcProxies;
 import io.assent.participant.internal.jdbc.sql.PartialProxies;
 import io.assent.participant.internal.jdbc.sql.ReadOnlySession;
@@ -16,7 +17,9 @@ import io.assent.participant.internal.xa.inspection.KnownCaller;
 import io.assent.participant.internal.xa.spring.InterceptedDataSource;
 import java.lang.reflect.Method;
 import java.sql.Connection;
+import java.sql.DatabaseMetaData;
 import java.sql.SQLException;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -32,7 +35,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * <p>The local transaction of a saga step or of {@code outside = LOCAL} also runs on such a connection, which therefore
  * offers an {@link IsolationControl} and a {@link StatementDeadline}.
  */
-final class OutsideConnection {
+final class OutsideConnection implements SqlHandler {
 
     private static final Logger LOG = LoggerFactory.getLogger(OutsideConnection.class);
 
@@ -73,27 +76,47 @@ final class OutsideConnection {
     }
 
     private @Nullable Object onConnection(Object proxy, Method method, Object @Nullable [] args) throws Throwable {
-        Object own = args == null ? null : ownObject(args[0]);
-        if (own != null) {
-            return "unwrap".equals(method.getName()) ? own : (Object) true;
+        String name = method.getName();
+        if (args == null && (name.equals("commit") || name.equals("rollback"))) {
+            endTransaction(name.equals("commit"));
+            return null;
         }
-        if ("unwrap".equals(method.getName()) && TransactionContext.current() != null && !dataSource.mayChange()) {
+        switch (name) {
+            case "close" -> {
+                session.reset();
+                restoreIsolation(); // The end of the transaction may have failed.
+                target.close();
+                return null;
+            }
+            case "isWrapperFor", "unwrap" -> {
+                Object own = ownObject(Objects.requireNonNull(args)[0]);
+                if (own != null) {
+                    return name.equals("unwrap") ? own : (Object) true;
+                }
+                if (name.equals("unwrap")) {
+                    exposeDriver();
+                }
+            }
+            case "getMetaData" -> {
+                DatabaseMetaData metadata = target.getMetaData();
+                return target.getAutoCommit() ? metadata : isolation.observe(metadata);
+            }
+            case "rollback" -> {} // The argument is a savepoint.
+            case "setSavepoint" -> {
+                restrictTransaction();
+                markUsedInTransaction();
+            }
+            default -> markUsedInTransaction();
+        }
+        return InterceptedStatement.wrap(JdbcProxies.forward(target, method, args), proxy, method, args, this);
+    }
+
+    private void exposeDriver() throws SQLException {
+        if (TransactionContext.current() != null && !dataSource.mayChange()) {
             unwrapped = true;
             session.set(true);
         }
-        if (unwrapped
-                && "commit".equals(method.getName())
-                && !target.isReadOnly()
-                && !TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
-            dataSource.rejectChange("commit() of an unwrapped connection");
-        }
-        switch (method.getName()) {
-            case "close" -> session.reset();
-            case "setSavepoint" -> restrictTransaction();
-            case "commit", "rollback" -> examined = examined && args != null; // An argument is a savepoint.
-            default -> {}
-        }
-        return InterceptedStatement.wrap(forward(method, args), proxy, method, args, this::onStatement);
+        isolation.markUsed();
     }
 
     private @Nullable Object ownObject(@Nullable Object type) {
@@ -101,21 +124,6 @@ final class OutsideConnection {
             return dataSource;
         }
         return type == IsolationControl.class ? isolation : type == StatementDeadline.class ? deadline : null;
-    }
-
-    /** Calls the connection, and tracks whether the isolation level of its transaction can still change. */
-    private @Nullable Object forward(Method method, Object @Nullable [] args) throws Throwable {
-        String name = method.getName();
-        if (args == null && (name.equals("commit") || name.equals("rollback") || name.equals("close"))) {
-            return endTransaction(method);
-        }
-        if (name.equals("unwrap")) {
-            isolation.markUsed();
-        } else if (IsolationControl.isUse(method)) {
-            markUsedInTransaction();
-        }
-        Object result = JdbcProxies.forward(target, method, args);
-        return name.equals("getMetaData") && !target.getAutoCommit() ? isolation.observe(result) : result;
     }
 
     /** A wrapper can select a tenant in auto-commit mode, before the transaction begins. */
@@ -136,15 +144,21 @@ final class OutsideConnection {
     }
 
     /** Restores the level after every transaction, because a persistence context can keep its connection for the next. */
-    private @Nullable Object endTransaction(Method method) throws Throwable {
-        if (method.getName().equals("close")) {
-            restoreIsolation(); // The end of the transaction may have failed.
-            return JdbcProxies.forward(target, method, null);
+    private void endTransaction(boolean commit) throws SQLException {
+        if (commit
+                && unwrapped
+                && !target.isReadOnly()
+                && !TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
+            dataSource.rejectChange("commit() of an unwrapped connection");
         }
-        Object result = JdbcProxies.forward(target, method, null);
+        examined = false;
+        if (commit) {
+            target.commit();
+        } else {
+            target.rollback();
+        }
         restoreIsolation();
         isolation.begin(this::restartAt, false);
-        return result;
     }
 
     private void restoreIsolation() {
@@ -159,7 +173,8 @@ final class OutsideConnection {
         }
     }
 
-    private @Nullable Object onStatement(Call call) throws Throwable {
+    @Override
+    public @Nullable Object handle(Call call) throws Throwable {
         markUsedInTransaction();
         String sql = call.sql();
         WriteWatch.outsideBranch(() -> call.text().effect() == SqlEffect.CHANGES

@@ -4,6 +4,7 @@ import io.assent.participant.DatabaseGuard;
 import io.assent.participant.internal.advice.ThrowingCall;
 import io.assent.participant.internal.jdbc.sql.InterceptedStatement;
 import io.assent.participant.internal.jdbc.sql.InterceptedStatement.Call;
+import io.assent.participant.internal.jdbc.sql.InterceptedStatement.SqlHandler;
 import io.assent.participant.internal.jdbc.sql.JdbcProxies;
 import io.assent.participant.internal.jdbc.sql.SqlEffect;
 import java.sql.Connection;
@@ -40,12 +41,13 @@ final class H2Guard implements DatabaseGuard {
 
     @Override
     public Connection connection(Connection connection) {
+        SqlHandler statements = call -> onStatement(connection, call);
         return JdbcProxies.of(Connection.class, connection, (proxy, method, args) -> {
             if (TRANSACTION_ENDING_METHODS.contains(method.getName())) {
                 return withLock(() -> JdbcProxies.forward(connection, method, args));
             }
             Object result = JdbcProxies.forward(connection, method, args);
-            return InterceptedStatement.wrap(result, proxy, method, args, call -> onStatement(connection, call));
+            return InterceptedStatement.wrap(result, proxy, method, args, statements);
         });
     }
 
