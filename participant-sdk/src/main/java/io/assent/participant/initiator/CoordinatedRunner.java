@@ -18,26 +18,19 @@ import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /** Begins or joins a transaction at the coordinators, and runs work in it. */
-final class CoordinatedRunner implements TransactionRunner {
+record CoordinatedRunner(
+        CoordinatorClient coordinators,
+        LocalBranches local,
+        @Nullable String initiator,
+        ObservationRegistry observations)
+        implements TransactionRunner {
 
     private static final int MAX_INITIATOR_LENGTH = 64;
 
-    private final CoordinatorClient coordinators;
-    private final LocalBranches local;
-    private final @Nullable String initiator;
-    private final ObservationRegistry observations;
-
-    CoordinatedRunner(
-            CoordinatorClient coordinators,
-            LocalBranches local,
-            @Nullable String initiator,
-            ObservationRegistry observations) {
-        this.coordinators = coordinators;
-        this.local = local;
-        this.initiator = initiator != null && initiator.length() > MAX_INITIATOR_LENGTH
-                ? initiator.substring(0, MAX_INITIATOR_LENGTH)
-                : initiator;
-        this.observations = observations;
+    CoordinatedRunner {
+        if (initiator != null && initiator.length() > MAX_INITIATOR_LENGTH) {
+            initiator = initiator.substring(0, MAX_INITIATOR_LENGTH);
+        }
     }
 
     @Override

@@ -47,15 +47,8 @@ final class RecordedTransaction {
     /** Carries a checked exception past the rollback rules of {@code @Transactional}, which would try to commit. */
     static final class CheckedFailure extends RuntimeException {
 
-        private final Exception failure;
-
         private CheckedFailure(Exception failure) {
             super(failure);
-            this.failure = failure;
-        }
-
-        Exception failure() {
-            return failure;
         }
     }
 

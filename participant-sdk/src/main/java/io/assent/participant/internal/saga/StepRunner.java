@@ -8,6 +8,7 @@ import io.assent.participant.internal.advice.MethodCache;
 import io.assent.participant.internal.advice.SpringTransactions;
 import io.assent.participant.internal.context.MistakenDisconnects;
 import io.assent.participant.internal.context.ThreadTransaction;
+import io.assent.participant.internal.saga.RecordedTransaction.CheckedFailure;
 import io.assent.participant.internal.saga.StepCatalog.Step;
 import io.assent.participant.internal.saga.StepRecorder.Declined;
 import io.assent.participant.internal.saga.StepRecorder.Repeated;
@@ -16,6 +17,7 @@ import io.assent.participant.saga.SagaContext;
 import io.assent.participant.saga.SagaEndedException;
 import io.assent.participant.saga.SagaStep;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
@@ -104,8 +106,7 @@ public final class StepRunner {
             if (failure instanceof Declined declined) {
                 return declined.response;
             }
-            Throwable thrown =
-                    failure instanceof RecordedTransaction.CheckedFailure checked ? checked.failure() : failure;
+            Throwable thrown = failure instanceof CheckedFailure ? Objects.requireNonNull(failure.getCause()) : failure;
             MistakenDisconnects.record(thrown);
             throw thrown;
         }

@@ -89,14 +89,10 @@ final class BranchReportingResponse extends InterceptedResponse {
     }
 
     /**
-     * Sets the header at the end of the request, or verifies that the header already sent is still accurate.
+     * Sets the header, or verifies that the header already sent is still accurate. Also called when the request ends.
      *
      * @param status the response status, or {@link #UNKNOWN_STATUS}
      */
-    void complete(int status) throws IOException {
-        beforeSending(status);
-    }
-
     @Override
     protected boolean beforeSending(int status) throws IOException {
         lock.lock();

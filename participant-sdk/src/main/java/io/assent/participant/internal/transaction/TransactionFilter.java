@@ -83,17 +83,15 @@ public final class TransactionFilter extends OncePerRequestFilter {
         try {
             call = read(request);
         } catch (MalformedTransactionIdException e) {
-            reject(request, response, ProblemType.MALFORMED_ID, Headers.TRANSACTION + ": " + e.getMessage());
+            String detail = Headers.TRANSACTION + ": " + e.getMessage();
+            new ProblemResponse(ProblemType.MALFORMED_ID, detail, null).write(request, response);
             return;
         } catch (MalformedBranchFieldException e) {
-            reject(
-                    request,
-                    response,
-                    ProblemType.INVALID_REQUEST,
-                    Headers.BRANCHES + " or " + Headers.WAITING + ": " + e.getMessage());
+            String detail = Headers.BRANCHES + " or " + Headers.WAITING + ": " + e.getMessage();
+            new ProblemResponse(ProblemType.INVALID_REQUEST, detail, null).write(request, response);
             return;
         } catch (DateTimeException e) {
-            reject(request, response, ProblemType.INVALID_REQUEST, e.getMessage());
+            new ProblemResponse(ProblemType.INVALID_REQUEST, e.getMessage(), null).write(request, response);
             return;
         }
         TransactionContext context = ContextState.received(call);
@@ -185,7 +183,7 @@ public final class TransactionFilter extends OncePerRequestFilter {
         } finally {
             try {
                 // The request's work is done. At most the body remains to be written.
-                reporting.complete(status);
+                reporting.beforeSending(status);
             } finally {
                 if (request.isAsyncStarted()) {
                     request.getAsyncContext().addListener(new AsyncCompletionListener(reporting, context));
@@ -247,12 +245,6 @@ public final class TransactionFilter extends OncePerRequestFilter {
         return left;
     }
 
-    private static void reject(
-            HttpServletRequest request, HttpServletResponse response, ProblemType type, @Nullable String detail)
-            throws IOException {
-        new ProblemResponse(type, detail, null).write(request, response);
-    }
-
     /**
      * Verifies that the reported branches are still accurate when an asynchronous response completes, on any thread.
      */
@@ -261,7 +253,7 @@ public final class TransactionFilter extends OncePerRequestFilter {
         @Override
         public void onComplete(AsyncEvent event) throws IOException {
             try {
-                reporting.complete(reporting.getStatus());
+                reporting.beforeSending(reporting.getStatus());
             } finally {
                 ContextState.of(context).end();
             }

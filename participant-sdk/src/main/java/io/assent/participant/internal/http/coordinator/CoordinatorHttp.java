@@ -64,10 +64,6 @@ record CoordinatorHttp(HttpClient plain, HttpClient secure, ClientSecurity secur
         return tls.httpClient().version(HttpClient.Version.HTTP_1_1).connectTimeout(connectTimeout);
     }
 
-    private HttpClient client(URI url) {
-        return "https".equalsIgnoreCase(url.getScheme()) ? secure : plain;
-    }
-
     /** Returns a client that shares these connections but uses the given request timeout. */
     CoordinatorHttp withTimeout(Duration requestTimeout) {
         return new CoordinatorHttp(plain, secure, security, requestTimeout);
@@ -183,8 +179,9 @@ record CoordinatorHttp(HttpClient plain, HttpClient secure, ClientSecurity secur
     /** Blocks, because an asynchronous request completes on the common pool, which the application may keep busy. */
     private <T> HttpResponse<CompletableFuture<T>> start(HttpRequest request, HttpResponse.BodyHandler<T> reader) {
         URI url = request.uri();
+        HttpClient client = "https".equalsIgnoreCase(url.getScheme()) ? secure : plain;
         try {
-            return client(url).send(request, head -> new PendingBody<>(reader.apply(head)));
+            return client.send(request, head -> new PendingBody<>(reader.apply(head)));
         } catch (IOException | IllegalArgumentException e) {
             security.tls().logIfHandshakeFailed(url, e);
             throw new NoResponseException(url + ": " + e, Duration.ZERO, e);

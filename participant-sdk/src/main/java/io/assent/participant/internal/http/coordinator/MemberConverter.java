@@ -27,20 +27,16 @@ final class MemberConverter {
 
     static List<@Nullable CommitBranch> commitBranches(List<Member> members) {
         return members.stream()
-                .<@Nullable CommitBranch>map(MemberConverter::commitBranch)
+                .<@Nullable CommitBranch>map(member -> new CommitBranch(
+                        member.participant(),
+                        member.endpoint(),
+                        member.fallbackEndpoint(),
+                        names(member.protocols()),
+                        member.onePhase(),
+                        member.token(),
+                        member.calls(),
+                        name(member.vote())))
                 .toList();
-    }
-
-    private static CommitBranch commitBranch(Member member) {
-        return new CommitBranch(
-                member.participant(),
-                member.endpoint(),
-                member.fallbackEndpoint(),
-                names(member.protocols()),
-                member.onePhase(),
-                member.token(),
-                member.calls(),
-                name(member.vote()));
     }
 
     private static List<@Nullable String> names(List<Protocol> protocols) {
