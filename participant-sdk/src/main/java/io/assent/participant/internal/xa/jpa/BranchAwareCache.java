@@ -45,22 +45,19 @@ public final class BranchAwareCache extends EnabledCaching {
     @Override
     @SuppressWarnings("deprecation") // Hibernate's persisters obtain their access in no other way.
     public @Nullable EntityDataAccess getEntityRegionAccess(NavigableRole role) {
-        EntityDataAccess access = super.getEntityRegionAccess(role);
-        return access == null ? null : new GuardedAccess.ForEntity(access, guard);
+        return GuardedAccess.of(EntityDataAccess.class, super.getEntityRegionAccess(role), guard);
     }
 
     @Override
     @SuppressWarnings("deprecation")
     public @Nullable NaturalIdDataAccess getNaturalIdCacheRegionAccessStrategy(NavigableRole role) {
-        NaturalIdDataAccess access = super.getNaturalIdCacheRegionAccessStrategy(role);
-        return access == null ? null : new GuardedAccess.ForNaturalId(access, guard);
+        return GuardedAccess.of(NaturalIdDataAccess.class, super.getNaturalIdCacheRegionAccessStrategy(role), guard);
     }
 
     @Override
     @SuppressWarnings("deprecation")
     public @Nullable CollectionDataAccess getCollectionRegionAccess(NavigableRole role) {
-        CollectionDataAccess access = super.getCollectionRegionAccess(role);
-        return access == null ? null : new GuardedAccess.ForCollection(access, guard);
+        return GuardedAccess.of(CollectionDataAccess.class, super.getCollectionRegionAccess(role), guard);
     }
 
     @Override
