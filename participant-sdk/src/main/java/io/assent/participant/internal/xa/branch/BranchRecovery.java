@@ -261,7 +261,8 @@ public final class BranchRecovery extends PhasedLifecycle implements DisposableB
     private void lookUp() {
         List<LiveBranch> due = branches.all().stream()
                 .filter(branch -> !busy.contains(branch))
-                .filter(branch -> branch.inDoubt().map(LookupBackoff::isDue).orElse(false))
+                .filter(branch ->
+                        branch.inDoubt().map(BranchTimers::isLookupDue).orElse(false))
                 .limit(MAX_LOOKUP_SIZE)
                 .toList();
         if (due.isEmpty()) {

@@ -154,7 +154,7 @@ public final class BranchRegistry implements AutoCloseable {
     public Duration longestInDoubt() {
         return live.values().stream()
                 .flatMap(branch -> branch.inDoubt().stream())
-                .map(LookupBackoff::age)
+                .map(BranchTimers::timeInDoubt)
                 .max(Duration::compareTo)
                 .orElse(Duration.ZERO);
     }
@@ -261,7 +261,7 @@ public final class BranchRegistry implements AutoCloseable {
                         ledger.isForgotten(transaction),
                         recentAborts.of(transaction).orElse(null)),
                 operations,
-                new BranchTimers(new LookupBackoff(initialLookupDelay, maxLookupDelay)),
+                new BranchTimers(initialLookupDelay, maxLookupDelay),
                 new EndedUnits(callbacks -> runCallbacks(transaction, callbacks), () -> onAdoptedCommit(transaction)),
                 collaborators);
     }

@@ -6,18 +6,25 @@ import io.assent.protocol.participant.BranchEvent;
 import io.assent.protocol.participant.ParticipantBranch;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The deadlines of one branch, and the schedule of its outcome lookups. They start no thread: {@link BranchRecovery} polls
- * them. Any thread may read them, and changes need the branch's lock.
+ * them. Changes to the deadlines need the branch's lock. Any thread may read them and use the schedule.
  */
 final class BranchTimers {
 
     /** Twice as long as a coordinator waits for all members to pre-commit. */
     private static final Duration PRE_COMMIT_TIMEOUT = Duration.ofSeconds(10);
 
-    private final LookupBackoff lookups;
+    private final Duration initialDelay;
+    private final Duration maxDelay;
+
+    // The monitor guards the schedule of the lookups.
+    private long inDoubtSince;
+    private Duration delay;
+    private @Nullable Deadline nextLookup;
 
     /** The transaction's deadline according to the latest call. Without a call, the longest timeout is assumed. */
     private volatile Deadline deadline = Deadline.in(Duration.ofHours(24));
@@ -25,12 +32,11 @@ final class BranchTimers {
     /** The time after which no coordinator can still be waiting for other members to pre-commit. */
     private volatile @Nullable Deadline preCommitDeadline;
 
-    BranchTimers(LookupBackoff lookups) {
-        this.lookups = lookups;
-    }
-
-    LookupBackoff lookups() {
-        return lookups;
+    /** Creates timers whose lookups back off from the initial delay to the maximum. */
+    BranchTimers(Duration initialDelay, Duration maxDelay) {
+        this.initialDelay = initialDelay;
+        this.maxDelay = maxDelay;
+        this.delay = initialDelay;
     }
 
     Deadline deadline() {
@@ -44,7 +50,7 @@ final class BranchTimers {
     /** Starts the timers that belong to the branch's new state. */
     void stateChanged(ParticipantBranch before, ParticipantBranch now) {
         if (now.isInDoubt() && !before.isInDoubt()) {
-            lookups.start();
+            startLookups();
         }
         if (preCommitDeadline == null && now.condition() instanceof BranchCondition.PreCommitted) {
             preCommitDeadline = Deadline.in(PRE_COMMIT_TIMEOUT);
@@ -63,5 +69,31 @@ final class BranchTimers {
                 && now.condition() instanceof BranchCondition.PreCommitted known
                 && !known.preCommitTimedOut();
         return preCommitTimedOut ? Optional.of(new BranchEvent.PreCommitTimedOut()) : Optional.empty();
+    }
+
+    /** Starts the schedule when the branch becomes prepared. */
+    private synchronized void startLookups() {
+        inDoubtSince = System.nanoTime();
+        nextLookup = Deadline.in(initialDelay);
+    }
+
+    /** Makes a lookup due immediately, for a prepared branch that this process has just discovered. */
+    synchronized void makeLookupDue() {
+        nextLookup = Deadline.in(Duration.ZERO);
+    }
+
+    /** Returns how long the branch has been prepared, as far as this process knows. */
+    synchronized Duration timeInDoubt() {
+        return nextLookup == null ? Duration.ZERO : Duration.ofNanos(System.nanoTime() - inDoubtSince);
+    }
+
+    /** Returns whether a lookup is due, and if so schedules the next one. */
+    synchronized boolean isLookupDue() {
+        if (nextLookup == null || !nextLookup.isOver()) {
+            return false;
+        }
+        nextLookup = Deadline.in(delay.plusMillis(ThreadLocalRandom.current().nextLong(delay.toMillis() / 4 + 1)));
+        delay = delay.multipliedBy(2).compareTo(maxDelay) < 0 ? delay.multipliedBy(2) : maxDelay;
+        return true;
     }
 }

@@ -158,9 +158,9 @@ public final class LiveBranch {
         return Optional.ofNullable(state.work());
     }
 
-    /** Returns the lookup schedule if the branch is in doubt, otherwise empty. */
-    Optional<LookupBackoff> inDoubt() {
-        return state.isInDoubt() ? Optional.of(timers.lookups()) : Optional.empty();
+    /** Returns the timers, which schedule the lookups, if the branch is in doubt, otherwise empty. */
+    Optional<BranchTimers> inDoubt() {
+        return state.isInDoubt() ? Optional.of(timers) : Optional.empty();
     }
 
     /** Returns whether the initiator may know nothing of the branch's unprepared work, or of its early vote. */
@@ -392,7 +392,7 @@ public final class LiveBranch {
         // Under the lock, because the event depends on the result of a prepare that may still be running.
         this.<@Nullable BranchAction>withLock(() -> dropped ? null : perform(resource.foundPrepared()));
         if (!known) {
-            inDoubt().ifPresent(LookupBackoff::makeDue);
+            inDoubt().ifPresent(BranchTimers::makeLookupDue);
         }
     }
 
