@@ -5,6 +5,8 @@ import io.assent.participant.internal.action.journal.ActionJournal;
 import io.assent.participant.internal.action.journal.ActionJournal.Payload;
 import io.assent.participant.internal.action.journal.PendingAction;
 import java.time.Instant;
+import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -53,13 +55,9 @@ record ActionCompletion(ActionJournal journal, ActionProperties settings) {
 
     /** A future or a retry library may have wrapped the handler's exception. */
     private static boolean isPermanent(Throwable failure) {
-        Throwable cause = failure;
-        for (int depth = 0; cause != null && depth < MAX_CAUSES; depth++, cause = cause.getCause()) {
-            if (cause instanceof PermanentActionException) {
-                return true;
-            }
-        }
-        return false;
+        return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
+                .limit(MAX_CAUSES)
+                .anyMatch(PermanentActionException.class::isInstance);
     }
 
     private void recordFailure(PendingAction action, String step, Throwable failure) {

@@ -145,12 +145,10 @@ record RequestResources(@Nullable PlatformTransactionManager manager, OrmSupport
         Object own = manager instanceof ResourceTransactionManager resources ? resources.getResourceFactory() : null;
         for (Map.Entry<Object, Object> bound :
                 TransactionSynchronizationManager.getResourceMap().entrySet()) {
-            boolean synchronizedWithTransaction =
-                    bound.getValue() instanceof ResourceHolderSupport holder && holder.isSynchronizedWithTransaction();
             boolean belongsToBranch = bound.getKey() == own
                     || bound.getKey() instanceof DataSource
                     || enclosingResources.contains(bound.getValue());
-            if (synchronizedWithTransaction
+            if (isInTransaction(bound.getValue())
                     && !belongsToBranch
                     && !ALLOWED_HOLDERS.contains(bound.getValue().getClass().getName())) {
                 throw new WorkOutsideBranchException("Work with " + bound.getKey()
