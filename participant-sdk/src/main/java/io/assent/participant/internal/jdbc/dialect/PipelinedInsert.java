@@ -12,15 +12,22 @@ import java.time.Duration;
  */
 public interface PipelinedInsert {
 
+    /** When the INSERT runs. */
+    enum Timing {
+        /** As the first statement of its transaction, so that no savepoint precedes it. */
+        FIRST,
+        LATER,
+        /** In a transaction that is rolled back at once, so that the next statement begins a new one. */
+        TRIAL
+    }
+
     /**
      * Executes an INSERT like {@link Dialect#insert}, and then a query. The query is a separate statement, so it sees
      * what it would see if it were sent after the INSERT had finished.
      *
      * @param insert an {@code INSERT ... SELECT} of one row, to which clauses can be appended
-     * @param rollBack whether to roll the transaction back afterwards, so that the next statement begins a new one
      * @return whether the query found a row
      */
-    boolean insertAndFind(
-            Connection connection, Duration lockTimeout, Sql.Bound insert, Sql.Bound query, boolean rollBack)
+    boolean insertAndFind(Connection connection, Duration lockTimeout, Sql.Bound insert, Sql.Bound query, Timing timing)
             throws SQLException;
 }

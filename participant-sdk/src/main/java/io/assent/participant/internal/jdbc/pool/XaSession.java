@@ -66,6 +66,9 @@ public final class XaSession {
     /** Null unless the latest branch has postponed the insert of its row. */
     private @Nullable DeferredRow deferredRow;
 
+    /** Replaces the query for the latest branch's row at prepare, if the dialect knows a cheaper proof. */
+    private @Nullable String intactQuery;
+
     /** Whether a unit of the branch has selected a tenant without using it. {@code TenantSelection} has the rule. */
     private boolean unusedSelection;
 
@@ -146,6 +149,7 @@ public final class XaSession {
         endedByDatabase = false;
         unusedSelection = false;
         deferredRow = null;
+        intactQuery = null;
     }
 
     /** Records that the branch has been rolled back in order to {@link #begin} again, so that its level may change. */
@@ -188,10 +192,15 @@ public final class XaSession {
         return resource instanceof CheckingResource;
     }
 
+    /** Sets a query that finds a row for as long as the branch has its own, and takes less planning. */
+    public void proveIntactBy(String query) {
+        intactQuery = query;
+    }
+
     /** Calls XA prepare, with the query if the resource {@linkplain #checksAtPrepare can run it}. */
-    public int prepare(Xid branch, Supplier<String> intactQuery) throws XAException {
+    public int prepare(Xid branch, Supplier<String> rowQuery) throws XAException {
         return resource() instanceof CheckingResource checking
-                ? checking.prepareIfIntact(branch, intactQuery.get())
+                ? checking.prepareIfIntact(branch, Objects.requireNonNullElseGet(intactQuery, rowQuery))
                 : resource.prepare(branch);
     }
 

@@ -4,6 +4,7 @@ import io.assent.participant.facts.Dialect;
 import io.assent.participant.internal.jdbc.LocalTransactions;
 import io.assent.participant.internal.jdbc.dialect.DatabaseTraits;
 import io.assent.participant.internal.jdbc.dialect.PipelinedInsert;
+import io.assent.participant.internal.jdbc.dialect.PipelinedInsert.Timing;
 import io.assent.participant.internal.jdbc.pool.XaSession;
 import io.assent.participant.internal.jdbc.sql.JdbcCall;
 import io.assent.participant.internal.jdbc.sql.Sql;
@@ -31,7 +32,7 @@ record BranchRowInserter(BranchTable table, Dialect dialect, DatabaseTraits trai
     /** Inserts the row now. */
     Optional<Obstacle> insert(Connection branch, TransactionId transaction) throws SQLException {
         if (dialect instanceof PipelinedInsert pipeline) {
-            Optional<Obstacle> obstacle = insertPipelined(pipeline, branch, transaction, /* rollBack= */ false);
+            Optional<Obstacle> obstacle = insertPipelined(pipeline, branch, transaction, Timing.LATER);
             return obstacle.isPresent() || seesLatest(branch) ? obstacle : checkHorizonOutside(transaction);
         }
         table.insertBranchRow(branch, transaction);
@@ -43,13 +44,16 @@ record BranchRowInserter(BranchTable table, Dialect dialect, DatabaseTraits trai
      * tried and rolled back now, and the session repeats it before the application's first query (rule P3).
      */
     Optional<Obstacle> insertOrDefer(Connection branch, TransactionId transaction) throws SQLException {
-        if (!(dialect instanceof PipelinedInsert pipeline) || seesLatest(branch)) {
+        if (!(dialect instanceof PipelinedInsert pipeline)) {
             return insert(branch, transaction);
         }
-        Optional<Obstacle> obstacle = insertPipelined(pipeline, branch, transaction, /* rollBack= */ true);
+        if (seesLatest(branch)) {
+            return insertPipelined(pipeline, branch, transaction, Timing.FIRST);
+        }
+        Optional<Obstacle> obstacle = insertPipelined(pipeline, branch, transaction, Timing.TRIAL);
         // The first insert needs no other connection: its snapshot shows any horizon that had freed the key.
-        JdbcCall first = deferred(
-                branch, transaction, own -> insertPipelined(pipeline, own, transaction, /* rollBack= */ false));
+        JdbcCall first =
+                deferred(branch, transaction, own -> insertPipelined(pipeline, own, transaction, Timing.LATER));
         JdbcCall withSnapshot = deferred(branch, transaction, own -> insert(own, transaction));
         XaSession.of(branch).deferRow(first, withSnapshot);
         return obstacle;
@@ -79,11 +83,10 @@ record BranchRowInserter(BranchTable table, Dialect dialect, DatabaseTraits trai
 
     /** Inserts the row and checks the horizon in one round trip. */
     private Optional<Obstacle> insertPipelined(
-            PipelinedInsert pipeline, Connection branch, TransactionId transaction, boolean rollBack)
-            throws SQLException {
+            PipelinedInsert pipeline, Connection branch, TransactionId transaction, Timing timing) throws SQLException {
         Sql.Bound insert = table.branchRowInsert(transaction);
         Sql.Bound horizon = DatabaseLedger.horizonQuery(traits, transaction);
-        return forgottenIf(pipeline.insertAndFind(branch, BranchTable.LOCK_TIMEOUT, insert, horizon, rollBack));
+        return forgottenIf(pipeline.insertAndFind(branch, BranchTable.LOCK_TIMEOUT, insert, horizon, timing));
     }
 
     private Optional<Obstacle> checkHorizonOutside(TransactionId transaction) throws SQLException {

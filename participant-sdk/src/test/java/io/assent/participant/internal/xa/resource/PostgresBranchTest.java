@@ -164,6 +164,22 @@ class PostgresBranchTest extends BranchContract {
         branch.rollBack();
     }
 
+    @ParameterizedTest
+    @CsvSource({"SELECT 1, PREPARED", "RESET ALL, PREPARED", "ROLLBACK, FAILED", "ROLLBACK TO SAVEPOINT early, FAILED"})
+    void prepareAfterALateInsertOfTheRowSucceedsOnlyIfThatRowRemains_P10(String statement, PrepareResult expected)
+            throws SQLException {
+        TransactionId transaction = transaction();
+        ResourceBranch branch = elsewhere(transaction);
+        assertThat(branch.begin(opening(true, false, Isolation.DEFAULT))).isEmpty();
+        execute(branch.connection(), "SAVEPOINT early");
+        assertThat(branch.begin(opening(false, true, Isolation.DEFAULT))).isEmpty();
+        execute(branch.connection(), statement);
+        insert(branch, transaction);
+
+        assertThat(branch.prepare()).isEqualTo(expected);
+        branch.rollBack();
+    }
+
     static Stream<Named<ThrowingConsumer<Connection>>> indirectRollbacks() {
         return Stream.of(
                 Named.of(

@@ -123,11 +123,12 @@ final class PostgresDialect implements Dialect, BuiltInDialect, PipelinedInsert 
      */
     @Override
     public boolean insertAndFind(
-            Connection connection, Duration timeout, Sql.Bound insert, Sql.Bound query, boolean rollBack)
+            Connection connection, Duration timeout, Sql.Bound insert, Sql.Bound query, Timing timing)
             throws SQLException {
         String statements = durably(insert.text() + " WHERE " + limitLockWaits(timeout, ROW_MARKER)
-                + " IS NOT NULL RETURNING pg_backend_pid(), " + restoreLockTimeout(ROW_MARKER) + "; " + query.text()
-                + (rollBack ? "; ROLLBACK" : ""));
+                + " IS NOT NULL RETURNING pg_backend_pid() || ' ' || pg_current_xact_id(), "
+                + restoreLockTimeout(ROW_MARKER) + "; " + query.text()
+                + (timing == Timing.TRIAL ? "; ROLLBACK" : ""));
         String[] values =
                 Stream.concat(insert.values().stream(), query.values().stream()).toArray(String[]::new);
         List<Optional<String>> results = Sql.firstValues(connection, statements, values);
@@ -135,10 +136,21 @@ final class PostgresDialect implements Dialect, BuiltInDialect, PipelinedInsert 
             throw new SQLException("The driver returned an incomplete result for: " + statements);
         }
         if (connection.isWrapperFor(XaSession.class)) {
+            XaSession session = XaSession.of(connection);
+            String[] ids = results.getFirst().orElseThrow().split(" ", 2);
             // Behind a pooler, each transaction can have another server process.
-            XaSession.of(connection).permit().setSession(results.getFirst().orElseThrow(), !rollBack);
+            session.permit().setSession(ids[0], timing != Timing.TRIAL);
+            if (timing == Timing.FIRST) {
+                session.proveIntactBy(seesRowOf(ids[1]));
+            }
         }
         return results.getLast().isPresent();
+    }
+
+    /** A row that precedes all savepoints is visible in its own transaction, and in others once that has committed. */
+    private static String seesRowOf(String xid) {
+        return "SELECT 1 WHERE pg_current_xact_id_if_assigned() = '" + xid + "' OR (pg_xact_status('" + xid
+                + "') = 'committed' AND pg_current_xact_id_if_assigned() IS NOT NULL)";
     }
 
     private String durably(String statements) {
