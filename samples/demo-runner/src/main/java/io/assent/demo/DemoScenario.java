@@ -6,11 +6,13 @@ import io.assent.demo.cluster.DemoException;
 import io.assent.demo.cluster.LedgerAudit;
 import io.assent.demo.cluster.LocalCluster;
 import io.assent.demo.cluster.ScriptedTransfers;
+import io.assent.demo.cluster.TotalAuditor;
 import io.assent.demo.cluster.TransferLoad;
 import io.assent.launcher.BankDatabase;
 import io.assent.launcher.ChildProcess;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Server;
+import io.assent.participant.Deadline;
 import io.assent.participant.DistributedDeadlockException;
 import io.assent.participant.TransactionAbortedException;
 import io.assent.participant.internal.http.coordinator.RestCoordinatorClient;
@@ -34,6 +36,7 @@ final class DemoScenario {
 
     private static final BigDecimal OPENING_BALANCE = new BigDecimal("100.00");
     private static final int DEADLOCK_ATTEMPTS = 5;
+    private static final Duration READING_TIME = Duration.ofSeconds(3);
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
     private final LocalCluster cluster;
@@ -63,6 +66,7 @@ final class DemoScenario {
         await("the first 50 transfers commit", () -> load.committed() >= 50);
         output.event(
                 load.committed() + " transfers committed. " + TransferLoad.CLIENTS + " clients send at each kill.");
+        readTotals();
         Server firstLeader = leader();
         Duration failoverGap = killLeader(firstLeader);
         if (protocol == Protocol.TWO_PHASE) {
@@ -113,6 +117,22 @@ final class DemoScenario {
     private BigDecimal total() {
         return OPENING_BALANCE.multiply(
                 BigDecimal.valueOf((long) cluster.banks().size() * accounts().size()));
+    }
+
+    private void readTotals() {
+        output.heading("Summing both banks while the transfers run");
+        TotalAuditor auditor = new TotalAuditor(cluster.banks(), total(), TIMEOUT);
+        Deadline end = Deadline.in(READING_TIME);
+        Deadline timeout = Deadline.in(TIMEOUT);
+        // On a slow machine, the first pauses can reach their limit.
+        while (!end.isOver() || (auditor.consistent().right() == 0 && !timeout.isOver())) {
+            auditor.read();
+        }
+        output.event("With plain reads:  " + auditor.plain() + ".");
+        output.event("In a commit pause: " + auditor.consistent() + ".");
+        if (auditor.consistent().wrong() > 0 || auditor.consistent().right() == 0) {
+            throw new DemoException("The reads in a commit pause gave no total, or one other than " + total() + ".");
+        }
     }
 
     private void awaitReady(List<Server> servers) {
@@ -307,6 +327,7 @@ final class DemoScenario {
                 .toList());
         output.line("Open the console at " + consoleUrl() + ", or try these commands:");
         output.transferCommands(cluster.bankA(), cluster.bankB());
+        output.line("  curl -s '" + cluster.bankA().url() + ClusterClient.consistentTotalPath(cluster.banks()) + "'");
         output.line("  curl -s " + cluster.coordinators().getFirst().url() + "/v1/cluster");
     }
 }
