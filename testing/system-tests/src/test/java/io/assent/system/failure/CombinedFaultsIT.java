@@ -31,9 +31,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.convert.DurationStyle;
 
 /**
- * Transfers money under all protocols and runs sagas while {@link RandomFaults} are combined. It then leaves the
- * cluster idle for the last third of the run, in which its use of resources must stay level. By default, there is only
- * the first round of faults: a kill, a pause and a partition.
+ * Transfers money under all protocols, reads the total and runs sagas while {@link RandomFaults} are combined. It then
+ * leaves the cluster idle for the last third of the run, in which its use of resources must stay level. By default,
+ * there is only the first round of faults: a kill, a pause and a partition.
  */
 @SystemTest
 class CombinedFaultsIT {
@@ -44,6 +44,9 @@ class CombinedFaultsIT {
 
     private static final Duration IDLE = DurationStyle.detectAndParse(
             System.getProperty("assent.faults.idle", DURATION.dividedBy(3).toString()));
+
+    /** Whether every round kills a leader and a bank, which few random rounds do. */
+    private static final boolean KILLS = Boolean.getBoolean("assent.faults.kills");
 
     /** With the snapshot interval, this makes an hour stand for four days. */
     private static final Duration RETENTION = Duration.ofMinutes(15);
@@ -77,18 +80,22 @@ class CombinedFaultsIT {
         try (LocalCluster cluster = new LocalCluster(
                         nodes.members(), bank(hosts.network()), Databases.EMBEDDED, directory, hosts.network()::host);
                 KeyedTransfers transfers = new KeyedTransfers(cluster, history, RETENTION);
+                RunningAudit audit = new RunningAudit(cluster, history);
                 SagaWorkload sagas = new SagaWorkload(
                         cluster, history, RETENTION, hosts.network().localAddress())) {
             cluster.start();
             cluster.all().forEach(new ClusterClient(Timeouts.REQUEST)::awaitReady);
             RandomFaults faults = new RandomFaults(SEED, hosts, nodes, cluster, history);
             transfers.start();
+            audit.start();
             sagas.start(SEED, faults::clockWasWrong);
             transfers.awaitRecovery();
             long end = System.nanoTime() + DURATION.minus(IDLE).toNanos();
             boolean more = IDLE.compareTo(DURATION) < 0;
             for (int round = 1; more; round++) {
-                if (round == 1) {
+                if (KILLS) {
+                    faults.killLeaderAndBank();
+                } else if (round == 1) {
                     faults.injectFirstRound();
                     assertThat(faults.inEffect()).containsExactlyInAnyOrder(Fault.KILL, Fault.PAUSE, Fault.PARTITION);
                 } else {
@@ -99,12 +106,14 @@ class CombinedFaultsIT {
                     Polling.pause(CALM);
                 }
                 transfers.awaitRecovery();
+                audit.awaitRecovery();
                 more = System.nanoTime() - end < 0;
                 if (more) {
                     sagas.awaitRecovery(); // After the last round, they finish while the transfers are verified.
                 }
             }
             sagas.stop();
+            audit.verify();
             transfers.verify();
             sagas.verify();
             stayIdle(hosts, nodes, history);

@@ -41,6 +41,9 @@ final class KeyedTransfers implements AutoCloseable {
     private static final BigDecimal BALANCE = new BigDecimal("100000.00");
     private static final int SAMPLE = 100;
 
+    /** The money in both banks, each of which has one account for each protocol and initiator. */
+    static final BigDecimal TOTAL = BALANCE.multiply(BigDecimal.valueOf(4L * Protocol.values().length));
+
     /** An answer about a transaction, which cannot have begun before {@code sentAt} on the monotonic clock. */
     private record Answer(String key, String body, String transaction, long sentAt) {}
 
@@ -195,8 +198,7 @@ final class KeyedTransfers implements AutoCloseable {
         ChildProcess.stopAll(cluster.banks());
         LedgerAudit audit = LedgerAudit.read(cluster.databases());
         Set<String> inLedgers = audit.committed();
-        assertThat(audit.violations(BALANCE.multiply(BigDecimal.valueOf(4L * Protocol.values().length)), List.of()))
-                .isEmpty();
+        assertThat(audit.violations(TOTAL, List.of())).isEmpty();
         assertThat(inLedgers).as("one transaction for each key").hasSize(committedByKey.size());
         outcomes.forEach((id, outcome) ->
                 assertThat(inLedgers.contains(id)).as("%s is %s", id, outcome).isEqualTo(outcome.equals("COMMITTED")));

@@ -7,7 +7,9 @@ import io.assent.demo.cluster.LocalCluster;
 import io.assent.launcher.Polling;
 import io.assent.launcher.Ports;
 import io.assent.launcher.Server;
+import io.assent.protocol.api.ClusterView;
 import io.assent.system.PlainHttp;
+import io.assent.system.Timeouts;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -98,6 +100,21 @@ final class RandomFaults {
                         .sorted(Comparator.comparing(each -> each != Fault.MEMBERSHIP_CHANGE))
                         .toList(),
                 fault -> choose(cluster.all()));
+    }
+
+    /** Kills the leader of a random group, and a bank once the next leader has had some seconds. */
+    void killLeaderAndBank() {
+        int group = random.nextInt(groups);
+        Server leader = server(Polling.untilPresent(
+                "group " + group + " has a leader",
+                Timeouts.CONDITION,
+                () -> client.get(nodes.members().getFirst(), "/v1/cluster", ClusterView.class)
+                        .map(view -> view.groups().get(group).leader())));
+        for (Server victim : List.of(leader, choose(cluster.banks()))) {
+            Polling.pause(Duration.ofMillis(5_000 + random.nextInt(5_000)));
+            kill(victim);
+            history.announce(Fault.KILL + " " + victim.name() + (victim.equals(leader) ? " group=" + group : ""));
+        }
     }
 
     /** Returns which of a kill, a pause and a partition are in effect. */
