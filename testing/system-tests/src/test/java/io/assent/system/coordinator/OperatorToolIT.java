@@ -60,6 +60,10 @@ class OperatorToolIT {
             cancelAndSettleASaga();
             assertThat(assent(OK, "backup create first")).contains("groups=1");
             changeCluster();
+            Polling.until(
+                    "a program runs in a pause of both groups",
+                    Timeouts.CONDITION,
+                    () -> run("pause --limit 5s -- echo total=200").output().contains("total=200"));
             replaceDeadNode();
             restoreFromSurvivor(servers);
 
