@@ -3,17 +3,20 @@ package io.assent.bank;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.assent.bank.account.AccountView;
+import io.assent.launcher.Polling;
 import io.assent.participant.CoordinatorClient;
 import io.assent.participant.Deadline;
 import io.assent.protocol.FullTierTest;
 import io.assent.protocol.Protocol;
 import io.assent.protocol.TransactionId;
+import io.assent.system.Timeouts;
 import io.assent.test.AssentTest;
 import io.assent.test.AssentTestInitializer;
 import io.assent.test.AssentTestKit;
 import io.assent.test.Point;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
@@ -21,6 +24,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -103,6 +107,41 @@ class TransferIT {
 
         assent.assertAborted();
         assertBalances(100, 0);
+    }
+
+    @Test
+    void consistentTotalIncludesACommittedTransferAtBothBanks() {
+        String before = totalOf("/total/consistent?bank-a={a}&bank-b={b}");
+
+        transfer(30, Protocol.TWO_PHASE).expectStatus().isOk();
+
+        assertThat(totalOf("/total/consistent?bank-a={a}&bank-b={b}")).isEqualTo(before);
+        assertThat(totalOf("/total/consistent?bank-a={a}"))
+                .isEqualTo(totalOf("/total"))
+                .isNotEqualTo(before);
+    }
+
+    /** Retries, because a pause can reach its limit on a busy machine. */
+    private String totalOf(String path) {
+        return Polling.untilPresent(
+                "the bank serves " + path,
+                Timeouts.CONDITION,
+                () -> Optional.of(http.get()
+                                .uri(payer.bank() + path, payer.bank(), payee.bank())
+                                .exchange()
+                                .returnResult(String.class))
+                        .filter(result -> result.getStatus().is2xxSuccessful())
+                        .map(result -> result.getResponseBody()));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "http://localhost@127.0.0.1", "http://127.0.0.2", "not a URL"})
+    void consistentTotalRejectsAUrlThatATransferCouldNotUse(String url) {
+        http.get()
+                .uri(payer.bank() + "/total/consistent?bank-b={url}", url)
+                .exchange()
+                .expectStatus()
+                .isBadRequest();
     }
 
     /** The endpoint's URL leads to bank B, which ignores the messages for another participant. */
