@@ -149,8 +149,8 @@ class DestinationTableTest {
     @DistributedTransactional
     static class Initiating extends Declared {}
 
-    static final class FinalManager extends JdbcTransactionManager {
-        FinalManager(DataSource dataSource) {
+    static final class FinalTransactions extends JdbcTransactionManager {
+        FinalTransactions(DataSource dataSource) {
             super(dataSource);
         }
     }
@@ -171,8 +171,8 @@ class DestinationTableTest {
         }
 
         @Bean(defaultCandidate = false)
-        FinalManager finalManager(@Qualifier("finalDataSource") DataSource dataSource) {
-            return new FinalManager(dataSource);
+        FinalTransactions finalManager(@Qualifier("finalDataSource") DataSource dataSource) {
+            return new FinalTransactions(dataSource);
         }
 
         @Bean(defaultCandidate = false)
