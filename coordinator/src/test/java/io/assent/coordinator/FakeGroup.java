@@ -333,12 +333,13 @@ final class FakeGroup implements Group {
 
     @Override
     public CompletableFuture<LeaderResponse> pause(Pause pause) {
-        return CompletableFuture.completedFuture(new LeaderResponse.Paused(pause.key()));
+        return CompletableFuture.completedFuture(
+                new LeaderResponse.Paused(pause.key(), pause.limit().toMillis()));
     }
 
     @Override
     public CompletableFuture<LeaderResponse> endPause(long key) {
-        return CompletableFuture.completedFuture(new LeaderResponse.Paused(key));
+        return CompletableFuture.completedFuture(new LeaderResponse.Paused(key, 0));
     }
 
     @Override

@@ -73,8 +73,9 @@ public interface Group {
      * @param key the number with which the reader ends the pause
      * @param limit the longest time for which commits are held
      * @param maxWait the longest time for which the request waits for its turn
+     * @param timeLeft the time after which the pause ends at the latest, including that wait
      */
-    record Pause(long key, PauseScope scope, Duration limit, Duration maxWait) {}
+    record Pause(long key, PauseScope scope, Duration limit, Duration maxWait, Duration timeLeft) {}
 
     /** Returns the group number. */
     int number();

@@ -41,8 +41,12 @@ public sealed interface LeaderResponse {
     /** A completed read barrier: everything acknowledged before the request has been applied locally. */
     record Barrier(long index, long term) implements LeaderResponse {}
 
-    /** A commit pause is confirmed, or has lasted until the request to end it. */
-    record Paused(long ticket) implements LeaderResponse {}
+    /**
+     * A commit pause is confirmed, or has lasted until the request to end it.
+     *
+     * @param millisLeft the time until the pause ends by itself
+     */
+    record Paused(long ticket, long millisLeft) implements LeaderResponse {}
 
     /**
      * A commit pause was refused, or has not lasted until the request to end it.

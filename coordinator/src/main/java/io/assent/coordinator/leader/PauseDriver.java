@@ -60,13 +60,14 @@ final class PauseDriver implements PauseQueue.Host {
                         pause.scope(),
                         pause.limit().toMillis(),
                         pause.maxWait().toMillis(),
+                        pause.timeLeft().toMillis(),
                         refusal -> request.response().complete(toResponse(refusal, ticket))),
                 context.now());
     }
 
-    private static LeaderResponse toResponse(@Nullable PauseRefusal refusal, long ticket) {
+    private LeaderResponse toResponse(@Nullable PauseRefusal refusal, long ticket) {
         if (refusal == null) {
-            return new LeaderResponse.Paused(ticket);
+            return new LeaderResponse.Paused(ticket, queue.timeLeft(context.now()));
         }
         return refusal == PauseRefusal.Plain.STEPPING_DOWN
                 ? LeaderResponse.Plain.LEADER_CHANGED
@@ -84,7 +85,7 @@ final class PauseDriver implements PauseQueue.Host {
         CompletableFuture<LeaderResponse> barrier = new CompletableFuture<>();
         var unused = barrier.thenAccept(result -> {
             boolean sameTerm = result instanceof LeaderResponse.Barrier applied && applied.term() == table.term();
-            request.response().complete(sameTerm ? new LeaderResponse.Paused(ticket.getAsLong()) : broken);
+            request.response().complete(sameTerm ? new LeaderResponse.Paused(ticket.getAsLong(), 0) : broken);
         });
         pipeline.addBarrier(barrier);
     }

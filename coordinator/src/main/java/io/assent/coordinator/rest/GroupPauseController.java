@@ -45,11 +45,12 @@ final class GroupPauseController {
      *
      * @param groups the number of groups that the reader pauses
      * @param pause the body of the reader's request, if it has one
+     * @param millisLeft the time until group 0 resumes, with which any other group begins
      */
-    record Part(int group, int groups, long key, @Nullable PauseRequest pause) {}
+    record Part(int group, int groups, long key, @Nullable PauseRequest pause, long millisLeft) {}
 
     /** A leader's response if the pause is confirmed, or has lasted until its end. */
-    record Ticket(long ticket) {}
+    record Ticket(long ticket, long millisLeft) {}
 
     GroupPauseController(ClusterLayout layout, LeaderRouting routing, TransactionResponses responses) {
         this.layout = layout;
@@ -69,7 +70,7 @@ final class GroupPauseController {
 
     ResponseEntity<?> begin(Part part, IncomingRequest request) {
         Group.Pause pause = read(part);
-        Duration timeout = pause.maxWait().plus(pause.limit()).plus(TIMEOUT);
+        Duration timeout = pause.timeLeft().plus(TIMEOUT);
         return routing.atLeader(
                 groupOf(part),
                 request,
@@ -94,7 +95,7 @@ final class GroupPauseController {
         return layout.namedGroup(Integer.toString(part.group())).id();
     }
 
-    /** Validates a request. Readers queue at group 0, and a wait at another group counts against its limit there. */
+    /** Validates a request. Readers queue at group 0, and no other group holds commits after that one has resumed (C7). */
     private static Group.Pause read(Part part) {
         PauseRequest body = Objects.requireNonNullElse(part.pause(), new PauseRequest(null, null));
         FieldErrors errors = new FieldErrors();
@@ -115,12 +116,16 @@ final class GroupPauseController {
         PauseScope scope = named == null
                 ? PauseScope.ALL
                 : new PauseScope(named.stream().map(String::valueOf).collect(Collectors.toSet()));
-        return new Group.Pause(part.key(), scope, limit, part.group() == 0 ? PauseRequest.MAX_WAIT : limit);
+        Duration timeLeft = part.group() == 0
+                ? PauseRequest.MAX_WAIT.plus(limit)
+                : Duration.ofMillis(Math.clamp(part.millisLeft(), 0, limit.toMillis()));
+        return new Group.Pause(part.key(), scope, limit, PauseRequest.MAX_WAIT, timeLeft);
     }
 
     private Optional<ResponseEntity<?>> toResponse(LeaderResponse result, Group group, IncomingRequest request) {
         return switch (result) {
-            case LeaderResponse.Paused paused -> Optional.of(ResponseEntity.ok(new Ticket(paused.ticket())));
+            case LeaderResponse.Paused paused ->
+                Optional.of(ResponseEntity.ok(new Ticket(paused.ticket(), paused.millisLeft())));
             case LeaderResponse.NotPaused(PauseRefusal refusal) ->
                 throw refusal == null
                         ? broken("The pause of group " + group.number()

@@ -1,6 +1,7 @@
 package io.assent.coordinator.rest;
 
 import io.assent.coordinator.rest.GroupPauseController.Part;
+import io.assent.coordinator.rest.GroupPauseController.Ticket;
 import io.assent.coordinator.routing.ClusterLayout;
 import io.assent.coordinator.routing.IncomingRequest;
 import io.assent.coordinator.routing.RejectedRequestException;
@@ -53,14 +54,16 @@ final class PauseController {
         IncomingRequest incoming = IncomingRequest.of(request);
         int groups = PauseId.groupsToPause(layout.catalog());
         long key = random.nextLong();
-        IntFunction<Long> begin = group -> begin(new Part(group, groups, key, body), incoming);
-        List<Long> tickets = new ArrayList<>(List.of(begin.apply(0)));
+        Ticket first = begin(new Part(0, groups, key, body, 0), incoming);
+        List<Long> tickets = new ArrayList<>(List.of(first.ticket()));
         try {
-            tickets.addAll(inParallel(IntStream.range(1, groups), begin));
+            tickets.addAll(inParallel(
+                    IntStream.range(1, groups),
+                    group -> begin(new Part(group, groups, key, body, first.millisLeft()), incoming)));
         } catch (RuntimeException e) {
             // Commits need not wait for the limit, and the reader need not wait for a group without a leader.
             IntStream.range(0, groups).forEach(group -> {
-                var unused = start(() -> end(new Part(group, groups, key, null), incoming));
+                var unused = start(() -> end(new Part(group, groups, key, null, 0), incoming));
             });
             throw e;
         }
@@ -77,21 +80,21 @@ final class PauseController {
                         "id", "must be the ID that this cluster returned when the pause began"));
         List<Long> tickets = inParallel(
                 IntStream.range(0, pause.groups()),
-                group -> end(new Part(group, pause.groups(), pause.key(), null), incoming));
+                group -> end(new Part(group, pause.groups(), pause.key(), null, 0), incoming));
         if (!PauseId.of(pause.key(), tickets).equals(pause)) {
             throw GroupPauseController.broken("The pause was interrupted");
         }
         return ResponseEntity.noContent().build();
     }
 
-    private long begin(Part part, IncomingRequest incoming) {
+    private Ticket begin(Part part, IncomingRequest incoming) {
         return ticketOf(
                 leaders.begin(part, toRequest(ApiPaths.CLUSTER_PAUSE, part, incoming)),
                 () -> GroupPauseController.refused(
                         part.group(), "its leader runs a release without commit pauses. Upgrade all coordinators"));
     }
 
-    private long end(Part part, IncomingRequest incoming) {
+    private Ticket end(Part part, IncomingRequest incoming) {
         return ticketOf(
                 leaders.end(part, toRequest(ApiPaths.CLUSTER_RESUME, part, incoming)),
                 () -> GroupPauseController.broken("The leader of group " + part.group() + " has changed"));
@@ -106,7 +109,7 @@ final class PauseController {
      *
      * @param ofOlderRelease supplies the exception for a leader that lacks the route
      */
-    private static long ticketOf(ResponseEntity<?> response, Supplier<RejectedRequestException> ofOlderRelease) {
+    private static Ticket ticketOf(ResponseEntity<?> response, Supplier<RejectedRequestException> ofOlderRelease) {
         if (response.getStatusCode().isSameCodeAs(HttpStatus.NOT_FOUND)) {
             throw ofOlderRelease.get();
         }
@@ -115,7 +118,9 @@ final class PauseController {
                 ? JsonMapper.shared().readTree(forwarded)
                 : JsonMapper.shared().valueToTree(response.getBody());
         if (response.getStatusCode().isSameCodeAs(HttpStatus.OK)) {
-            return body.required("ticket").longValue();
+            return new Ticket(
+                    body.required("ticket").longValue(),
+                    body.required("millisLeft").longValue());
         }
         throw RejectedRequestException.of(
                 ProblemType.ofUrn(body.path("type").asString("")).orElse(ProblemType.NO_QUORUM),
@@ -123,9 +128,10 @@ final class PauseController {
     }
 
     /** Calls all groups at the same time, and waits for all of them before it throws a failure. */
-    private static List<Long> inParallel(IntStream groups, IntFunction<Long> call) {
-        List<CompletableFuture<Long>> calls =
-                groups.mapToObj(group -> start(() -> call.apply(group))).toList();
+    private static List<Long> inParallel(IntStream groups, IntFunction<Ticket> call) {
+        List<CompletableFuture<Long>> calls = groups.mapToObj(
+                        group -> start(() -> call.apply(group).ticket()))
+                .toList();
         try {
             CompletableFuture.allOf(calls.toArray(CompletableFuture<?>[]::new)).join();
             return calls.stream().map(CompletableFuture::join).toList();
@@ -134,7 +140,7 @@ final class PauseController {
         }
     }
 
-    private static CompletableFuture<Long> start(Supplier<Long> call) {
+    private static <T> CompletableFuture<T> start(Supplier<T> call) {
         return CompletableFuture.supplyAsync(call, Thread::startVirtualThread);
     }
 }

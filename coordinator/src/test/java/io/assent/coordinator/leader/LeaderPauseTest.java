@@ -63,8 +63,8 @@ class LeaderPauseTest {
 
     private CompletableFuture<LeaderResponse> pause(long key, String... participants) {
         PauseScope scope = new PauseScope(participants.length == 0 ? Set.of("a", "b") : Set.of(participants));
-        return fixture.submit(
-                new Request.Pause(new Group.Pause(key, scope, LIMIT, MAX_WAIT), new CompletableFuture<>()));
+        return fixture.submit(new Request.Pause(
+                new Group.Pause(key, scope, LIMIT, MAX_WAIT, MAX_WAIT.plus(LIMIT)), new CompletableFuture<>()));
     }
 
     private CompletableFuture<LeaderResponse> end(long key) {
@@ -100,6 +100,28 @@ class LeaderPauseTest {
                 .extracting(Timeline.Event::detail)
                 .containsOnlyOnce(PauseDriver.HELD);
         assertThat(fixture.pauses).containsExactly("ENDED 0");
+    }
+
+    @Test
+    @Tag("C7")
+    void resumesWhenTheTimeLeftInTheFirstGroupHasPassedAlthoughThePauseHadToWait() {
+        Duration quarter = LIMIT.dividedBy(4);
+        assertConfirmed(pause(1));
+        fixture.advanceTime(quarter);
+        var unused = end(1);
+        Group.Pause late = new Group.Pause(2, PauseScope.ALL, LIMIT, MAX_WAIT, quarter.multipliedBy(2));
+        CompletableFuture<LeaderResponse> pause = fixture.submit(new Request.Pause(late, new CompletableFuture<>()));
+
+        fixture.advanceTime(quarter);
+        TransactionId id = decide("a", "b");
+        assertThat(pause)
+                .isCompletedWithValueMatching(response ->
+                        response instanceof LeaderResponse.Paused paused && paused.millisLeft() == quarter.toMillis());
+        assertThat(stateOf(id)).isEqualTo(Transaction.State.ACTIVE);
+
+        fixture.advanceTime(quarter);
+        fixture.applyAll();
+        assertThat(stateOf(id)).isEqualTo(Transaction.State.COMMITTING);
     }
 
     @Test
@@ -248,7 +270,8 @@ class LeaderPauseTest {
         fixture.applyAll();
 
         assertConfirmed(end);
-        assertThat(end).isCompletedWithValue(pause.join());
+        long ticket = ((LeaderResponse.Paused) pause.join()).ticket();
+        assertThat(end).isCompletedWithValue(new LeaderResponse.Paused(ticket, 0));
     }
 
     @Test

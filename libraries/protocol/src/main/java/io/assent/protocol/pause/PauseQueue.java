@@ -76,6 +76,7 @@ public final class PauseQueue {
      * @param ticket a random number that distinguishes this pause from others with the same key
      * @param limit the longest time for which commits are held
      * @param maxWait the longest time for which the request waits for its turn
+     * @param timeLeft the time after which the pause ends even if it has had to wait, so that groups resume together
      * @param response receives null as the confirmation, or else the refusal; called exactly once
      */
     public record Request(
@@ -84,29 +85,33 @@ public final class PauseQueue {
             PauseScope scope,
             long limit,
             long maxWait,
+            long timeLeft,
             Consumer<@Nullable PauseRefusal> response) {}
 
-    private record Waiting(Request request, long until) {}
+    private record Waiting(Request request, long since) {
+
+        long until() {
+            return since + Math.min(request.maxWait(), request.timeLeft());
+        }
+    }
 
     private static final class Pause {
 
         final Request request;
         final PauseScope scope;
         final long beganAt;
+        final long endsAt;
         /** The earlier commits that have not been seen to finish. Later single-member commits are not added. */
         final Deque<TransactionId> awaited;
 
         boolean confirmed;
 
-        Pause(Request request, PauseScope scope, long beganAt, List<TransactionId> awaited) {
-            this.request = request;
+        Pause(Waiting reader, PauseScope scope, long beganAt, List<TransactionId> awaited) {
+            this.request = reader.request();
             this.scope = scope;
             this.beganAt = beganAt;
+            this.endsAt = Math.min(beganAt + request.limit(), reader.since() + request.timeLeft());
             this.awaited = new ArrayDeque<>(awaited);
-        }
-
-        long endsAt() {
-            return beganAt + request.limit();
         }
     }
 
@@ -121,13 +126,18 @@ public final class PauseQueue {
         if (waiting.size() >= MAX_WAITING) {
             request.response().accept(PauseRefusal.Plain.NO_TURN);
         } else {
-            waiting.add(new Waiting(request, now + request.maxWait()));
+            waiting.add(new Waiting(request, now));
         }
     }
 
     /** Returns whether the leader must hold the request that would take a transaction to the next state (C1). */
     public boolean holds(CoordinatorRole before, CoordinatorRole next) {
         return current != null && current.scope.holds(before, next);
+    }
+
+    /** Returns the time until the current pause ends by itself, or 0 if there is none. */
+    public long timeLeft(long now) {
+        return current == null ? 0 : Math.max(0, current.endsAt - now);
     }
 
     /** Returns whether a pause is waiting for earlier commits, whose messages should then not be delayed (C2). */
@@ -152,24 +162,25 @@ public final class PauseQueue {
      * @return the time at which this method must be called again, unless an event occurs earlier
      */
     public long advance(long now) {
-        if (current != null && now >= current.endsAt()) {
+        if (current != null && now >= current.endsAt) {
             if (!current.confirmed) {
                 current.request.response().accept(new PauseRefusal.Unfinished(current.awaited.getFirst()));
             }
             finish(current, Ending.EXPIRED, now);
         }
         while (current == null && !waiting.isEmpty() && now >= restsUntil && isSettled()) {
-            begin(waiting.remove().request(), now);
+            begin(waiting.remove(), now);
         }
         if (current != null) {
             checkConfirmation(current);
         }
-        long next = current == null ? Long.MAX_VALUE : current.endsAt();
+        long next = current == null ? Long.MAX_VALUE : current.endsAt;
         return waiting.isEmpty() ? next : Math.min(next, refuseOverdue(now));
     }
 
     /** Must follow the check of the floor, because LEARNED can add a transaction to the log until SETTLED (C3). */
-    private void begin(Request request, long now) {
+    private void begin(Waiting reader, long now) {
+        Request request = reader.request();
         for (OpenTransaction found : host.state().open()) {
             OpenTransaction open =
                     table.contains(found.id()) ? null : host.state().open(found.id());
@@ -188,7 +199,7 @@ public final class PauseQueue {
                 return;
             }
         }
-        current = new Pause(request, scope, now, awaited);
+        current = new Pause(reader, scope, now, awaited);
     }
 
     private Stream<CoordinatorRole> roles() {

@@ -161,7 +161,9 @@ class PauseHooks extends Hooks {
                             .moment("refused: " + (refusal instanceof PauseRefusal.Plain ? refusal : "UNFINISHED"));
                 }
             };
-            queue.add(new PauseQueue.Request(key, ticket, scope, limit, MAX_WAIT, response), leader.now());
+            queue.add(
+                    new PauseQueue.Request(key, ticket, scope, limit, MAX_WAIT, MAX_WAIT + limit, response),
+                    leader.now());
             if (!advancing) {
                 advance();
             }
