@@ -265,7 +265,7 @@ class PostgresBranchTest extends BranchContract {
         insert(branch, transaction);
 
         assertThat(branch.prepare()).isEqualTo(PrepareResult.FAILED);
-        assertThat(branch.objection().orElse("")).contains(BuiltInDialect.DAMAGED);
+        assertThat(branch.objection()).contains(BuiltInDialect.DAMAGED);
         branch.rollBackLive();
     }
 

@@ -68,9 +68,10 @@ final class PostgresXaResource implements XAResource, CheckingResource {
                     "SET ROLE " + role.get() + "; SELECT COALESCE((" + intactQuery + ")::text, '" + NOT_INTACT
                             + "')::int; PREPARE TRANSACTION '" + PostgresXid.nameOf(xid) + "'");
         } catch (SQLException e) {
-            boolean damaged = "25P02".equals(e.getSQLState())
-                    || String.valueOf(e.getMessage()).contains(NOT_INTACT);
-            throw damaged
+            if (String.valueOf(e.getMessage()).contains(NOT_INTACT)) {
+                throw failure(XAException.XA_RBROLLBACK, new SQLException(BuiltInDialect.DAMAGED));
+            }
+            throw "25P02".equals(e.getSQLState())
                     ? failure(
                             XAException.XA_RBROLLBACK,
                             new SQLException(BuiltInDialect.DAMAGED + ": " + e.getMessage(), e))
