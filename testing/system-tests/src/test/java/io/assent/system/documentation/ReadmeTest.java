@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 class ReadmeTest {
 
     @Test
-    void ciRunsTheFirstCommandsAndTheClientsChecks() throws IOException {
+    void ciRunsTheFirstCommandsAndThoseOfTheClientsReadmes() throws IOException {
         assertThat(CodeBlocks.containing("README.md", "./demo")
                         .replaceAll(" *#.*", "")
                         .lines())
@@ -30,13 +30,9 @@ class ReadmeTest {
                 .containsPattern("(?m)^PARTS=.* verify .*demo .*clients ")
                 .contains("demo) ./demo --exit ;;")
                 .containsPattern("verify\\) mvn( -B| -ntp)* verify ;;");
-        assertThat(Repository.path("CONTRIBUTING.md"))
-                .content()
-                .contains("`clients/with-servers clients/python/check`");
         for (String client : List.of("clients/typescript", "clients/python")) {
             assertThat(CodeBlocks.of(client + "/README.md"))
-                    .as("Blocks that no test runs")
-                    .isEmpty();
+                    .containsExactly("clients/with-servers " + client + "/check");
             assertThat(script).containsPattern("clients\\) clients/with-servers .*" + client + "/check");
         }
     }
