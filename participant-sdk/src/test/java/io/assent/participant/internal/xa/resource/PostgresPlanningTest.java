@@ -37,16 +37,17 @@ class PostgresPlanningTest {
         url = server.newDatabase();
     }
 
+    /** The check shares its text with the prepare, which names the branch, so the driver cannot reuse it. */
     @ParameterizedTest
-    @CsvSource({"TRANSACTION_READ_COMMITTED, 2", "TRANSACTION_SERIALIZABLE, 4"})
-    void writingBranchOnlyInsertsItsRowAndReadsTheHorizon(String isolation, int statements) throws SQLException {
+    @CsvSource({"TRANSACTION_READ_COMMITTED, 3", "TRANSACTION_SERIALIZABLE, 5"})
+    void writingBranchPlansOnlyTheIntegrityCheckOfItsPrepare(String isolation, int statements) throws SQLException {
         Cost cost = steadyCost(isolation, branch -> {
             assertThat(branch.begin(BranchContract.writing())).isEmpty();
             assertThat(branch.prepare()).isEqualTo(PrepareResult.PREPARED);
             assertThat(branch.commitPrepared()).isTrue();
         });
 
-        assertThat(cost).isEqualTo(new Cost(statements, 0));
+        assertThat(cost).isEqualTo(new Cost(statements, 1));
     }
 
     @Test
