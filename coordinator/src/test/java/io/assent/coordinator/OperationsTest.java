@@ -140,6 +140,8 @@ class OperationsTest {
                         "/v1/sagas/{id}/release",
                         "/v1/sagas/{id}/retry",
                         "/v1/sagas/{id}/settle",
+                        "/v1/pauses",
+                        "/v1/pauses/{id}",
                         "/v1/leases",
                         "/v1/leases/release",
                         "/v1/batch",
