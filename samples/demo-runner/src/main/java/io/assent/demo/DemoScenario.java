@@ -162,7 +162,7 @@ final class DemoScenario {
         kill(leader, "Killed the leader, " + leader.name() + ".");
         load.awaitCommits();
         Duration gap = load.takeLongestCommitGap();
-        output.event(leader().name() + " is the new leader. Commits paused for " + gap.toMillis() + " ms.");
+        output.event(leader().name() + " is the new leader. Commits resumed after " + gap.toMillis() + " ms.");
         // The node starts while the next step runs. The other two are a majority.
         leader.start();
         return gap;
