@@ -540,7 +540,8 @@
                 <!-- A class may have tests in both tiers. Its second report must not replace the first. -->
                 <surefire.reportNameSuffix>system</surefire.reportNameSuffix>
                 <excludedGroups>full</excludedGroups>
-                <test.classes/>
+                <!-- Verifies classes. The training runs name that option, which needs this one. -->
+                <test.classes>-XX:+UnlockDiagnosticVMOptions</test.classes>
                 <test.forks>2</test.forks>
                 <test.slowTierForks>2</test.slowTierForks>
                 <test.quiet>false</test.quiet>
