@@ -12,7 +12,8 @@
  *       changes unless the application has declared them independent.
  * </ul>
  *
- * <p>A statement in a branch passes through three layers, each of which lives longer than the one before:
+ * <p>Each statement has one wrapper, {@code InterceptedStatement}, which sees only the calls that submit SQL. In a branch,
+ * those calls involve three objects, each of which lives longer than the one before:
  *
  * <ol>
  *   <li>{@code BranchConnection} lasts until the application closes it. It keeps {@code commit}, {@code rollback} and
