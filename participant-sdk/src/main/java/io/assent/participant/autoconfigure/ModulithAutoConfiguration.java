@@ -1,5 +1,6 @@
 package io.assent.participant.autoconfigure;
 
+import io.assent.participant.internal.advice.Advisors;
 import io.assent.participant.internal.event.EventTableCheck;
 import io.assent.participant.internal.event.ListenerChecks;
 import io.assent.participant.internal.event.SingleCompletion;
@@ -15,7 +16,8 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.aop.Advisor;
-import org.springframework.aop.support.DefaultPointcutAdvisor;
+import org.springframework.aop.ClassFilter;
+import org.springframework.aop.support.ClassFilters;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -34,6 +36,7 @@ import org.springframework.modulith.events.EventExternalizationConfiguration;
 import org.springframework.modulith.events.EventPublication.Status;
 import org.springframework.modulith.events.core.EventPublicationRegistry;
 import org.springframework.modulith.events.core.EventPublicationRepository;
+import org.springframework.modulith.events.core.EventSerializer;
 import org.springframework.modulith.events.core.Staleness;
 import org.springframework.util.StringUtils;
 import org.springframework.util.function.SingletonSupplier;
@@ -54,33 +57,43 @@ import org.springframework.util.function.SingletonSupplier;
 @ConditionalOnBean({EventPublicationRegistry.class, XaParticipant.class})
 public final class ModulithAutoConfiguration {
 
+    private static final ClassFilter REPOSITORY = Advisors.extensible(EventPublicationRepository.class);
+
     private static final Logger LOG = LoggerFactory.getLogger(ModulithAutoConfiguration.class);
 
     @InfrastructureBean
     static Advisor assentAbortedPublicationsAdvisor(
             ObjectProvider<EventPublicationRegistry> registry, UnitOfWorkTracker units) {
-        AbortedPublications advice = new AbortedPublications(registry::getObject, units);
-        return new DefaultPointcutAdvisor(advice, advice);
+        return Advisors.of(
+                EventPublicationRegistry.class::isAssignableFrom,
+                new AbortedPublications(registry::getObject, units),
+                "store");
     }
 
     @InfrastructureBean
     static Advisor assentEventTableAdvisor(
             UnitOfWorkTracker units, ObjectProvider<JdbcTemplate> jdbc, Environment environment) {
         boolean qualified = StringUtils.hasText(environment.getProperty("spring.modulith.events.jdbc.schema"));
-        EventTableCheck advice = new EventTableCheck(units, () -> qualified ? null : jdbc.getIfUnique());
-        return new DefaultPointcutAdvisor(advice, advice);
+        return Advisors.of(
+                REPOSITORY, new EventTableCheck(units, () -> qualified ? null : jdbc.getIfUnique()), "create");
     }
 
     @InfrastructureBean
     static Advisor assentSingleCompletionAdvisor() {
-        SingleCompletion advice = new SingleCompletion();
-        return new DefaultPointcutAdvisor(advice, advice);
+        return Advisors.of(REPOSITORY, new SingleCompletion(), "markCompleted");
     }
 
     @InfrastructureBean
     static Advisor assentStoredEventChecksAdvisor() {
-        StoredEventChecks advice = new StoredEventChecks();
-        return new DefaultPointcutAdvisor(advice, advice);
+        ClassFilter beans = ClassFilters.union(REPOSITORY, Advisors.extensible(EventSerializer.class));
+        return Advisors.of(
+                beans,
+                new StoredEventChecks(),
+                "serialize",
+                "deserialize",
+                "findFailedPublications",
+                "findIncompletePublications",
+                "findIncompletePublicationsPublishedBefore");
     }
 
     @InfrastructureBean

@@ -3,8 +3,6 @@ package io.assent.participant.internal.event;
 import io.assent.participant.internal.concurrent.BackgroundThreads;
 import io.assent.participant.internal.xa.spring.BranchAccess;
 import io.assent.participant.internal.xa.spring.UnitOfWorkTracker;
-import java.lang.reflect.Method;
-import java.lang.reflect.Modifier;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -16,40 +14,28 @@ import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
-import org.springframework.aop.support.StaticMethodMatcherPointcut;
 import org.springframework.jdbc.core.JdbcTemplate;
-import org.springframework.modulith.events.core.EventPublicationRepository;
 import org.springframework.transaction.IllegalTransactionStateException;
 
 /**
  * Aborts a transaction that stores an event in a tenant's own table. The registry looks for stale and failed
- * publications on threads without a tenant, so it would never resubmit that event.
+ * publications on threads without a tenant, so it would never resubmit that event. The advice must run inside the
+ * repository's transaction.
  */
-public final class EventTableCheck extends StaticMethodMatcherPointcut implements MethodInterceptor {
+public final class EventTableCheck implements MethodInterceptor {
 
     private static final String NO_TABLE = "";
 
     private final UnitOfWorkTracker units;
+    /** Supplies the registry's template, or null if its table needs no check. */
     private final Supplier<@Nullable JdbcTemplate> template;
 
     /** The table that a thread without a tenant found last. */
     private volatile String shared = NO_TABLE;
 
-    /**
-     * Creates the advice, which is also its own pointcut. It must run inside the repository's transaction.
-     *
-     * @param template supplies the registry's template, or null if its table needs no check
-     */
     public EventTableCheck(UnitOfWorkTracker units, Supplier<@Nullable JdbcTemplate> template) {
         this.units = units;
         this.template = template;
-        setClassFilter(type ->
-                !Modifier.isFinal(type.getModifiers()) && EventPublicationRepository.class.isAssignableFrom(type));
-    }
-
-    @Override
-    public boolean matches(Method method, Class<?> targetClass) {
-        return method.getName().equals("create");
     }
 
     @Override

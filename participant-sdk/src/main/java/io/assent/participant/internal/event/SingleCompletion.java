@@ -1,13 +1,10 @@
 package io.assent.participant.internal.event;
 
-import java.lang.reflect.Method;
-import java.lang.reflect.Modifier;
 import java.time.Instant;
 import java.util.Objects;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
-import org.springframework.aop.support.StaticMethodMatcherPointcut;
 import org.springframework.modulith.events.core.EventPublicationRepository;
 import org.springframework.modulith.events.core.PublicationTargetIdentifier;
 
@@ -16,22 +13,12 @@ import org.springframework.modulith.events.core.PublicationTargetIdentifier;
  * If an instance is published repeatedly, it falls back to completing all publications with the same content, including
  * those whose delivery has failed.
  */
-public final class SingleCompletion extends StaticMethodMatcherPointcut implements MethodInterceptor {
-
-    /** Creates the advice, which is also its own pointcut. */
-    public SingleCompletion() {
-        setClassFilter(type ->
-                !Modifier.isFinal(type.getModifiers()) && EventPublicationRepository.class.isAssignableFrom(type));
-    }
-
-    @Override
-    public boolean matches(Method method, Class<?> targetClass) {
-        return method.getName().equals("markCompleted") && method.getParameterCount() == 3;
-    }
+public final class SingleCompletion implements MethodInterceptor {
 
     @Override
     public @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
-        if (invocation.getThis() instanceof EventPublicationRepository events
+        if (invocation.getArguments().length == 3
+                && invocation.getThis() instanceof EventPublicationRepository events
                 && invocation.getArguments()[1] instanceof PublicationTargetIdentifier listener
                 && invocation.getArguments()[2] instanceof Instant time) {
             Object event = Objects.requireNonNull(invocation.getArguments()[0]);

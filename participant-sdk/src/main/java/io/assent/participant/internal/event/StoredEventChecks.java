@@ -3,8 +3,6 @@ package io.assent.participant.internal.event;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.value.DeepComparison;
 import io.assent.participant.internal.value.LostProperties;
-import java.lang.reflect.Method;
-import java.lang.reflect.Modifier;
 import java.math.BigDecimal;
 import java.time.OffsetDateTime;
 import java.time.ZonedDateTime;
@@ -17,8 +15,6 @@ import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.aop.support.StaticMethodMatcherPointcut;
-import org.springframework.modulith.events.core.EventPublicationRepository;
 import org.springframework.modulith.events.core.EventSerializer;
 import org.springframework.modulith.events.core.TargetEventPublication;
 import tools.jackson.databind.json.JsonMapper;
@@ -28,24 +24,12 @@ import tools.jackson.databind.json.JsonMapper;
  * event that its serializer would change. A stored event that this release cannot read in full is withheld from
  * resubmission, and stays in the registry as undelivered.
  */
-public final class StoredEventChecks extends StaticMethodMatcherPointcut implements MethodInterceptor {
+public final class StoredEventChecks implements MethodInterceptor {
 
     private static final Logger LOG = LoggerFactory.getLogger(StoredEventChecks.class);
 
     /** Set while a publication is read for its check, because only the serializer sees the stored text. */
     private static final ThreadLocal<@Nullable Boolean> CHECKING = new ThreadLocal<>();
-
-    /** Creates the advice, which is also its own pointcut. */
-    public StoredEventChecks() {
-        setClassFilter(type -> !Modifier.isFinal(type.getModifiers())
-                && (EventPublicationRepository.class.isAssignableFrom(type)
-                        || EventSerializer.class.isAssignableFrom(type)));
-    }
-
-    @Override
-    public boolean matches(Method method, Class<?> targetClass) {
-        return method.getName().matches("(de)?serialize|find(Failed|Incomplete)Publications(PublishedBefore)?");
-    }
 
     @Override
     public @Nullable Object invoke(MethodInvocation invocation) throws Throwable {

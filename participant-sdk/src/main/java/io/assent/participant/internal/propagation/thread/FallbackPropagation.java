@@ -1,16 +1,14 @@
 package io.assent.participant.internal.propagation.thread;
 
+import io.assent.participant.internal.advice.Advisors;
 import io.assent.participant.saga.SagaContext;
 import io.github.resilience4j.core.functions.CheckedSupplier;
 import io.github.resilience4j.spring6.fallback.FallbackDecorators;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.Advisor;
-import org.springframework.aop.support.NameMatchMethodPointcutAdvisor;
-import org.springframework.aop.support.RootClassFilter;
 
 /**
  * Runs the {@code fallbackMethod} of a {@link FutureCall} in its saga. Resilience4j calls that method past the proxy, on
@@ -22,11 +20,7 @@ public final class FallbackPropagation {
 
     /** Returns the advisor for Resilience4j's bean that attaches fallbacks. */
     public static Advisor advisor() {
-        NameMatchMethodPointcutAdvisor advisor =
-                new NameMatchMethodPointcutAdvisor((MethodInterceptor) FallbackPropagation::decorate);
-        advisor.setMappedName("decorate");
-        advisor.setClassFilter(new RootClassFilter(FallbackDecorators.class));
-        return advisor;
+        return Advisors.of(FallbackDecorators.class::isAssignableFrom, FallbackPropagation::decorate, "decorate");
     }
 
     private static @Nullable Object decorate(MethodInvocation invocation) throws Throwable {

@@ -1,12 +1,11 @@
 package io.assent.participant.internal.propagation.thread;
 
-import java.lang.reflect.Modifier;
+import io.assent.participant.internal.advice.Advisors;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.Advisor;
-import org.springframework.aop.support.NameMatchMethodPointcutAdvisor;
 import org.springframework.cloud.client.circuitbreaker.CircuitBreaker;
 import org.springframework.cloud.client.circuitbreaker.CircuitBreakerFactory;
 
@@ -15,16 +14,13 @@ public record PropagatingCircuitBreaker(CircuitBreaker delegate, String id) impl
 
     /** Returns the advisor that decorates the circuit breakers of every factory. The factory keeps its executors. */
     public static Advisor advisor() {
-        NameMatchMethodPointcutAdvisor advisor = new NameMatchMethodPointcutAdvisor((MethodInterceptor) call -> {
+        MethodInterceptor advice = call -> {
             Object created = call.proceed();
             return created instanceof CircuitBreaker breaker && call.getMethod().getReturnType() == CircuitBreaker.class
                     ? new PropagatingCircuitBreaker(breaker, String.valueOf(call.getArguments()[0]))
                     : created;
-        });
-        advisor.setMappedName("create");
-        advisor.setClassFilter(
-                type -> CircuitBreakerFactory.class.isAssignableFrom(type) && !Modifier.isFinal(type.getModifiers()));
-        return advisor;
+        };
+        return Advisors.of(Advisors.extensible(CircuitBreakerFactory.class), advice, "create");
     }
 
     @Override

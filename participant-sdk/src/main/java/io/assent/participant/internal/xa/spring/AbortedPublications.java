@@ -3,7 +3,6 @@ package io.assent.participant.internal.xa.spring;
 import io.assent.participant.ContextState;
 import io.assent.participant.TransactionContext;
 import io.assent.participant.internal.concurrent.BackgroundThreads;
-import java.lang.reflect.Method;
 import java.util.Collection;
 import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInterceptor;
@@ -11,7 +10,6 @@ import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.aop.support.StaticMethodMatcherPointcut;
 import org.springframework.core.task.SimpleAsyncTaskExecutor;
 import org.springframework.modulith.events.core.EventPublicationRegistry;
 import org.springframework.modulith.events.core.TargetEventPublication;
@@ -24,7 +22,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  *
  * <p>A publication is released by the transaction whose commit would have called its listener.
  */
-public final class AbortedPublications extends StaticMethodMatcherPointcut implements MethodInterceptor {
+public final class AbortedPublications implements MethodInterceptor {
 
     private static final int MAX_CONCURRENT_RELEASES = 100;
 
@@ -35,17 +33,10 @@ public final class AbortedPublications extends StaticMethodMatcherPointcut imple
     private final Supplier<EventPublicationRegistry> registry;
     private final UnitOfWorkTracker units;
 
-    /** Creates the advice, which is also its own pointcut. */
     public AbortedPublications(Supplier<EventPublicationRegistry> registry, UnitOfWorkTracker units) {
         this.units = units;
         this.registry = registry;
         threads.setConcurrencyLimit(MAX_CONCURRENT_RELEASES);
-        setClassFilter(EventPublicationRegistry.class::isAssignableFrom);
-    }
-
-    @Override
-    public boolean matches(Method method, Class<?> targetClass) {
-        return method.getName().equals("store");
     }
 
     @Override
