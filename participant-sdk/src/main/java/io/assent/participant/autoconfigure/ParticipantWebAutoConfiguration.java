@@ -105,7 +105,8 @@ public final class ParticipantWebAutoConfiguration {
                 () -> Stream.concat(Stream.of(url.get() + suffix), aliases.stream())
                         .toList(),
                 own.shared(CoordinatorClient.class),
-                InstantSource.system());
+                InstantSource.system(),
+                CoordinatorKeys.FETCH_INTERVAL);
         return own.shared(ServiceSecurity.class).endpointAccess(keys, properties.peers());
     }
 

@@ -4,6 +4,7 @@ import io.assent.participant.CoordinatorClient;
 import io.assent.participant.Deadline;
 import io.assent.participant.internal.action.journal.ActionJournal;
 import io.assent.participant.internal.action.journal.PendingAction;
+import io.assent.participant.internal.concurrent.Throttle;
 import io.assent.participant.internal.value.JsonCodec;
 import io.assent.participant.internal.xa.branch.PeriodicReporter;
 import io.assent.protocol.api.ActionReport;
@@ -25,15 +26,13 @@ public final class ActionReporter extends PeriodicReporter {
     private static final String NO_HANDLER = "The reporting instance has no handler with this name.";
     private static final Duration INTERVAL = Duration.ofSeconds(10);
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(5);
-    private static final Duration WARNING_INTERVAL = Duration.ofHours(1);
     private static final Logger LOG = LoggerFactory.getLogger(ActionReporter.class);
 
     private final ActionWorker worker;
     private final CoordinatorClient coordinators;
-    private volatile Deadline nextWarning = Deadline.in(Duration.ZERO);
+    private final Throttle warnings = new Throttle(Duration.ofHours(1));
     private volatile boolean hasOpenReport;
 
-    /** Creates the reporter of the worker's participant. */
     public ActionReporter(ActionWorker worker, CoordinatorClient coordinators) {
         super("assent-action-report-" + worker.participant());
         this.worker = worker;
@@ -49,8 +48,7 @@ public final class ActionReporter extends PeriodicReporter {
                 send(status);
             }
         } catch (RuntimeException e) {
-            if (nextWarning.isOver()) {
-                nextWarning = Deadline.in(WARNING_INTERVAL);
+            if (warnings.tryAcquire()) {
                 LOG.warn(
                         "Failed to report troubled actions, so the console may not show them. Coordinators of"
                                 + " earlier releases do not accept these reports: participant={} cause={}",

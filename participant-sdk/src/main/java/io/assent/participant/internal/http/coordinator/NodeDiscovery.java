@@ -1,7 +1,7 @@
 package io.assent.participant.internal.http.coordinator;
 
 import io.assent.participant.CoordinatorRefusedException;
-import io.assent.participant.Deadline;
+import io.assent.participant.internal.concurrent.Throttle;
 import io.assent.protocol.api.ClusterView;
 import io.assent.protocol.wire.ApiPaths;
 import java.net.URI;
@@ -20,14 +20,13 @@ import org.slf4j.LoggerFactory;
  */
 final class NodeDiscovery {
 
-    private static final Duration LOG_INTERVAL = Duration.ofMinutes(10);
     private static final int MAX_SUGGESTED_NODES = 5;
     private static final Logger LOG = LoggerFactory.getLogger(NodeDiscovery.class);
 
     private final CoordinatorDirectory coordinators;
     private final CoordinatorHttp http;
     private volatile @Nullable String warning;
-    private volatile Deadline nextWarning = Deadline.in(Duration.ZERO);
+    private final Throttle warnings = new Throttle(Duration.ofMinutes(10));
 
     NodeDiscovery(CoordinatorDirectory coordinators, CoordinatorHttp http) {
         this.coordinators = coordinators;
@@ -96,8 +95,7 @@ final class NodeDiscovery {
                 + ". This service uses nodes that it has discovered, and could not reach the cluster after a restart."
                 + " Start a configured node, or set assent.coordinators=" + running;
         warning = message;
-        if (nextWarning.isOver()) {
-            nextWarning = Deadline.in(LOG_INTERVAL);
+        if (warnings.tryAcquire()) {
             LOG.warn("{}", message);
         }
     }

@@ -3,6 +3,7 @@ package io.assent.participant.internal.http.endpoint;
 import io.assent.participant.CoordinatorClient;
 import io.assent.participant.Deadline;
 import io.assent.participant.internal.concurrent.BackgroundThreads;
+import io.assent.participant.internal.concurrent.Throttle;
 import io.assent.protocol.api.CoordinatorSignature;
 import io.assent.protocol.api.Headers;
 import io.assent.protocol.api.KeysView;
@@ -34,7 +35,7 @@ import org.slf4j.LoggerFactory;
 public final class CoordinatorKeys {
 
     /** The minimum time between two requests for the keys. */
-    private static final Duration FETCH_INTERVAL = Duration.ofSeconds(1);
+    public static final Duration FETCH_INTERVAL = Duration.ofSeconds(1);
 
     private static final Duration FETCH_TIMEOUT = Duration.ofSeconds(3);
 
@@ -44,11 +45,12 @@ public final class CoordinatorKeys {
     /** A coordinator sends at most this many signatures in one header. */
     private static final int MAX_SIGNATURES = 32;
 
-    private static final Duration LOG_INTERVAL = Duration.ofMinutes(1);
     private static final Logger LOG = LoggerFactory.getLogger(CoordinatorKeys.class);
 
     private final String participant;
+    /** The URLs under which coordinators reach this instance. */
     private final Supplier<List<String>> endpoints;
+
     private final CoordinatorClient coordinators;
     private final InstantSource clock;
     private final Duration fetchInterval;
@@ -57,7 +59,7 @@ public final class CoordinatorKeys {
     private final ReentrantLock fetchLock = new ReentrantLock();
     private volatile Map<String, Key> keys = Map.of();
     private volatile Deadline nextFetch = Deadline.in(Duration.ZERO);
-    private volatile Deadline nextWarning = Deadline.in(Duration.ZERO);
+    private final Throttle warnings = new Throttle(Duration.ofMinutes(1));
 
     /**
      * A coordinator's key.
@@ -67,18 +69,8 @@ public final class CoordinatorKeys {
      */
     private record Key(PublicKey value, AtomicBoolean binds) {}
 
-    /**
-     * Creates a verifier without keys.
-     *
-     * @param endpoints the URLs under which coordinators reach this instance
-     */
-    public CoordinatorKeys(
-            String participant, Supplier<List<String>> endpoints, CoordinatorClient coordinators, InstantSource clock) {
-        this(participant, endpoints, coordinators, clock, FETCH_INTERVAL);
-    }
-
     /** Creates a verifier that requests the keys at most once in the given interval. */
-    CoordinatorKeys(
+    public CoordinatorKeys(
             String participant,
             Supplier<List<String>> endpoints,
             CoordinatorClient coordinators,
@@ -114,8 +106,7 @@ public final class CoordinatorKeys {
             }
             cause = failure;
         }
-        if (nextWarning.isOver()) {
-            nextWarning = Deadline.in(LOG_INTERVAL);
+        if (warnings.tryAcquire()) {
             LOG.warn("Rejected a request to the participant's endpoint, because {}", cause);
         }
         return false;

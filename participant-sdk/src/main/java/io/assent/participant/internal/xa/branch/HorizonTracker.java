@@ -5,6 +5,7 @@ import io.assent.participant.CoordinatorClient;
 import io.assent.participant.Deadline;
 import io.assent.participant.Ledger;
 import io.assent.participant.internal.concurrent.BackgroundThreads;
+import io.assent.participant.internal.concurrent.Throttle;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.LookupRequest;
 import java.time.Duration;
@@ -27,7 +28,6 @@ import org.slf4j.LoggerFactory;
 public final class HorizonTracker implements AutoCloseable {
 
     private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(2);
-    private static final Duration LOG_INTERVAL = Duration.ofMinutes(1);
 
     /** The number of horizons of one request that are verified. */
     private static final int MAX_ANNOUNCED = 256;
@@ -45,7 +45,7 @@ public final class HorizonTracker implements AutoCloseable {
     /** The horizons that await verification. A later request replaces them, since coordinators resend theirs. */
     private final AtomicReference<List<String>> announced = new AtomicReference<>(List.of());
 
-    private volatile Deadline nextWarning = Deadline.in(Duration.ZERO);
+    private final Throttle warnings = new Throttle(Duration.ofMinutes(1));
     private final ExecutorService threads =
             Executors.newSingleThreadExecutor(BackgroundThreads.virtual("assent-horizons"));
 
@@ -97,8 +97,7 @@ public final class HorizonTracker implements AutoCloseable {
     }
 
     private void warn(String horizon, String cause) {
-        if (nextWarning.isOver()) {
-            nextWarning = Deadline.in(LOG_INTERVAL);
+        if (warnings.tryAcquire()) {
             LOG.warn("Ignored the unconfirmed horizon {} of an incoming request; {}", horizon, cause);
         }
     }

@@ -3,12 +3,12 @@ package io.assent.participant.internal.xa.branch;
 import io.assent.participant.CoordinatorClient;
 import io.assent.participant.Deadline;
 import io.assent.participant.Ledger;
+import io.assent.participant.internal.concurrent.Throttle;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.ClusterView;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -21,15 +21,13 @@ import org.slf4j.LoggerFactory;
 public final class IncarnationTracker {
 
     private static final Duration REFRESH_TIMEOUT = Duration.ofSeconds(2);
-    private static final Duration MIN_REFRESH_INTERVAL = Duration.ofSeconds(10);
 
     private static final Logger LOG = LoggerFactory.getLogger(IncarnationTracker.class);
 
     private final Ledger ledger;
     private final CoordinatorClient coordinators;
-    private final AtomicLong lastRefreshNanos = new AtomicLong(System.nanoTime() - MIN_REFRESH_INTERVAL.toNanos());
+    private final Throttle refreshes = new Throttle(Duration.ofSeconds(10));
 
-    /** Creates an instance that consults the ledger first and then the coordinators. */
     public IncarnationTracker(Ledger ledger, CoordinatorClient coordinators) {
         this.ledger = ledger;
         this.coordinators = coordinators;
@@ -40,8 +38,8 @@ public final class IncarnationTracker {
      * coordinators are queried, subject to a rate limit.
      */
     public boolean isKnown(TransactionId transaction) {
-        if (!ledger.knows(transaction)) {
-            refreshIfDue();
+        if (!ledger.knows(transaction) && refreshes.tryAcquire()) {
+            refresh();
         }
         return ledger.knows(transaction);
     }
@@ -54,14 +52,6 @@ public final class IncarnationTracker {
      */
     public boolean register(TransactionId transaction) {
         return ledger.learn(transaction.incarnationText());
-    }
-
-    private void refreshIfDue() {
-        long last = lastRefreshNanos.get();
-        long now = System.nanoTime();
-        if (now - last >= MIN_REFRESH_INTERVAL.toNanos() && lastRefreshNanos.compareAndSet(last, now)) {
-            refresh();
-        }
     }
 
     /**

@@ -3,6 +3,7 @@ package io.assent.participant.internal.xa.branch;
 import io.assent.participant.CoordinatorClient;
 import io.assent.participant.CoordinatorRefusedException;
 import io.assent.participant.Deadline;
+import io.assent.participant.internal.concurrent.Throttle;
 import io.assent.protocol.AbortReason;
 import io.assent.protocol.TransactionId;
 import io.assent.protocol.api.VictimsView;
@@ -30,7 +31,6 @@ public final class WaitReporter extends PeriodicReporter {
 
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration PAUSE_AFTER_REJECTION = Duration.ofSeconds(10);
-    private static final Duration WARNING_INTERVAL = Duration.ofMinutes(10);
     private static final Logger LOG = LoggerFactory.getLogger(WaitReporter.class);
 
     private final String instance = UUID.randomUUID().toString();
@@ -38,10 +38,9 @@ public final class WaitReporter extends PeriodicReporter {
     private final WaitSource source;
     private final CoordinatorClient coordinators;
     private volatile Deadline nextReport = Deadline.in(Duration.ZERO);
-    private volatile Deadline nextWarning = Deadline.in(Duration.ZERO);
+    private final Throttle warnings = new Throttle(Duration.ofMinutes(10));
     private volatile boolean hasOpenReport;
 
-    /** Creates the reporter of one participant. */
     public WaitReporter(String participant, WaitSource source, CoordinatorClient coordinators) {
         super("assent-waits-" + participant);
         this.participant = participant;
@@ -103,8 +102,7 @@ public final class WaitReporter extends PeriodicReporter {
         if (failure instanceof CoordinatorRefusedException) {
             nextReport = Deadline.in(PAUSE_AFTER_REJECTION);
         }
-        if (nextWarning.isOver() && isRunning()) {
-            nextWarning = Deadline.in(WARNING_INTERVAL);
+        if (isRunning() && warnings.tryAcquire()) {
             LOG.warn(
                     "Failed to report lock waits, so a deadlock between services may last until a timeout."
                             + " Coordinators of earlier releases do not accept these reports: participant={} cause={}",

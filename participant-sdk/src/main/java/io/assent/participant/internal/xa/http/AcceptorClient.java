@@ -1,7 +1,7 @@
 package io.assent.participant.internal.xa.http;
 
-import io.assent.participant.Deadline;
 import io.assent.participant.internal.concurrent.BackgroundThreads;
+import io.assent.participant.internal.concurrent.Throttle;
 import io.assent.participant.internal.http.ClientSecurity;
 import io.assent.participant.internal.xa.branch.DirectVotes;
 import io.assent.protocol.AcceptorList;
@@ -51,8 +51,6 @@ public final class AcceptorClient implements DirectVotes, AutoCloseable {
     /** The limit of concurrent requests per acceptor, the same as a coordinator's limit per participant. */
     private static final int MAX_CONCURRENT_REQUESTS = 4;
 
-    private static final Duration LOG_INTERVAL = Duration.ofSeconds(5);
-
     private static final Logger LOG = LoggerFactory.getLogger(AcceptorClient.class);
 
     private final AcceptorAccess access;
@@ -61,20 +59,14 @@ public final class AcceptorClient implements DirectVotes, AutoCloseable {
     private final ExecutorService threads =
             Executors.newThreadPerTaskExecutor(BackgroundThreads.virtual("assent-vote-"));
 
-    private volatile Deadline nextLog = Deadline.in(Duration.ZERO);
+    private final Throttle outageLog = new Throttle(Duration.ofSeconds(5));
 
     // The monitor guards these fields and the mutable state of votes and queues. Nothing blocks while holding it.
     private final Map<AcceptorList.Entry, VoteQueue> queues = new HashMap<>();
     private int pendingVotes;
     private boolean closed;
 
-    /**
-     * Creates a client with its own connections.
-     *
-     * @param recipients which of the acceptors in a PREPARE may receive votes, and with them the secret
-     * @param coordinators supplies the base URLs of the known coordinators
-     * @param timeout the timeout for an acceptor, after which the vote goes to the remaining ones
-     */
+    /** Creates a client with its own connections. After the timeout, a vote goes to the remaining acceptors. */
     public AcceptorClient(
             ClientSecurity security, Recipients recipients, Supplier<List<URI>> coordinators, Duration timeout) {
         this(security, new AcceptorAccess(recipients, coordinators), new JsonPoster(security.tls(), timeout, timeout));
@@ -212,11 +204,7 @@ public final class AcceptorClient implements DirectVotes, AutoCloseable {
         try {
             return Optional.of(post.send(target.votes(), security.headers(), form, VotesAnswerForm.class));
         } catch (IOException | JacksonException e) {
-            boolean logDue = nextLog.isOver(); // Log an unavailable acceptor periodically rather than for every vote.
-            if (logDue) {
-                nextLog = Deadline.in(LOG_INTERVAL);
-            }
-            LOG.atLevel(logDue ? Level.INFO : Level.DEBUG)
+            LOG.atLevel(outageLog.tryAcquire() ? Level.INFO : Level.DEBUG)
                     .log(
                             "An acceptor is unavailable. Its votes are sent to the other acceptors:"
                                     + " acceptor={} url={}: {}",

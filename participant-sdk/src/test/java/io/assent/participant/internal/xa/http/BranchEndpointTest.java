@@ -48,8 +48,12 @@ class BranchEndpointTest {
     }
 
     private static EndpointAccess access(@Nullable String secret, boolean signatureRequired, boolean peers) {
-        CoordinatorKeys keys =
-                new CoordinatorKeys("bank-a", List::of, mock(CoordinatorClient.class), InstantSource.system());
+        CoordinatorKeys keys = new CoordinatorKeys(
+                "bank-a",
+                List::of,
+                mock(CoordinatorClient.class),
+                InstantSource.system(),
+                CoordinatorKeys.FETCH_INTERVAL);
         RotatingSecret shared = secret == null ? null : RotatingSecret.fixed(secret);
         return new EndpointAccess(
                 shared, keys, signatureRequired, shared == null ? null : new PeerSecret(shared, true), peers);
