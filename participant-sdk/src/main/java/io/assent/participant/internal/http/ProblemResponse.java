@@ -75,7 +75,7 @@ public record ProblemResponse(
     }
 
     private static void write(HttpServletResponse response, ProblemView problem) throws IOException {
-        byte[] body = WireJson.API.writeValueAsBytes(problem);
+        byte[] body = WireJson.MAPPER.writeValueAsBytes(problem);
         response.setStatus(problem.status());
         response.setContentType(MediaType.APPLICATION_PROBLEM_JSON_VALUE);
         response.setContentLength(body.length);

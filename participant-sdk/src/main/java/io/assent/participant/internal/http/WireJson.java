@@ -8,19 +8,13 @@ import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Provides the JSON mappers for the participant protocol and the coordinators' API, independent of the application's
+ * Provides the JSON mapper for the participant protocol and the coordinators' API, independent of the application's
  * JSON configuration.
  */
 public final class WireJson {
 
-    /** Ignores unknown fields and omits null ones. */
+    /** Ignores unknown fields, and omits null ones. */
     public static final JsonMapper MAPPER = JsonMapper.builder()
-            .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
-            .changeDefaultPropertyInclusion(inclusion -> inclusion.withValueInclusion(JsonInclude.Include.NON_NULL))
-            .build();
-
-    /** The mapper for the API's JSON, which omits null fields. */
-    public static final JsonMapper API = JsonMapper.builder()
             .changeDefaultPropertyInclusion(all -> all.withValueInclusion(JsonInclude.Include.NON_NULL))
             .disable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
             .build();

@@ -39,7 +39,7 @@ import tools.jackson.databind.json.JsonMapper;
 /** An HTTP server that acts as a coordinator. It records requests and sends stubbed responses. */
 public final class StubCoordinator implements AutoCloseable {
 
-    public static final JsonMapper JSON = WireJson.API;
+    public static final JsonMapper JSON = WireJson.MAPPER;
     public static final TransactionId TRANSACTION = transaction(0);
 
     private static final String BEGIN = "/v1/transactions";

@@ -187,7 +187,7 @@ final class BatchChannel {
                             .<BatchRequest.@Nullable Item>map(PendingRequest::item)
                             .toList(),
                     acknowledged.isEmpty() ? null : acknowledged);
-            CompletableFuture<?> body = http.post(url, WireJson.API.writeValueAsBytes(batch), head -> {
+            CompletableFuture<?> body = http.post(url, WireJson.MAPPER.writeValueAsBytes(batch), head -> {
                 suspendIfUnsupported(head.statusCode(), requests);
                 return reader.forStatus(head.statusCode());
             });

@@ -35,7 +35,7 @@ record BatchReader(List<PendingRequest> requests) implements Flow.Subscriber<Str
     @Override
     public void onNext(String text) {
         try {
-            BatchAnswer line = WireJson.API.readValue(text, BatchAnswer.class);
+            BatchAnswer line = WireJson.MAPPER.readValue(text, BatchAnswer.class);
             PendingRequest pending = requests.get(line.request());
             if (line.status() == BatchAnswer.INTERIM) {
                 pending.interim().complete(line);

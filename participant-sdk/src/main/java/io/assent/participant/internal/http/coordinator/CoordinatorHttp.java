@@ -43,12 +43,7 @@ record CoordinatorHttp(HttpClient plain, HttpClient secure, ClientSecurity secur
 
     private static final int MAX_QUOTED_LENGTH = 500;
 
-    /**
-     * Creates a client with its own connections.
-     *
-     * @param connectTimeout the timeout for establishing a connection
-     * @param requestTimeout the timeout for receiving the response headers
-     */
+    /** Creates a client with its own connections. The request timeout covers only the response headers. */
     CoordinatorHttp(ClientSecurity security, Duration connectTimeout, Duration requestTimeout) {
         // Response handlers never block, and a thread handoff costs more than reading the response. Only TLS benefits
         // from several threads.
@@ -116,17 +111,17 @@ record CoordinatorHttp(HttpClient plain, HttpClient secure, ClientSecurity secur
      * @throws CoordinatorRefusedException if the coordinator rejects the request permanently
      */
     <T> Response<T> send(HttpMethod method, URI url, @Nullable Object body, Class<T> type) {
-        return read(exchange(request(method, url, body == null ? null : WireJson.API.writeValueAsBytes(body))), type);
+        return read(
+                exchange(request(method, url, body == null ? null : WireJson.MAPPER.writeValueAsBytes(body))), type);
     }
 
-    /** Sends a GET request once. */
     <T> Response<T> get(URI node, String path, Class<T> type) {
         return send(HttpMethod.GET, URI.create(node + path), null, type);
     }
 
     /** Sends a begin request with an idempotency key once. */
     Response<CoordinatorClient.KeyedBegin> begin(URI url, BeginRequest body, String key) {
-        Received received = exchange(request(HttpMethod.POST, url, WireJson.API.writeValueAsBytes(body))
+        Received received = exchange(request(HttpMethod.POST, url, WireJson.MAPPER.writeValueAsBytes(body))
                 .header(Headers.IDEMPOTENCY_KEY, key));
         Response<TransactionView> begun = read(received, TransactionView.class);
         return begun.as(new CoordinatorClient.KeyedBegin(
@@ -230,7 +225,7 @@ record CoordinatorHttp(HttpClient plain, HttpClient secure, ClientSecurity secur
 
     private static <T> @Nullable T body(Received received, Class<T> type) {
         try {
-            return received.body().isEmpty() ? null : WireJson.API.readValue(received.body(), type);
+            return received.body().isEmpty() ? null : WireJson.MAPPER.readValue(received.body(), type);
         } catch (JacksonException e) {
             throw new NoResponseException(received.head().uri() + ": unreadable response", Duration.ZERO, e);
         }

@@ -47,7 +47,7 @@ import tools.jackson.databind.json.JsonMapper;
 /** Tests that concurrent requests to a coordinator are sent in batches, and that each caller gets its own response. */
 class BatchSenderTest {
 
-    private static final JsonMapper JSON = WireJson.API;
+    private static final JsonMapper JSON = WireJson.MAPPER;
     private static final int CALLERS = 40;
 
     private final Executor threads = Executors.newVirtualThreadPerTaskExecutor();

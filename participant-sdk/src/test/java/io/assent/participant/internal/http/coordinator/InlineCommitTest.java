@@ -107,7 +107,7 @@ class InlineCommitTest {
 
     private void batch(HttpExchange exchange) throws IOException {
         try (exchange) {
-            BatchRequest batch = WireJson.API.readValue(exchange.getRequestBody(), BatchRequest.class);
+            BatchRequest batch = WireJson.MAPPER.readValue(exchange.getRequestBody(), BatchRequest.class);
             events.add((batch.requests().isEmpty() ? "" : "commit") + (batch.acknowledgements() == null ? "" : "+ack"));
             batch.requests().forEach(item -> offers.add(item.local()));
             exchange.sendResponseHeaders(coordinator == Coordinator.OLD ? 400 : 200, 0);
