@@ -67,7 +67,7 @@ public final class XaSession {
     private @Nullable DeferredRow deferredRow;
 
     /** Replaces the query for the latest branch's row at prepare, if the dialect knows a cheaper proof. */
-    private @Nullable String intactQuery;
+    private @Nullable String intactCondition;
 
     /** Whether a unit of the branch has selected a tenant without using it. {@code TenantSelection} has the rule. */
     private boolean unusedSelection;
@@ -81,11 +81,7 @@ public final class XaSession {
     /** The session's cached isolation level, or {@link Connection#TRANSACTION_NONE} if it is unknown. */
     private int isolation = Connection.TRANSACTION_NONE;
 
-    /**
-     * Takes over the XA connection.
-     *
-     * @param timeout the time limit of XA calls and of the SDK's own statements
-     */
+    /** Takes over the XA connection. The timeout limits XA calls and the SDK's own statements. */
     XaSession(XAConnection xaConnection, Dialect dialect, Duration timeout) throws SQLException {
         this.xaConnection = xaConnection;
         this.dialect = dialect;
@@ -114,12 +110,10 @@ public final class XaSession {
         return resource;
     }
 
-    /** Returns the network timeout of the session. */
     public NetworkTimeout networkTimeout() {
         return networkTimeout;
     }
 
-    /** Returns the control over the isolation level of the session's branch. */
     public IsolationControl isolationControl() {
         return isolationControl;
     }
@@ -149,7 +143,7 @@ public final class XaSession {
         endedByDatabase = false;
         unusedSelection = false;
         deferredRow = null;
-        intactQuery = null;
+        intactCondition = null;
     }
 
     /** Records that the branch has been rolled back in order to {@link #begin} again, so that its level may change. */
@@ -192,15 +186,16 @@ public final class XaSession {
         return resource instanceof CheckingResource;
     }
 
-    /** Sets a query that finds a row for as long as the branch has its own, and takes less planning. */
-    public void proveIntactBy(String query) {
-        intactQuery = query;
+    /** Sets an SQL condition that holds for as long as the branch has its row, and takes less planning than a query. */
+    public void proveIntactBy(String condition) {
+        intactCondition = condition;
     }
 
     /** Calls XA prepare, with the query if the resource {@linkplain #checksAtPrepare can run it}. */
     public int prepare(Xid branch, Supplier<String> rowQuery) throws XAException {
         return resource() instanceof CheckingResource checking
-                ? checking.prepareIfIntact(branch, Objects.requireNonNullElseGet(intactQuery, rowQuery))
+                ? checking.prepareIfIntact(
+                        branch, intactCondition != null ? intactCondition : "EXISTS (" + rowQuery.get() + ")")
                 : resource.prepare(branch);
     }
 
@@ -327,7 +322,7 @@ public final class XaSession {
             case "setSavepoint" -> inBranch ? setSavepoint(args) : forward(method, args);
             case "rollback" -> inBranch ? rollBackTo(args) : forward(method, args);
             case "releaseSavepoint" -> inBranch ? release(args) : forward(method, args);
-            case "getTransactionIsolation" -> isolation(method);
+            case "getTransactionIsolation" -> isolation();
             case "setTransactionIsolation" -> {
                 // On H2 this would commit what the branch has done so far.
                 if (inBranch) {
@@ -341,9 +336,9 @@ public final class XaSession {
     }
 
     /** Returns the isolation level from a cache, because it is queried for every branch and costs a round trip. */
-    private int isolation(Method method) throws Throwable {
+    private int isolation() throws SQLException {
         if (isolation == Connection.TRANSACTION_NONE) {
-            isolation = (Integer) Objects.requireNonNull(forward(method, null));
+            isolation = physical.getTransactionIsolation();
         }
         return isolation;
     }

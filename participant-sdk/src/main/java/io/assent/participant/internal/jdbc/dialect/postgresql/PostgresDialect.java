@@ -149,7 +149,7 @@ final class PostgresDialect implements Dialect, BuiltInDialect, PipelinedInsert 
 
     /** A row that precedes all savepoints is visible in its own transaction, and in others once that has committed. */
     private static String seesRowOf(String xid) {
-        return "SELECT 1 WHERE pg_current_xact_id_if_assigned() = '" + xid + "' OR (pg_xact_status('" + xid
+        return "pg_current_xact_id_if_assigned() = '" + xid + "' OR (pg_xact_status('" + xid
                 + "') = 'committed' AND pg_current_xact_id_if_assigned() IS NOT NULL)";
     }
 

@@ -31,11 +31,7 @@ final class PostgresXaResource implements XAResource, CheckingResource {
     private final Supplier<String> role;
     private boolean live;
 
-    /**
-     * Creates the resource of one connection.
-     *
-     * @param role provides the role of the pool's connections as an SQL literal
-     */
+    /** Creates the resource of one connection, with the role of the pool's connections as an SQL literal. */
     PostgresXaResource(XAResource driver, Connection connection, Supplier<String> role) {
         this.driver = driver;
         this.connection = connection;
@@ -52,7 +48,7 @@ final class PostgresXaResource implements XAResource, CheckingResource {
 
     @Override
     public int prepare(Xid xid) throws XAException {
-        return prepareIfIntact(xid, "SELECT 1");
+        return prepareIfIntact(xid, "true");
     }
 
     /**
@@ -61,12 +57,12 @@ final class PostgresXaResource implements XAResource, CheckingResource {
      * any error, the server skips the remaining statements.
      */
     @Override
-    public int prepareIfIntact(Xid xid, String intactQuery) throws XAException {
+    public int prepareIfIntact(Xid xid, String condition) throws XAException {
         try {
             StandbyWait.execute(
                     connection,
-                    "SET ROLE " + role.get() + "; SELECT COALESCE((" + intactQuery + ")::text, '" + NOT_INTACT
-                            + "')::int; PREPARE TRANSACTION '" + PostgresXid.nameOf(xid) + "'");
+                    "SET ROLE " + role.get() + "; SELECT (CASE WHEN " + condition + " THEN '1' ELSE '" + NOT_INTACT
+                            + "' END)::int; PREPARE TRANSACTION '" + PostgresXid.nameOf(xid) + "'");
         } catch (SQLException e) {
             if (String.valueOf(e.getMessage()).contains(NOT_INTACT)) {
                 throw failure(XAException.XA_RBROLLBACK, new SQLException(BuiltInDialect.DAMAGED));
