@@ -69,7 +69,6 @@ public final class DisabledAutoConfiguration {
         @Bean
         FilterRegistrationBean<DisabledFilter> assentTransactionFilter() {
             FilterRegistrationBean<DisabledFilter> registration = new FilterRegistrationBean<>(new DisabledFilter());
-            registration.setName("assentTransactionFilter");
             registration.setOrder(InitiatorAutoConfiguration.FILTER_ORDER);
             return registration;
         }

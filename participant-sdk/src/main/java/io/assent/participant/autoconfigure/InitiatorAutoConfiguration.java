@@ -119,7 +119,6 @@ public final class InitiatorAutoConfiguration {
             releasedCallers.ifAvailable(filter::setReleasedCallers);
             participant.ifAvailable(own -> filter.setFallbackUrl(own.fallbackUrl()));
             FilterRegistrationBean<TransactionFilter> registration = new FilterRegistrationBean<>(filter);
-            registration.setName("assentTransactionFilter"); // Avoids a name clash with application filters.
             registration.setOrder(FILTER_ORDER);
             return registration;
         }

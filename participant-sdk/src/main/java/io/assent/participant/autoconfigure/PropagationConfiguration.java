@@ -90,7 +90,6 @@ final class PropagationConfiguration {
         @Bean
         FilterRegistrationBean<BoundaryFilter> assentBoundaryFilter() {
             FilterRegistrationBean<BoundaryFilter> registration = new FilterRegistrationBean<>(new BoundaryFilter());
-            registration.setName("assentBoundaryFilter");
             registration.setOrder(InitiatorAutoConfiguration.FILTER_ORDER - 2);
             return registration;
         }
@@ -99,7 +98,6 @@ final class PropagationConfiguration {
         FilterRegistrationBean<RejectedWorkFilter> assentRejectedWorkFilter() {
             FilterRegistrationBean<RejectedWorkFilter> registration =
                     new FilterRegistrationBean<>(new RejectedWorkFilter());
-            registration.setName("assentRejectedWorkFilter");
             registration.setOrder(Ordered.HIGHEST_PRECEDENCE);
             registration.setDispatcherTypes(DispatcherType.REQUEST, DispatcherType.ASYNC, DispatcherType.ERROR);
             return registration;

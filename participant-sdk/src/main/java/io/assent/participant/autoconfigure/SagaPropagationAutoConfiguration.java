@@ -21,7 +21,6 @@ public final class SagaPropagationAutoConfiguration {
     @Bean
     FilterRegistrationBean<SagaFilter> assentSagaFilter(SagaHeaderOwnership ownership) {
         FilterRegistrationBean<SagaFilter> registration = new FilterRegistrationBean<>(new SagaFilter(ownership));
-        registration.setName("assentSagaFilter");
         registration.setOrder(InitiatorAutoConfiguration.FILTER_ORDER - 1);
         registration.setDispatcherTypes(DispatcherType.REQUEST, DispatcherType.ASYNC);
         return registration;

@@ -88,10 +88,7 @@ public final class SagaStepAutoConfiguration {
         List<SagaEndpoint.Participant> participants = ParticipantBeans.all(beans).stream()
                 .map(own -> new SagaEndpoint.Participant(table(own), ParticipantWebAutoConfiguration.access(own, "")))
                 .toList();
-        ServletRegistrationBean<SagaEndpoint> registration =
-                new ServletRegistrationBean<>(new SagaEndpoint(callbacks, participants), ParticipantPaths.SAGAS + "/*");
-        registration.setName("assentSagaEndpoint");
-        return registration;
+        return new ServletRegistrationBean<>(new SagaEndpoint(callbacks, participants), ParticipantPaths.SAGAS + "/*");
     }
 
     @Bean
