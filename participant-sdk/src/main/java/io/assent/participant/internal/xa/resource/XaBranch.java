@@ -120,9 +120,8 @@ final class XaBranch implements ResourceBranch {
         if (!needsRow || rowInserted) {
             return Optional.empty();
         }
-        Optional<Obstacle> obstacle = opening.open()
-                ? database.records().insertInNewBranch(connection(), xid.transaction())
-                : database.records().insertInBranch(connection(), xid.transaction());
+        Optional<Obstacle> obstacle =
+                database.records().insertInBranch(connection(), xid.transaction(), opening.open());
         rowInserted = obstacle.isEmpty();
         if (obstacle.isPresent() && opening.open()) {
             rollBackLive();
@@ -244,7 +243,7 @@ final class XaBranch implements ResourceBranch {
             open.session().begin(xid);
             state = State.ACTIVE;
             Optional<Obstacle> obstacle = rowInserted
-                    ? database.records().insertInNewBranch(open.connection(), xid.transaction())
+                    ? database.records().insertInBranch(open.connection(), xid.transaction(), true)
                     : Optional.empty();
             if (obstacle.isPresent()) {
                 throw new SQLException("The branch could not insert its row again: " + obstacle.get());
